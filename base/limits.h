@@ -339,9 +339,22 @@ inline constexpr unsigned marks_kept_every = 5;
 inline constexpr auto facts_patience = 2s;
 inline constexpr std::size_t ring_orders = 16;  // the most orders of operators in progress at once
 
-// Limits for linearizable buckets. The records of one partition key are stored and sent together.
-inline constexpr std::size_t register_bytes = 4U << 20;
-inline constexpr std::size_t register_records = 250000;
+// Limits for linearizable buckets. The key of a page needs 8 bytes after the partition key.
+inline constexpr std::size_t register_key_bytes = key_bytes - 8;
+inline constexpr std::size_t register_bytes = 4U << 20;  // the sort key and value of one record
+// The pages that one call changes and its answer, together.
+inline constexpr std::size_t register_change_bytes = 12U << 20;
+inline constexpr std::size_t register_work_bytes = 64U << 20;  // all that one call reads and writes
+// A round takes no further changes when its changed pages are this large.
+inline constexpr std::size_t register_round_bytes = 1U << 20;
+// A larger page is split. LMDB would give a record above 2 KiB a disk page of its own.
+inline constexpr std::size_t register_page_bytes = 1800;
+// A register holds its changed pages until they are this large. Then they are stored apart.
+inline constexpr std::size_t register_held_bytes = 32U << 10;
+// The most pages that are sent or erased at once, and the most records that expire in one round.
+inline constexpr std::size_t register_step = 256;
+// A partition key refuses changes while the answers that it remembers are larger than this.
+inline constexpr std::size_t register_outcome_bytes = 4U << 20;
 inline constexpr std::size_t batch_steps = 1000;
 inline constexpr std::size_t function_name_bytes = 64;
 // The most partition keys for which a shard remembers that it made the last change. It can change

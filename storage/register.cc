@@ -11,7 +11,8 @@ namespace {
 
 // The fewest bytes that an encoded entry of each kind takes. A decoder uses them to refuse a number
 // of entries that cannot fit into the bytes.
-constexpr std::size_t entry_least = 4;
+constexpr std::size_t entry_least = 5;
+constexpr std::size_t page_name_least = 3;
 constexpr std::size_t client_least = 11;
 constexpr std::size_t outcome_least = 3;
 
@@ -53,6 +54,7 @@ bool read_entries(ByteReader& reader, std::vector<RegisterEntry>& entries) {
     entry.revision = reader.varint();
     entry.expires_ms = reader.varint();
     entry.value = reader.sized();
+    entry.owns = reader.sized();
     if (i > 0 && entry.sort_key <= entries.back().sort_key) return false;
     entries.push_back(entry);
   }
@@ -90,7 +92,88 @@ bool read_clients(ByteReader& reader, std::vector<RegisterClient>& clients) {
   return reader.ok();
 }
 
+/// Writes a list whose items name a page. `rest` writes the other fields of an item.
+template <class Item, class Rest>
+void write_named(ByteWriter& writer, const std::vector<Item>& items, const Rest& rest) {
+  writer.varint(items.size());
+  for (const Item& item : items) {
+    writer.varint(item.page.number);
+    writer.varint(item.page.version);
+    rest(item);
+  }
+}
+
+template <class Item, class Rest>
+bool read_named(ByteReader& reader, std::vector<Item>& items, const Rest& rest) {
+  const std::uint64_t count = reader.varint();
+  if (count > reader.left() / page_name_least) return false;
+  items.resize(count);
+  for (Item& item : items) {
+    item.page.number = reader.varint();
+    item.page.version = reader.varint();
+    if (item.page.number == 0) return false;
+    rest(item);
+  }
+  return reader.ok();
+}
+
+void write_pages(ByteWriter& writer, const Register& value) {
+  writer.u8(value.height);
+  writer.varint(value.page_counter);
+  write_named(writer, value.links, [&writer](const PageLink& link) {
+    writer.sized(link.from);
+    writer.varint(link.records);
+    writer.varint(link.expires_ms);
+  });
+  write_named(writer, value.held, [&writer](const HeldPage& held) { writer.sized(held.record); });
+  write_named(writer, value.dropped,
+              [&writer](const DroppedPage& page) { writer.u8(page.height); });
+}
+
+bool read_pages(ByteReader& reader, Register& value) {
+  value.height = reader.u8();
+  value.page_counter = reader.varint();
+  const auto link = [&reader](PageLink& item) {
+    item.from = reader.sized();
+    item.records = reader.varint();
+    item.expires_ms = reader.varint();
+  };
+  const auto held = [&reader](HeldPage& item) { item.record = reader.sized(); };
+  const auto dropped = [&reader](DroppedPage& item) { item.height = reader.u8(); };
+  return read_named(reader, value.links, link) && read_named(reader, value.held, held) &&
+         read_named(reader, value.dropped, dropped) &&
+         (value.height == 0 ? value.links.empty() : value.entries.empty() && !value.links.empty());
+}
+
 }  // namespace
+
+Bytes page_key(BytesView key, std::uint64_t number) {
+  Bytes out(key);
+  for (int shift = 56; shift >= 0; shift -= 8) out += static_cast<char>(number >> shift & 0xff);
+  return out;
+}
+
+std::uint64_t records_in(const Register& value) {
+  std::uint64_t records = value.entries.size();
+  for (const PageLink& link : value.links) records += link.records;
+  return records;
+}
+
+std::uint64_t first_expiry_ms(const Register& value) {
+  std::uint64_t first = 0;
+  const auto note = [&first](std::uint64_t ms) {
+    if (ms != 0 && (first == 0 || ms < first)) first = ms;
+  };
+  for (const RegisterEntry& entry : value.entries) note(entry.expires_ms);
+  for (const PageLink& link : value.links) note(link.expires_ms);
+  return first;
+}
+
+bool needs_tidying(const Register& value, std::uint64_t now_ms) {
+  const std::uint64_t first = first_expiry_ms(value);
+  return (first != 0 && first <= now_ms) || !value.dropped.empty() ||
+         (value.height == 0 && !value.held.empty());
+}
 
 Bytes encode_register(BytesView key, const Register& value) {
   Bytes out;
@@ -100,6 +183,8 @@ Bytes encode_register(BytesView key, const Register& value) {
     size += 30;
     for (const auto& outcome : client.outcomes) size += outcome.reply.size() + 20;
   }
+  for (const auto& link : value.links) size += link.from.size() + 26;
+  for (const auto& held : value.held) size += held.record.size() + 20;
   out.reserve(size);
   ByteWriter writer(out);
   writer.u8(record_format);
@@ -113,6 +198,7 @@ Bytes encode_register(BytesView key, const Register& value) {
     writer.varint(entry.revision);
     writer.varint(entry.expires_ms);
     writer.sized(entry.value);
+    writer.sized(entry.owns);
   }
   writer.varint(value.clients.size());
   for (const auto& client : value.clients) {
@@ -126,6 +212,7 @@ Bytes encode_register(BytesView key, const Register& value) {
       writer.sized(outcome.reply);
     }
   }
+  write_pages(writer, value);
   writer.u64(record_checksum(key, out));
   return out;
 }
@@ -142,7 +229,7 @@ Result<Register> decode_register(BytesView key, BytesView bytes) {
       read_optional(reader.sized(), out->accepted) && read_optional(reader.sized(), out->promised);
   out->revision = reader.varint();
   if (!has_ballots || !reader.ok() || !read_entries(reader, out->entries) ||
-      !read_clients(reader, out->clients) || !reader.finished()) {
+      !read_clients(reader, out->clients) || !read_pages(reader, *out) || !reader.finished()) {
     return fail(ErrorCode::corrupt, "the register is malformed though its checksum is right");
   }
   return out;

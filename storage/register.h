@@ -35,8 +35,45 @@ struct RegisterEntry {
   std::uint64_t revision = 0;    ///< the register's revision after the change that wrote the entry
   std::uint64_t expires_ms = 0;  ///< wall-clock milliseconds since 1970; 0 if it never expires
   BytesView value;
+  /// If this is not empty, all records whose sort keys begin with it expire with this record.
+  BytesView owns;
 
   bool operator==(const RegisterEntry&) const = default;
+};
+
+/// Names one state of a page of a large register. The version grows when the page changes.
+struct PageName {
+  std::uint64_t number = 0;
+  std::uint64_t version = 0;
+
+  constexpr auto operator<=>(const PageName&) const = default;
+};
+
+/// Leads to a page one level below, and sums up the records that lie under that page.
+struct PageLink {
+  /// No record under this link has a lower sort key. The first link of a page has no such bound.
+  BytesView from;
+  PageName page;
+  std::uint64_t records = 0;
+  std::uint64_t expires_ms = 0;  ///< when the first of the records expires; 0 if none does
+
+  bool operator==(const PageLink&) const = default;
+};
+
+/// A changed page that the register holds until most owners have stored it as a record of its own.
+struct HeldPage {
+  PageName page;
+  BytesView record;  ///< the page as it will be stored
+
+  bool operator==(const HeldPage&) const = default;
+};
+
+/// A page that is no longer used. It and the pages below it have yet to be erased.
+struct DroppedPage {
+  PageName page;
+  std::uint8_t height = 0;
+
+  bool operator==(const DroppedPage&) const = default;
 };
 
 /// The answer to a change. If the client sends the change again, it gets the same answer, and the
@@ -64,8 +101,9 @@ struct RegisterClient {
 };
 
 /// All records with one partition key in a linearizable bucket, and what an owner must remember
-/// about the votes on them (docs/architecture.md, Linearizable buckets). They are stored as one
-/// record, under the key with an empty sort key.
+/// about the votes on them (docs/architecture.md, Linearizable buckets). A register is stored under
+/// the key with an empty sort key. A large one is the root of a B-tree. Each other page of the tree
+/// is stored in the same format under page_key(), with page_ballot() in place of a ballot.
 struct Register {
   /// The highest ballot that the owner has promised. Empty (is_none()) unless that ballot is higher
   /// than the successor of `accepted`, which is promised in any case.
@@ -76,9 +114,33 @@ struct Register {
   std::uint64_t revision = 0;           ///< grows with each change
   std::vector<RegisterEntry> entries;   ///< ascending by sort key
   std::vector<RegisterClient> clients;  ///< ascending by id
+  /// The number of levels of pages below. Above 0, `links` takes the place of `entries`.
+  std::uint8_t height = 0;
+  std::vector<PageLink> links;
+  std::uint64_t page_counter = 0;  ///< the highest number or version that was given to a page
+  std::vector<HeldPage> held;      ///< ascending by number
+  std::vector<DroppedPage> dropped;
 
   bool operator==(const Register&) const = default;
 };
+
+/// Returns the stored key of a page of the register with this stored key.
+[[nodiscard]] Bytes page_key(BytesView key, std::uint64_t number);
+/// Returns what a page has as its accepted ballot. No configuration has the number 0, so owners do
+/// not vote on a page: they keep its highest version.
+[[nodiscard]] constexpr Ballot page_ballot(std::uint64_t version) {
+  return {.configuration = {}, .counter = version, .coordinator = {}};
+}
+[[nodiscard]] inline bool is_page(const Register& value) {
+  return !value.accepted.is_none() && value.accepted == page_ballot(value.accepted.counter);
+}
+
+/// Returns the number of records in a register or page, and in all pages below it.
+[[nodiscard]] std::uint64_t records_in(const Register& value);
+/// Returns when the first of these records expires, or 0 if none does.
+[[nodiscard]] std::uint64_t first_expiry_ms(const Register& value);
+/// Returns true if the register has expired records or unused pages. A round of votes removes them.
+[[nodiscard]] bool needs_tidying(const Register& value, std::uint64_t now_ms);
 
 /// Encodes a register as nodes store and send it: a record of kind 1 (docs/storage-formats.md).
 /// peek_digest() and digest_of_encoded() work on the result. The digest is a hash of `accepted`

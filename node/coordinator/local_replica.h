@@ -116,6 +116,9 @@ class LocalReplica {
                                                    Tag /*tag*/) {
     return fail(ErrorCode::refused, "this node keeps no registers");
   }
+  /// Returns the stored bytes of a page of a register, or empty bytes. The caller checks the page's
+  /// version, so the state of the copy does not matter.
+  [[nodiscard]] virtual Bytes stored_page(BytesView /*key*/) { return {}; }
   /// Reads a key from a copy that is not erased yet, although this node no longer owns the
   /// partition. This is needed for a put that began while this node was still an owner. The result
   /// has the generation of the last purge that was applied to this copy. So an owner that has

@@ -149,11 +149,10 @@ void Draft::remember(RequestId id, BytesView reply) {
 }
 
 Result<void> Draft::check_size() const {
-  if (bytes_ > limits::register_bytes || register_.entries.size() > limits::register_records) {
+  if (bytes_ > limits::register_bytes) {
     return fail(ErrorCode::too_large,
                 "the records of one partition key in a linearizable bucket may have " +
-                    std::to_string(limits::register_bytes) + " bytes and be " +
-                    std::to_string(limits::register_records) + " in number");
+                    std::to_string(limits::register_bytes) + " bytes");
   }
   return {};
 }

@@ -35,16 +35,34 @@ TEST_CASE("a register's bytes are golden, and are read back") {
                   "\x02\0\0\0\0\0\0\0\x09\0\0\0\0\0\0\0\x08\0\0\0\0\0\0\0"
                   "\xac\x02"  // revision
                   "\x02"      // number of records
-                  "\x00\xab\x02\x05\x03one"
+                  "\x00\xab\x02\x05\x03one\0"
                   "\x01"
-                  "b\xac\x02\x00\x03two"
+                  "b\xac\x02\x00\x03two\0"
                   "\x01"  // number of clients
                   "\x06\0\0\0\0\0\0\0\x01\x04"
                   "\x01"  // number of outcomes
-                  "\x02\xac\x02\x02ok",
-                  90));
+                  "\x02\xac\x02\x02ok"
+                  "\0\0\0\0\0",  // no pages
+                  97));
   CHECK(decode_register(key, bytes) == example());
   CHECK(is_register(bytes));
+}
+
+TEST_CASE("the bytes of a register with pages are golden, and are read back") {
+  const Register large{.height = 2,
+                       .links = {{.from = "k", .page = {3, 4}, .records = 5, .expires_ms = 6}},
+                       .page_counter = 9,
+                       .held = {{.page = {3, 4}, .record = "p"}},
+                       .dropped = {{.page = {7, 8}, .height = 1}}};
+  const Bytes bytes = encode_register(key, large);
+  CHECK(bytes.substr(7, bytes.size() - 15) ==
+        "\x02\x09"                   // height and page counter
+        "\x01\x03\x04\x01k\x05\x06"  // links
+        "\x01\x03\x04\x01p"          // held pages
+        "\x01\x07\x08\x01");         // dropped pages
+  CHECK(decode_register(key, bytes) == large);
+  CHECK(page_key("k", 258) == BytesView("k\0\0\0\0\0\0\x01\x02", 9));
+  CHECK_FALSE(decode_register(key, encode_register(key, {.height = 1})));
 }
 
 TEST_CASE("damaged registers and other records are refused") {
