@@ -1,6 +1,7 @@
 registers_lib = static_library('coterie_registers',
   'draft.cc', 'functions.cc', 'proposer.cc',
   'redis/bits.cc', 'redis/command.cc', 'redis/connection.cc', 'redis/hashes.cc', 'redis/keys.cc',
+  'redis/glob.cc',
   'redis/keyspace.cc', 'redis/lists.cc', 'redis/numbers.cc', 'redis/pubsub.cc', 'redis/reply.cc',
   'redis/request.cc', 'redis/run.cc', 'redis/scripts.cc', 'redis/server.cc', 'redis/sets.cc',
   'redis/sorted_sets.cc', 'redis/strings.cc', 'redis/transactions.cc',
