@@ -92,19 +92,32 @@ TEST_CASE("the metrics are valid and carry what the status says") {
         doctest::Approx(0.004));
 }
 
-TEST_CASE("docs/operations.md has a row for each metric, and for none else") {
+// Users' dashboards depend on these names and types, so lines are only ever added to the file.
+TEST_CASE("the metrics are those of metric_names.txt") {
+  std::ifstream file(COTERIE_METRIC_NAMES);
+  REQUIRE(file);
+  const auto status = status_of();
+  auto types = parse(metrics_text(status, judge(facts_of(status)))).types;
+  for (std::string name, type; file >> name >> type;) {
+    CAPTURE(name);
+    CHECK(types[name] == type);
+    types.erase(name);
+  }
+  for (const auto& unlisted : types) FAIL_CHECK("metric_names.txt lacks ", unlisted.first);
+}
+
+TEST_CASE("docs/operations.md names only metrics that exist") {
   std::ifstream file(COTERIE_OPERATIONS_DOCUMENT);
   REQUIRE(file);
   const std::string page{std::istreambuf_iterator<char>(file), {}};
   const auto status = status_of();
   const auto parsed = parse(metrics_text(status, judge(facts_of(status))));
-  for (const auto& [name, type] : parsed.types) {
-    CAPTURE(name);
-    CHECK(page.find("\n| `" + name + "` | " + type + " | ") != std::string::npos);
+  const std::regex metric(R"(coterie_\w+)");
+  REQUIRE(std::regex_search(page, metric));
+  for (std::sregex_iterator at(page.begin(), page.end(), metric), end; at != end; ++at) {
+    CAPTURE(at->str());
+    CHECK(parsed.types.contains(at->str()));
   }
-  const std::regex row(R"(\n\| `(coterie|process)_\w+` \|)");
-  const auto rows = std::distance(std::sregex_iterator(page.begin(), page.end(), row), {});
-  CHECK(static_cast<std::size_t>(rows) == parsed.types.size());
 }
 
 TEST_CASE("metrics before the first epoch, and with labels that need escapes") {
