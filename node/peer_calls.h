@@ -39,9 +39,16 @@ class PeerCalls {
   template <class Reply, class Message>
   [[nodiscard]] bool ask(NodeId to, const Message& message, Duration patience, Done<Reply> done,
                          std::uint64_t* bytes = nullptr) {
+    return ask_shard<Reply>(to, message.scope.partition, message, patience, std::move(done), bytes);
+  }
+  /// Like ask(), for a message without a scope. It goes to the shard that would hold `partition`.
+  template <class Reply, class Message>
+  [[nodiscard]] bool ask_shard(NodeId to, PartitionId partition, const Message& message,
+                               Duration patience, Done<Reply> done,
+                               std::uint64_t* bytes = nullptr) {
     Bytes frame = wire::encode(message, envelope(patience));
     const std::size_t frame_bytes = frame.size();
-    const bool is_sent = send(to, message.scope.partition, std::move(frame), patience,
+    const bool is_sent = send(to, partition, std::move(frame), patience,
                               [done = std::move(done), bytes](Answer answer) mutable {
                                 if (!answer)
                                   return done(std::unexpected(std::move(answer).error()));

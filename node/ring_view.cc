@@ -37,6 +37,7 @@ Bytes encode_meta(const MemberMeta& meta) {
   writer.varint(meta.weight);
   writer.sized(meta.build);
   writer.sized(meta.unsure);
+  if (meta.redis.port != 0) write_address(writer, meta.redis);
   return out;
 }
 
@@ -56,8 +57,9 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
   meta.zone = reader.sized();
   meta.weight = static_cast<std::uint32_t>(reader.varint());
   meta.build = reader.sized();
-  // Nodes with an older version do not send this field.
+  // Nodes with an older version do not send these fields.
   if (reader.left() > 0) meta.unsure = reader.sized();
+  if (reader.left() > 0) meta.redis = read_address(reader);
   // Later versions may add fields at the end. They are ignored.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
     return fail(ErrorCode::corrupt, "the gossip about a member is malformed");

@@ -28,6 +28,8 @@ struct MemberMeta {
   /// The partitions of which the member's copy counts towards no quorum, because the copy is
   /// damaged or being filled again. Encoded by mark_partitions().
   Bytes unsure;
+  /// Where Redis clients connect. The port is 0 if the member does not serve them.
+  Address redis = {};
 
   bool operator==(const MemberMeta&) const = default;
 };

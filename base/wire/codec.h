@@ -5,6 +5,7 @@
 #include "base/wire/messages_changes.h"
 #include "base/wire/messages_epochs.h"
 #include "base/wire/messages_marks.h"
+#include "base/wire/messages_redis.h"
 #include "base/wire/messages_registers.h"
 
 namespace coterie::wire {
@@ -48,6 +49,8 @@ struct Envelope {
 [[nodiscard]] Bytes encode(const PurgeRaiseReply& message, const Envelope& envelope);
 [[nodiscard]] Bytes encode(const PurgeApply& message, const Envelope& envelope);
 [[nodiscard]] Bytes encode(const PurgeApplyReply& message, const Envelope& envelope);
+[[nodiscard]] Bytes encode(const Broadcast& message, const Envelope& envelope);
+[[nodiscard]] Bytes encode(const BroadcastReply& message, const Envelope& envelope);
 [[nodiscard]] Bytes encode(const StreamOpen& message, const Envelope& envelope);
 [[nodiscard]] Bytes encode(const StreamOpenReply& message, const Envelope& envelope);
 [[nodiscard]] Bytes encode(const StreamBatch& message, const Envelope& envelope);
@@ -146,6 +149,10 @@ template <>
 [[nodiscard]] Result<PurgeApply> decode(BytesView body);
 template <>
 [[nodiscard]] Result<PurgeApplyReply> decode(BytesView body);
+template <>
+[[nodiscard]] Result<Broadcast> decode(BytesView body);
+template <>
+[[nodiscard]] Result<BroadcastReply> decode(BytesView body);
 template <>
 [[nodiscard]] Result<StreamOpen> decode(BytesView body);
 template <>

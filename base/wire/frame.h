@@ -76,6 +76,9 @@ enum class Kind : std::uint16_t {
   node_facts_reply = 77,
   life_mark = 78,
   life_mark_reply = 79,
+
+  broadcast = 80,
+  broadcast_reply = 81,
 };
 
 /// The header of every frame. It has these 24 bytes, little-endian:

@@ -16,6 +16,14 @@ namespace coterie::redis {
 /// The name of a command and its arguments, as the client sent them.
 using Words = std::span<const BytesView>;
 
+/// What the commands of one request leave behind, besides data and answers.
+struct Effects {
+  Bytes published;  ///< see Answer
+  std::uint64_t script_steps = 0;  ///< the work that scripts have done so far
+  /// If a command sets this, the whole request fails with this text and changes nothing.
+  std::string_view abort_reason;
+};
+
 /// What the function of a command works with.
 struct Invocation {
   Keyspace& data;
@@ -25,6 +33,8 @@ struct Invocation {
   /// A command that waits for data, such as BLPOP, sets this if there is none yet, and answers like
   /// a command whose time has passed. The caller may then execute it again later.
   bool must_wait = false;
+  bool is_whole_database = false;  ///< see Request
+  Effects* effects = nullptr;  ///< shared by the commands of a request
 
   /// Opens a collection. If the key holds something else, writes an error and returns nullopt.
   [[nodiscard]] std::optional<Elements> open(BytesView key, Type type);

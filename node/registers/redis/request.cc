@@ -10,6 +10,7 @@ namespace {
 constexpr std::uint8_t format = 1;
 constexpr std::uint8_t transaction_bit = 1;
 constexpr std::uint8_t only_reads_bit = 2;
+constexpr std::uint8_t whole_database_bit = 4;
 
 }  // namespace
 
@@ -19,7 +20,8 @@ Bytes encode(const Request& request) {
   writer.u8(format);
   writer.u8(std::to_underlying(request.version));
   writer.u8(static_cast<std::uint8_t>((request.is_transaction ? transaction_bit : 0) |
-                                      (request.only_reads ? only_reads_bit : 0)));
+                                      (request.only_reads ? only_reads_bit : 0) |
+                                      (request.is_whole_database ? whole_database_bit : 0)));
   writer.u64(request.seed);
   writer.varint(request.watched.size());
   for (const auto& watched : request.watched) {
@@ -43,6 +45,7 @@ Result<Request> decode_request(BytesView bytes) {
   out.version = static_cast<Version>(version);
   out.is_transaction = (bits & transaction_bit) != 0;
   out.only_reads = (bits & only_reads_bit) != 0;
+  out.is_whole_database = (bits & whole_database_bit) != 0;
   out.seed = reader.u64();
   for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
     const BytesView key = reader.sized();

@@ -23,6 +23,9 @@ struct Request {
   bool is_transaction = false;
   /// True if no command changes data.
   bool only_reads = false;
+  /// True if commands may take the register for the whole database, as in an atomic one. Otherwise
+  /// scripts may only use keys with one hash tag, and commands such as DBSIZE are refused.
+  bool is_whole_database = false;
   std::uint64_t seed = 0;  ///< for commands that choose at random
   std::vector<Watched> watched;
   std::vector<std::vector<BytesView>> commands;

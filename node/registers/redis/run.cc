@@ -40,7 +40,11 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
   } else {
     if (request->is_transaction) reply.array(request->commands.size());
     for (const auto& words : request->commands) {
-      Invocation call{.data = data, .words = words, .reply = reply, .random = random};
+      Invocation call{.data = data,
+                      .words = words,
+                      .reply = reply,
+                      .random = random,
+                      .is_whole_database = request->is_whole_database};
       execute(*request, call);
       must_wait = call.must_wait && !request->is_transaction;
     }

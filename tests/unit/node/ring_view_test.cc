@@ -41,9 +41,11 @@ TEST_CASE("a truncated or foreign meta is refused") {
 }
 
 TEST_CASE("what a later build adds behind is passed over") {
-  const auto decoded = decode_meta(encode_meta(sample) + "more");
+  MemberMeta full = sample;
+  full.redis = {.host = "127.0.0.1", .port = 6379};
+  const auto decoded = decode_meta(encode_meta(full) + "more");
   REQUIRE(decoded);
-  CHECK(*decoded == sample);
+  CHECK(*decoded == full);
 }
 
 TEST_CASE("copies that count to no quorum are known by their nodes") {

@@ -154,6 +154,12 @@ void add_registers(std::vector<SampleFrame>& out) {
               envelope)});
 }
 
+void add_broadcasts(std::vector<SampleFrame>& out) {
+  out.push_back({"broadcast", encode(Broadcast{.words = {"news", "hello"}}, envelope)});
+  out.push_back({"broadcast_reply",
+                 encode(BroadcastReply{.counts = {{.name = "news", .count = 2}}}, envelope)});
+}
+
 void add_replica(std::vector<SampleFrame>& out) {
   out.push_back({"replica_write", encode(ReplicaWrite{.scope = scope,
                                                       .key = stored_key,
@@ -411,6 +417,7 @@ std::vector<SampleFrame> sample_frames() {
   add_ring(out);
   add_registers(out);
   add_replica(out);
+  add_broadcasts(out);
   add_trees(out);
   add_purge(out);
   add_changes(out);

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "base/bytes.h"
+
+/// Messages between nodes that serve the Redis protocol.
+namespace coterie::wire {
+
+/// Tells or asks all shards of a node something about channels or scripts. Older nodes do not know
+/// this message, so send it only to a node that announces a Redis address.
+struct Broadcast {
+  enum class Topic : std::uint8_t {
+    publish = 1,        ///< the words are a channel and a message
+    channels = 2,       ///< asks for the channels with subscribers; a word is a pattern for them
+    subscribers = 3,    ///< asks how many subscribers the channels in the words have
+    patterns = 4,       ///< asks for the patterns with subscribers
+    keep_script = 5,    ///< the word is a script
+    forget_scripts = 6  ///< has no words
+  };
+  /// The most words of a broadcast, and the most counts of its reply.
+  static constexpr std::size_t entries_most = 65536;
+
+  Topic topic = Topic::publish;  ///< a receiver answers an unknown topic without counts
+  std::vector<BytesView> words;
+};
+
+struct BroadcastReply {
+  struct Count {
+    BytesView name;
+    std::uint64_t count = 0;
+  };
+  std::vector<Count> counts;
+};
+
+}  // namespace coterie::wire
