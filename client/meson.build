@@ -18,7 +18,7 @@ coterie_dep = declare_dependency(link_with: libcoterie, sources: public_headers,
 meson.override_dependency('coterie', coterie_dep)
 
 if not meson.is_subproject()
-  # The example of docs/sdk.md, built as users build it. tests/process runs it against real nodes.
+  # The example of the SDK, built as users build it. tests/process runs it against real nodes.
   client_example = executable('coterie-example', 'example.cc',
     implicit_include_directories: false, dependencies: coterie_dep)
   # The example of docs/coordination.md.

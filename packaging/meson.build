@@ -1,4 +1,4 @@
-# For programs that use the client library: headers, and what tells pkg-config and CMake where it is.
+# The headers of the client library, and the files by which pkg-config and CMake find it.
 includedir = get_option('prefix') / get_option('includedir')
 meson.add_install_script(public_headers_script, meson.project_source_root(), includedir / 'coterie',
   install_tag: 'devel')
@@ -43,6 +43,8 @@ endforeach
 install_man(man_pages)
 documents = get_option('datadir') / 'doc/coterie'
 install_data('../README.md', '../CONTRIBUTING.md', '../LICENSE', install_dir: documents)
+install_data('../client/example.cc', install_dir: documents / 'client')
+install_data('../base/wire/messages.fbs', install_dir: documents / 'base/wire')
 install_subdir('../docs', install_dir: documents, exclude_directories: ['man'])
 install_data('../configs/one.toml', '../configs/two.toml', '../configs/three.toml',
   '../configs/four.toml',

@@ -127,7 +127,9 @@ class Sdk(unittest.TestCase):
     def test_the_programs_of_the_documentation_compile(self):
         with open(os.path.join(SOURCE, "docs/sdk.md"), encoding="utf-8") as page:
             programs = re.findall(r"^```cpp\n(.*?)^```", page.read(), re.M | re.S)
-        self.assertEqual(len(programs), 2)
+        self.assertEqual(len(programs), 1)
+        with open(os.path.join(SOURCE, "client/example.cc"), encoding="utf-8") as example:
+            programs.append(example.read())
         for program in programs:
             root = self.directory({"program.cc": program})
             run([*self.compiler, *self.sanitizers, "-std=c++23", *STRICT, "program.cc",

@@ -13,13 +13,6 @@ std::string content(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("the example of docs/sdk.md is the program that is compiled and run") {
-  const std::string program = content("client/example.cc");
-  const std::string page = content("docs/sdk.md");
-  REQUIRE(program.size() > 1000);
-  CHECK(page.find("```cpp\n" + program + "```\n") != std::string::npos);
-}
-
 TEST_CASE("the parts of docs/coordination.md are the program that is compiled and run") {
   const std::string page = content("docs/coordination.md");
   const std::string begin = "```cpp\n";
