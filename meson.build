@@ -9,7 +9,7 @@ project('coterie', 'cpp',
     'werror=true',
     'b_lundef=false',        # clang's sanitizers leave symbols to their runtime
     'default_library=static',
-    # Eight files are compiled as one, which takes half of the time. Who works on a file: -Dunity=off.
+    # Eight files are compiled as one, which takes half of the time. -Dunity=off compiles each alone.
     'unity=on',
     'unity_size=8',
   ])
@@ -19,24 +19,24 @@ add_project_arguments('-std=c++23', language: 'cpp')
 add_project_arguments(cpp.get_supported_arguments(
   '-Wconversion', '-Wsign-conversion', '-Wnon-virtual-dtor', '-Wold-style-cast',
   '-Woverloaded-virtual', '-Wimplicit-fallthrough', '-Wextra-semi', '-Wunused',
-  # designated initializers name what differs from the default
+  # Designated initializers name only the fields that differ from their default.
   '-Wno-missing-field-initializers',
   # g++ 12 sees overlaps in std::string's operator+ that are not there (GCC bug 105651)
   '-Wno-restrict',
 ), language: 'cpp')
-# In a unit a name that hides another file's is no fault. g++ takes each file for a header there, and sees
-# more of std::expected than its version 12 understands.
+# In a unity build, a name may hide one of another file. g++ 12 also treats each file as a header there,
+# and gives false warnings about std::expected.
 add_project_arguments(cpp.get_supported_arguments(get_option('unity') == 'off' ? ['-Wshadow'] :
   ['-Wshadow=local', '-Wno-subobject-linkage', '-Wno-maybe-uninitialized']), language: 'cpp')
 if cpp.get_id() == 'clang'
-  # clang 19 blames whoever calls std::stable_sort for what libstdc++ 12 does in it
+  # clang 19 warns at each call of std::stable_sort, because libstdc++ 12 uses a deprecated function in it.
   add_project_arguments('-Wno-deprecated-declarations', language: 'cpp')
 endif
 if meson.is_subproject()
   # Our warnings must neither fill nor stop the build of another project.
   add_project_arguments('-w', language: 'cpp')
 endif
-# For rooms of which fuzz targets are made: it takes a tenth of their compile time, and they run slower.
+# Only rooms with fuzz targets get this flag, because it slows their compilation and their code.
 fuzz_args = get_option('fuzz') ? ['-fsanitize=fuzzer-no-link'] : []
 if get_option('fuzz')
   add_project_link_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
@@ -49,18 +49,18 @@ xxhash = dependency('libxxhash', include_type: 'system')
 
 root = include_directories('.')
 
-# For rooms that libcoterie takes whole: one unit each, since Meson 1.0.1 looks for one more where files fill
-# the last.
+# Each room of libcoterie is compiled as one unit. If the files of a room exactly fill their last unit,
+# Meson 1.0.1 looks for a further object file that does not exist.
 one_unit = ['unity_size=1000']
 if meson.is_subproject()
   one_unit += 'unity=on'
 endif
 
-# Rooms, bottom first: each may use only what stands above it here.
+# Each room may use only the rooms that are listed before it.
 subdir('base')
 subdir('ring')
 subdir('client')
-# Another project takes the client library, and builds and installs nothing else of this one.
+# As a subproject, Coterie builds and installs only the client library.
 if meson.is_subproject()
   subdir_done()
 endif
@@ -72,12 +72,12 @@ jemalloc = dependency('jemalloc',
 spdlog = dependency('spdlog', include_type: 'system')
 # Debian's doctest is one header without a pkg-config file.
 cpp.has_header('doctest/doctest.h', required: true)
-# Assertions are one call each, which takes less to compile (7 % of four files); one in which something is thrown
-# ends its test case.
+# This makes each assertion one call, which compiles about 7 % faster. An exception in an assertion then
+# ends the test case.
 doctest = declare_dependency(compile_args: '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS')
 
-# Rooms that only people wait for, full of templates of libraries: they would take longer to optimize
-# than they ever run, most of all in a sanitizer's build.
+# Tools and the admin door are optimized less. They use many templates of libraries, which take long to
+# optimize, and their speed does not matter.
 unhurried = []
 if get_option('b_sanitize') != 'none'
   unhurried = ['optimization=0']

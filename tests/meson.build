@@ -1,6 +1,6 @@
-# Compiling the tests' own code takes longer than running it: it is optimized less than what it tests.
+# Compiling the tests' own code takes longer than running it, so it is optimized less than the product.
 test_args = []
-# Tests look at bytes through the rooms' code.
+# Tests need no alignment checks, because they read raw bytes only through the product's code.
 if get_option('b_sanitize').contains('undefined')
   test_args += '-fno-sanitize=alignment'
 endif
@@ -9,11 +9,11 @@ if get_option('optimization') in ['2', '3']
   unit_options += 'optimization=' + (get_option('b_sanitize') == 'none' ? '1' : '0')
 endif
 
-# For planted bugs: the file with the bug stands before the library's, which a unit has in one object with
-# others. Of what is defined twice the linker takes the first.
+# A file with a planted bug defines the same functions as the library. This flag lets the linker take the
+# first definition, which is the one with the bug.
 first_wins = ['-Wl,--allow-multiple-definition']
 
-# One doctest program a room, all with the same main.
+# Each room has one doctest program. All share this main.
 unit_main = declare_dependency(
   link_with: static_library('unit_main', 'unit/main.cc', implicit_include_directories: false,
     override_options: unit_options, dependencies: doctest, include_directories: root),

@@ -22,8 +22,8 @@ test('process completions', find_program('python3'),
   depends: [coterie_node, coterie_tool, cluster_admin, coterie_bench],
   suite: 'process', timeout: 300)
 
-# Those in namespaces of their own need no port and run beside one of the others. The suite tsan is what
-# ./check also runs under the thread sanitizer, and the suite alone what it runs beside nothing else.
+# Tests in their own network namespaces need no free ports, so they run beside another test. ./check also
+# runs the suite `tsan` under the thread sanitizer. Nothing else runs beside the suite `alone`.
 foreach name, suites : {
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],

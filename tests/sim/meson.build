@@ -111,7 +111,7 @@ test('sim changes', sim_changes,
 test('sim changes beside', sim_changes,
   args: ['--beside', '--first', '901', '--seeds', '100', '--small', '8'],
   suite: 'sim', timeout: 300)
-# What was known of missed writes outlives the owners who knew it.
+# Missed writes must be repaired even if the owners that kept their hints have left.
 sim_departures = executable('sim_departures', 'departures_main.cc', override_options: 'unity=off',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env])
 test('sim departures', sim_departures, args: ['--seeds', '40', '--small', '3'],

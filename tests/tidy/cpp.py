@@ -1,4 +1,4 @@
-"""Just enough reading of C++ to measure it; not a parser."""
+"""Reads C++ just well enough to measure it. This is not a parser."""
 
 import re
 
@@ -11,7 +11,7 @@ TOKEN = re.compile(
     re.S)
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^>"]+)[>"]', re.M)
 DIRECTIVE = re.compile(r"^[ \t]*#(?:[^\n]*\\\n)*[^\n]*", re.M)
-# What stands before the brace of a member in a constructor's list, as in `: a_(1), b_{`.
+# Matches the text before the brace of a member in a constructor's list, as in `: a_(1), b_{`.
 INITIALIZER = re.compile(r"\)[^;]*?(?<!:):(?!:)[^;]*[\w>]$", re.S)
 PART_OF_HEAD = object()
 # A class's own data, which ends in an underscore.
@@ -82,7 +82,7 @@ def is_within_head(head):
 
 
 def is_scope(head):
-    """Namespaces, types and linkage blocks hold functions; they are none."""
+    """Whether this text opens a namespace, a type or a linkage block, and not a function."""
     head = re.sub(r"\[\[.*?\]\]|alignas\s*\([^)]*\)", "", head, flags=re.S).strip()
     head = re.sub(r"^(?:public|private|protected)\s*:\s*", "", head)
     if head.startswith(("namespace", "inline namespace")) or re.fullmatch(r'extern\s+"\s*"', head):

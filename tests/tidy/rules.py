@@ -157,7 +157,7 @@ def declared_after(code, at):
 
 
 def closing(code, at):
-    """Behind the > that ends a template argument list which is open at this place."""
+    """Returns the position after the > that closes the open list of template arguments."""
     depth = 1
     while at < len(code) and depth > 0:
         depth += {"<": 1, ">": -1}.get(code[at], 0)
@@ -190,7 +190,7 @@ def files_are_small(tree):
 
 @rule
 def lines_fit(tree):
-    """What clang-format does not look at."""
+    """Checks the files that clang-format does not format."""
     for file in tree.files:
         if not (file.is_script or file.path.endswith(".py")):
             continue
@@ -275,7 +275,7 @@ def check_instead_of_assert(tree):
             yield f"{where}: check() of base/check.h stays on in every build; assert does not"
 
 
-# Written so that this file does not trip over itself.
+# These patterns are written so that they do not match this file.
 UNFINISHED = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 ELSEWHERE = re.compile(
     r"(?<![\w&/#(])#\d{1,5}\b(?![-\w])" r"|\b[Ii]ssues? #?\d+\b" r"|(?<![\w.-])/wo" r"rk/"

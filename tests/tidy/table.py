@@ -24,7 +24,7 @@ ARROWS = {
               "node/transfer", "client"),
 }
 
-# Of a room that is only partly open: the headers that these rooms may include.
+# (room, other room) -> the only headers of the other room that the room may include.
 ONLY_HEADERS = {
     ("node/coordinator", "storage"): ("key.h", "record.h", "register.h", "versions.h", "tree.h"),
     ("node/replica", "storage"): ("key.h", "record.h", "register.h", "version_vector.h",
@@ -37,7 +37,7 @@ TEST_ROOM = "tests"
 
 # Decisions only: no clock, socket, thread, file or random device, and no unordered iteration.
 PURE_ROOMS = ("ring", "gossip", "node/coordinator", "node/replica", "node/registers")
-# The pure files of a room that also performs.
+# The pure files of rooms that also do I/O.
 PURE_FILES = ("storage/key", "storage/record", "storage/versions", "storage/tree",
               "node/transfer/purge_round")
 

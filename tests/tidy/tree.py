@@ -66,7 +66,7 @@ def above(path):
 
 
 def of_repository():
-    """What is tracked or about to be, and still there."""
+    """Reads the existing files that git tracks or could add."""
     listed = subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
                             check=True, stdout=subprocess.PIPE).stdout
     files, others = [], []
