@@ -44,19 +44,6 @@ std::vector<wire::RangePiece> pieces_of(const std::vector<RangeContents::Entry>&
   return out;
 }
 
-bool ComparisonAnswers::takes(wire::Kind kind) {
-  switch (kind) {
-    case wire::Kind::tree_roots:
-    case wire::Kind::tree_cells:
-    case wire::Kind::range_digests:
-    case wire::Kind::range_pieces:
-    case wire::Kind::replica_records:
-      return true;
-    default:
-      return false;
-  }
-}
-
 template <class Message>
 Result<Bytes> ComparisonAnswers::decoded(BytesView body, const wire::Envelope& to) {
   const auto message = wire::decode<Message>(body);

@@ -19,13 +19,10 @@ class ComparisonAnswers {
  public:
   ComparisonAnswers(const Store& store, RepairedCopies& copies) : store_(store), copies_(copies) {}
 
-  /// Returns true for the kinds of questions that this class answers: tree_roots, tree_cells,
-  /// range_digests, range_pieces and replica_records.
-  [[nodiscard]] static bool takes(wire::Kind kind);
-  /// Returns the reply to a question of one of these kinds. The reply may contain the newest data
-  /// in the store, so it must not be sent before that is durable. Errors: those of decoding;
-  /// not_owner, stale_configuration, unsure (this node does not know the configuration yet); those
-  /// of the store.
+  /// Returns the reply to tree_roots, tree_cells, range_digests, range_pieces or replica_records.
+  /// The reply may contain the newest data in the store, so it must not be sent before that is
+  /// durable. Errors: those of decoding; not_owner, stale_configuration, unsure (this node does not
+  /// know the configuration yet); those of the store.
   [[nodiscard]] Result<Bytes> answer(wire::Kind kind, BytesView body,
                                      const wire::Envelope& envelope);
 

@@ -25,10 +25,6 @@ std::string lacking(const transition::Configuration& now) {
 
 }  // namespace
 
-bool StreamSource::takes(wire::Kind kind) {
-  return kind == wire::Kind::stream_open || kind == wire::Kind::stream_batch;
-}
-
 /// Call this with each new epoch. It ends the sessions whose change is not in the stage `open` any
 /// more.
 void StreamSource::on_epoch(std::shared_ptr<const Epoch> epoch) {

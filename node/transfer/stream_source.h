@@ -42,9 +42,7 @@ class StreamSource {
 
   void on_epoch(std::shared_ptr<const Epoch> epoch);
 
-  /// Returns true for the kinds of questions that this class answers: stream_open and stream_batch.
-  [[nodiscard]] static bool takes(wire::Kind kind);
-  /// Returns the reply to a question of one of these kinds. The reply may contain the newest data
+  /// Returns the reply to stream_open or stream_batch. The reply may contain the newest data
   /// in the store, so it must not be sent before that is durable. Errors: those of decoding;
   /// not_owner; stale_configuration; unsure (this copy may lack data, or does not know the
   /// configuration yet); refused (the session has ended, or there is nothing to stream); those of
