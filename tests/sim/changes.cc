@@ -127,8 +127,8 @@ void Changes::write() {
   // Any member may be restored later, even a voter, but not the node that leaves.
   auto all = members();
   std::erase(all, leaver_);
-  forgetful_ = all[static_cast<std::size_t>(random_.below(all.size()))];
-  copy_ = forgetful_->copy();
+  forgetful_.node = all[static_cast<std::size_t>(random_.below(all.size()))];
+  forgetful_.copy = forgetful_.node->copy();
 }
 
 void Changes::issue(OperationKind kind, KeyIndex key, SimNode& node) {
@@ -163,7 +163,7 @@ void Changes::trouble(Duration time) {
     // The change usually makes its steps in the first moments, so the test looks more often then.
     const bool is_early = world.now() < begin + early;
     if (has_crashes && random_.chance(is_early ? 0.05 : 0.15)) crash_some();
-    if (copy_ && random_.chance(0.1)) make_forget();
+    if (forgetful_.copy && random_.chance(0.1)) make_forget();
     if (has_people && random_.chance(is_early ? 0.15 : 0.2)) interfere();
     const bool is_short = is_early || random_.chance(0.5);
     run_for(is_short ? draw(random_, 1ms, is_early ? 10ms : 100ms) : draw(random_, 100ms, 2s));
@@ -295,13 +295,13 @@ void Changes::come_back() {
 
 /// Waits until the node that had lost data has complete copies again.
 void Changes::refill() {
-  if (forgetful_ == nullptr || forgetful_->begun_anew() == 0 || bad_) return;
+  if (forgetful_.node == nullptr || forgetful_.node->begun_anew() == 0 || bad_) return;
   const auto is_full = [this] {
-    return std::ranges::all_of(watch_.newest()->partitions_of(forgetful_->id()),
-                               [this](PartitionId p) { return forgetful_->is_sure(p); });
+    return std::ranges::all_of(watch_.newest()->partitions_of(forgetful_.node->id()),
+                               [this](PartitionId p) { return forgetful_.node->is_sure(p); });
   };
-  if (!run_until([&] { return forgetful_->is_ready() && is_full(); }, change_bound) && !bad_) {
-    bad_ = {"progress", forgetful_->name() + " is not filled again"};
+  if (!run_until([&] { return forgetful_.node->is_ready() && is_full(); }, change_bound) && !bad_) {
+    bad_ = {"progress", forgetful_.node->name() + " is not filled again"};
   }
   ++tally_["filled again"];
 }

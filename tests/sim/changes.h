@@ -105,13 +105,16 @@ class Changes {
   SimNode* leaver_ = nullptr;    // the node that the change takes out, or null
   NodeId leaver_id_;             // stays the same if the node is wiped and gets a new id
   SimNode* newcomer_ = nullptr;  // the node that the change adds, or null
-  // The node that loses data: it gets an old data directory or an empty one.
-  SimNode* forgetful_ = nullptr;
-  bool is_dead_ = false;  // the leaver has crashed for good
-  std::optional<SimNode::Copy> copy_;
-  // The node has run again since `copy_` was made, and the other nodes know that.
-  bool is_copy_old_ = false;
-  bool is_put_back_ = false;
+  bool is_dead_ = false;         // the leaver has crashed for good
+  /// The node that loses data: it gets an old data directory or an empty one.
+  struct Forgetful {
+    SimNode* node = nullptr;
+    std::optional<SimNode::Copy> copy;
+    // The node has run again since `copy` was made, and the other nodes know that.
+    bool is_copy_old = false;
+    bool is_put_back = false;
+  };
+  Forgetful forgetful_;
   /// What was last seen of the node that must not serve.
   struct Banned {
     // The time since which it has been serving requests, although another node knows that it must

@@ -120,19 +120,20 @@ void Changes::look_closely() {
 /// Returns whether a node must not serve: it has an old data directory, or a change under way
 /// removes it as dead.
 bool Changes::must_not_serve(const SimNode& node) const {
-  if (&node == forgetful_) return is_put_back_ && node.begun_anew() == 0;
+  if (&node == forgetful_.node) return forgetful_.is_put_back && node.begun_anew() == 0;
   return is_dead_ && &node == leaver_ && watch_.newest() != nullptr &&
          transition::is_removed(*watch_.newest(), leaver_id_);
 }
 
 /// Reports a violation if a node serves for too long, although another node knows that it must not.
 void Changes::look_at_banned() {
-  const bool answers = forgetful_ != nullptr && forgetful_->answers_though_restored();
+  const bool answers = forgetful_.node != nullptr && forgetful_.node->answers_though_restored();
   if (answers && banned_.answers) {
-    bad_ = {"who knows that it was restored drops all requests", forgetful_->name() + " does not"};
+    bad_ = {"who knows that it was restored drops all requests",
+            forgetful_.node->name() + " does not"};
   }
   banned_.answers = answers;
-  const SimNode* one = forgetful_ == nullptr ? leaver_ : forgetful_;
+  const SimNode* one = forgetful_.node == nullptr ? leaver_ : forgetful_.node;
   if (one == nullptr || !must_not_serve(*one) || !one->is_ready()) {
     banned_.serving_since.reset();
     return;
@@ -140,7 +141,7 @@ void Changes::look_at_banned() {
   const Instant now = cluster_.world().now();
   const auto knows = [this, one](const SimNode* node) {
     return node != one && node->is_ready() &&
-           (one == forgetful_ || transition::is_removed(*node->view()->epoch, leaver_id_));
+           (one == forgetful_.node || transition::is_removed(*node->view()->epoch, leaver_id_));
   };
   if (!banned_.serving_since || std::ranges::none_of(members(), knows)) banned_.serving_since = now;
   if (now < *banned_.serving_since + serves_most) return;

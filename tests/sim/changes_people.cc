@@ -56,25 +56,26 @@ void Changes::make_forget() {
   const bool are_all_up =
       std::ranges::all_of(all, [](const SimNode* node) { return node->is_ready(); });
   if (!are_all_up) return;
-  if (!std::exchange(is_copy_old_, true)) {
-    crash(*forgetful_);
-    start(*forgetful_);
+  if (!std::exchange(forgetful_.is_copy_old, true)) {
+    crash(*forgetful_.node);
+    start(*forgetful_.node);
     return;
   }
-  crash(*forgetful_);
+  crash(*forgetful_.node);
   note_damage();
-  const auto copy = *std::exchange(copy_, std::nullopt);
-  const bool is_voter = std::ranges::count(watch_.newest()->voters(), forgetful_->id()) != 0;
+  const auto copy = *std::exchange(forgetful_.copy, std::nullopt);
+  const bool is_voter = std::ranges::count(watch_.newest()->voters(), forgetful_.node->id()) != 0;
   if (is_voter) ++tally_["voters that forget"];
   if (random_.chance(0.5)) {
-    tell(forgetful_->name() + " gets its old data directory");
-    forgetful_->restore(copy);
-    is_put_back_ = true;
+    tell(forgetful_.node->name() + " gets its old data directory");
+    forgetful_.node->restore(copy);
+    forgetful_.is_put_back = true;
     ++tally_["restored"];
   } else {
-    tell(forgetful_->name() + " loses its data directory, and begins anew");
+    tell(forgetful_.node->name() + " loses its data directory, and begins anew");
     ++tally_["wiped and begun anew"];
-    if (!forgetful_->begin_anew(forgetful_->id())) bad_ = {"progress", "it does not begin anew"};
+    if (!forgetful_.node->begin_anew(forgetful_.node->id()))
+      bad_ = {"progress", "it does not begin anew"};
   }
 }
 

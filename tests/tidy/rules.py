@@ -233,7 +233,7 @@ def classes_have_few_members(tree):
         if not file.is_cpp:
             continue
         for line, name, members in cpp.classes(file.code):
-            most = table.MANY_MEMBERS.get(name, table.CLASS_MEMBERS)
+            most = table.CLASS_MEMBERS
             if members > most:
                 yield f"{file.path}:{line}: {name} has {members} members; {most} is the most: " \
                       "split it by job"

@@ -53,12 +53,6 @@ LONG_FILES = {
     "base/wire/messages.fbs": "one schema has all frames, with a few lines for each",
 }
 
-# Class -> how many members it may have. Each of these does several jobs and is to be split. None
-# may grow, and none may be added.
-MANY_MEMBERS = {
-    "Changes": 26,
-}
-
 # Parsing these costs seconds: they stay out of headers.
 HEAVY_HEADERS = ("CLI/", "nlohmann/", "toml++/", "spdlog/", "httplib.h", "flatbuffers/")
 # Header -> why it has to include a heavy one.
