@@ -17,6 +17,12 @@ RestsOn rests_on(const replica::PartitionCopy& copy, LogPosition position) {
   return {.position = position, .generation = copy.generation(), .purged = copy.purged()};
 }
 
+/// A register that holds only a promise is untidy too, because no purge erases it.
+bool is_untidy(const Register& value, WallTime now) {
+  const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
+  return !is_page(value) && (value.accepted.is_none() || needs_tidying(value, now_ms));
+}
+
 }  // namespace
 
 Result<RestsOn> CopyPurges::raise(const wire::PurgeRaise& message) {
@@ -54,6 +60,7 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
       const auto what =
           contents && digest != 0 ? replica::purgeable(*contents, next, now) : std::nullopt;
       if (what) out.listing.entries.push_back({.key = Bytes(key), .digest = digest, .what = *what});
+      if (contents && is_untidy(*contents, now)) out.untidy.emplace_back(key);
       return true;
     }
     const auto record = decode_record(key, value);

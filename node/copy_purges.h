@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "base/error.h"
 #include "base/instant.h"
@@ -30,6 +31,8 @@ class CopyPurges {
   struct Listed {
     transfer::PurgeListing listing;
     RestsOn rests;
+    /// The keys of registers that hold something which only a round of votes can remove.
+    std::vector<Bytes> untidy;
   };
   /// Lists records that may be purged. Damaged records are left out, because their content is
   /// unknown.

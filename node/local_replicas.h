@@ -76,6 +76,7 @@ class LocalReplicas final : public coordinator::LocalReplica {
                                                         coordinator::Tag tag) override {
     return registers_.accept(wire::ReplicaWrite{.scope = scope, .key = key, .record = record}, tag);
   }
+  [[nodiscard]] Bytes stored_page(BytesView key) override { return registers_.stored_page(key); }
   void heard_of_purge(PartitionId partition, Generation purged) override {
     of(partition).heard_of_purge(partition, purged);
   }

@@ -69,6 +69,7 @@ void PurgePerformer::list_here(PartitionId partition, BytesView from,
   const wire::PurgeList message{.scope = scope(partition, {}), .from = from};
   auto found = parts_.purges.list(message, parts_.clock.wall_now());
   if (!found) return done(std::unexpected(found.error()));
+  for (const Bytes& key : found->untidy) parts_.settle(partition, key);
   parts_.gate.call(found->rests.position,
                    [listing = std::move(found->listing), done = std::move(done)]() mutable {
                      done(std::move(listing));

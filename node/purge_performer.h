@@ -23,6 +23,8 @@ class PurgePerformer final : public transfer::PurgePort {
     DurableGate& gate;
     PeerCalls& calls;
     ParkedFrames& parked;
+    /// Begins a round of votes on a register, which also removes its expired records.
+    std::function<void(PartitionId, BytesView key)> settle;
   };
 
   explicit PurgePerformer(const Parts& parts) : parts_(parts) {}

@@ -80,6 +80,11 @@ Result<coordinator::LocalMerged> RegisterCopies::accept(const wire::ReplicaWrite
       .is_durable = gate_.durable_or_vote(accepted->position, Durability::commit, tag)};
 }
 
+Bytes RegisterCopies::stored_page(BytesView key) {
+  const auto stored = store_.read(Space::records, key);
+  return stored && stored->value ? Bytes(*stored->value) : Bytes();
+}
+
 Result<LogPosition> RegisterCopies::append(BytesView key, Bytes record, std::uint64_t old_hash,
                                            std::uint64_t new_hash) {
   const auto stored = store_.read(Space::records, key);

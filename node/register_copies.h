@@ -30,6 +30,9 @@ class RegisterCopies {
   /// replica::take_register(), of replica::check_scope() and of the store.
   [[nodiscard]] Result<RestsOn> accept(const wire::ReplicaWrite& message);
 
+  /// See coordinator::LocalReplica::stored_page().
+  [[nodiscard]] Bytes stored_page(BytesView key);
+
   /// `handler` is called whenever a coordinator has changed a register here.
   void set_change_handler(std::function<void(BytesView key)> handler) {
     on_changed_ = std::move(handler);

@@ -1,6 +1,7 @@
 #include "node/coordinator/applies.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/hash.h"
@@ -30,6 +31,10 @@ Result<const registers::Function*> function_of(const wire::Apply& apply) {
     return fail(ErrorCode::unsupported_version,
                 "this node has no function \"" + Bytes(apply.function) + '"');
   }
+  if (apply.key.partition_key.size() > limits::register_key_bytes) {
+    return fail(ErrorCode::too_large, "a partition key of a linearizable bucket may have at most " +
+                                          std::to_string(limits::register_key_bytes) + " bytes");
+  }
   const bool only_reads = function->only_reads(apply.arguments);
   if (!only_reads && apply.id.is_zero()) {
     return fail(ErrorCode::invalid_argument, "a call that may change something needs an id");
@@ -40,6 +45,16 @@ Result<const registers::Function*> function_of(const wire::Apply& apply) {
                 "the first try is too long ago to say whether it was executed");
   }
   return function;
+}
+
+wire::RegisterPrepare prepare_of(const wire::ReplicaScope& scope, BytesView key,
+                                 const registers::Orders& orders) {
+  return {
+      .scope = scope, .key = key, .attempt = {orders.ballot.counter, orders.ballot.coordinator}};
+}
+
+BytesView record_of(const registers::Orders& orders, std::size_t page) {
+  return orders.pages.empty() ? orders.record : orders.pages[page].record;
 }
 
 }  // namespace
@@ -80,17 +95,17 @@ void Applies::start(const Start& start, const Now& now) {
 void Applies::add(PartitionId partition, BytesView key, Waiting waiting, registers::Call call,
                   const Now& now) {
   const std::uint64_t id = activate(partition, key);
+  ++(waiting.client ? calls_ : repairs_);
   if (id == 0) {
-    return refuse(waiting.client, {.code = ErrorCode::overloaded,
-                                   .message = "too many partition keys are in use at once",
-                                   .retry_after_ms = 10});
+    return end(waiting, {.code = ErrorCode::overloaded,
+                         .message = "too many partition keys are in use at once",
+                         .retry_after_ms = 10});
   }
   Active& active = *actives_.find(id);
   waiting.request = call.request = next_request_++;
   parts_.timers.add(waiting.deadline,
                     make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::deadline}));
   active.calls.push_back(std::move(waiting));
-  ++calls_;
   active.proposer.add(std::move(call));
   if (active.asked == Ask::nothing) begin(id, active, now);
 }
@@ -112,11 +127,10 @@ void Applies::look_at_watches(const Now& now) {
 }
 
 void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
-  const std::uint64_t id = activate(partition, key);
-  if (id == 0) return;
-  Active& active = *actives_.find(id);
-  active.proposer.add({.only_reads = true, .repairs = true});
-  if (active.asked == Ask::nothing) begin(id, active, now);
+  // The next comparison or purge round finds the registers that get no turn now.
+  if (repairs_ >= limits::scan_page_records) return;
+  add(partition, key, {.deadline = now.time + limits::request_deadline_default},
+      {.only_reads = true, .repairs = true}, now);
 }
 
 /// Returns the register's id in actives_, and adds the register if necessary. Returns 0 if too many
@@ -142,129 +156,127 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
   if (!active.owners.has_self()) {
     for (const Waiting& call : std::exchange(active.calls, {})) {
       const bool may_have_run = active.proposer.drop(call.request);
-      parts_.outbox.fail(call.client,
-                         {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::not_owner,
-                          .message = "this node does not own the key any more"});
-      --calls_;
+      end(call, {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::not_owner,
+                 .message = "this node does not own the key any more"});
     }
     return release(id, active);
   }
-  const auto local = parts_.local.read(
+  auto local = parts_.local.read(
       {.partition = active.partition, .configuration = active.configuration, .generation = {}},
       active.key, Durability::interval, Tag{});
-  if (local) active.generation = local->generation;
-  active.own_record = local ? local->record : Bytes();
+  active.generation = local ? local->generation : std::max(active.generation, active.heard);
   follow(id,
-         active.proposer.begin({.configuration = active.configuration,
-                                .groups = active.owners.groups,
-                                .replicas = active.owners.replicas,
-                                .floor = replica::register_floor(active.generation),
-                                .now = now.wall,
-                                .local = active.own_record.empty()
-                                             ? std::nullopt
-                                             : std::optional<BytesView>(active.own_record),
-                                .last = leases_.of(active.key)}),
+         active.proposer.begin(
+             {.configuration = active.configuration,
+              .groups = active.owners.groups,
+              .replicas = active.owners.replicas,
+              .floor = replica::register_floor(active.generation),
+              .now = now.wall,
+              .local = local ? std::move(local->record) : Bytes(),
+              .last = leases_.of(active.key),
+              .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); }}),
          now);
 }
 
 /// Carries out the proposer's orders, until the proposer waits for an answer or has no more orders.
 void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
+  Active& active = *actives_.find(id);
   while (true) {
-    Active& active = *actives_.find(id);
-    for (auto& each : std::exchange(orders.answers, {})) answer(active, std::move(each), now);
-    if (orders.ask != Ask::nothing) {
-      if (orders.ask == Ask::rest) return rest(id, active, now);
-      orders = carry_out(id, active, std::move(orders), now);
-      if (orders.ask == Ask::nothing && orders.answers.empty() && !active.proposer.is_idle())
-        return;
-      continue;
-    }
-    if (!active.proposer.is_idle()) return;
-    if (!active.proposer.chosen().is_none()) leases_.note(active.key, active.proposer.chosen());
-    active.rounds_lost = 0;
-    active.asked = Ask::nothing;
-    if (!active.proposer.has_calls()) return release(id, active);
-    return begin(id, active, now);
+    for (auto& each : orders.answers) answer(active, std::move(each), now);
+    if (orders.ask == Ask::rest) return rest(id, active, now);
+    if (orders.ask == Ask::nothing) break;
+    orders = carry_out(id, active, orders, now);
   }
+  if (!active.proposer.is_idle()) return;
+  if (!active.proposer.chosen().is_none()) leases_.note(active.key, active.proposer.chosen());
+  active.rounds_lost = 0;
+  active.asked = Ask::nothing;
+  if (!active.proposer.has_work()) return release(id, active);
+  begin(id, active, now);
 }
 
 /// Sends an order to all owners. Returns the proposer's next orders, which are empty if it must
 /// wait for answers.
-Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, Orders orders,
+Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Orders& orders,
                                    const Now& now) {
-  if (active.order != 0) orders_.release(active.order);
-  active.order = *orders_.take(parts_.options.operations);
-  orders_.find(active.order)->active = id;
+  forget_orders(active);
   active.asked = orders.ask;
   if (orders.ask == Ask::accept) leases_.forget(active.key);
   active.late_at = now.time + patience;
   parts_.timers.add(active.late_at,
                     make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::hedge}));
+  for (std::size_t page = 0; page < std::max<std::size_t>(orders.pages.size(), 1); ++page) {
+    const auto order = orders_.take(parts_.options.operations);
+    if (!order) return active.proposer.give_up();
+    *orders_.find(*order) = {.active = id, .page = page};
+    active.orders.push_back(*order);
+    const std::uint32_t not_asked = ask_others(active, orders, page);
+    for (std::uint8_t place = 0; place < active.owners.count; ++place) {
+      auto next = (not_asked >> place & 1) != 0 ? active.proposer.on_refused(place) : Orders{};
+      if (next.ask != Ask::nothing) return next;
+    }
+    auto next = ask_self(active, orders, page);
+    if (next.ask != Ask::nothing || active.proposer.is_idle()) return next;
+  }
+  return {};
+}
 
-  std::vector<Target> targets;
+/// Sends one message of an order to the other owners. Returns the places that it cannot be sent to.
+std::uint32_t Applies::ask_others(Active& active, const Orders& orders, std::size_t page) {
+  std::array<Target, places_most> all;
+  std::size_t count = 0;
   for (std::uint8_t place = 0; place < active.owners.count; ++place) {
     if (place == active.owners.self) continue;
-    targets.push_back(
-        {.node = active.owners.nodes[place],
-         .tag = make_tag({.operation = active.order, .kind = Kind::apply, .owner = place})});
+    all[count++] = {
+        .node = active.owners.nodes[place],
+        .tag = make_tag({.operation = active.orders[page], .kind = Kind::apply, .owner = place})};
   }
+  if (count == 0) return 0;
+  const auto send = [&](const auto& message) {
+    const std::uint32_t not_sent = parts_.outbox.send({all.data(), count}, message, active.late_at);
+    const std::uint32_t before_self = (1U << active.owners.self) - 1;
+    return (not_sent & before_self) | (not_sent & ~before_self) << 1;
+  };
   const auto scope = scope_of(active);
-  std::uint32_t not_sent = 0;
-  if (!targets.empty() && orders.ask == Ask::read) {
-    not_sent = parts_.outbox.send(
-        targets, wire::ReplicaRead{.scope = scope, .key = active.key, .digest_only = true},
-        active.late_at);
-  } else if (!targets.empty() && orders.ask == Ask::prepare) {
-    not_sent = parts_.outbox.send(
-        targets,
-        wire::RegisterPrepare{.scope = scope,
-                              .key = active.key,
-                              .attempt = {orders.ballot.counter, orders.ballot.coordinator}},
-        active.late_at);
-  } else if (!targets.empty()) {
-    not_sent = parts_.outbox.send(
-        targets, wire::ReplicaWrite{.scope = scope, .key = active.key, .record = orders.record},
-        active.late_at);
+  const BytesView key = orders.pages.empty() ? active.key : orders.pages[page].key;
+  if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
+    return send(
+        wire::ReplicaRead{.scope = scope, .key = key, .digest_only = orders.ask == Ask::read});
   }
-  for (std::size_t i = 0; i < targets.size(); ++i) {
-    if ((not_sent >> i & 1) == 0) continue;
-    auto next = active.proposer.on_refused(split(targets[i].tag).owner);
-    if (next.ask != Ask::nothing) return next;
-  }
-  return ask_self(active, orders);
+  if (orders.ask == Ask::prepare) return send(prepare_of(scope, key, orders));
+  return send(wire::ReplicaWrite{.scope = scope, .key = key, .record = record_of(orders, page)});
 }
 
 /// Lets this node's own copy answer the order. If the answer depends on data that is not durable
 /// yet, the proposer gets the answer later, from on_local_durable().
-Applies::Orders Applies::ask_self(Active& active, const Orders& orders) {
+Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::size_t page) {
   const std::uint8_t self = active.owners.self;
-  const Tag tag = make_tag({.operation = active.order, .kind = Kind::apply, .owner = self});
+  const Tag tag = make_tag({.operation = active.orders[page], .kind = Kind::apply, .owner = self});
   const auto scope = scope_of(active);
-  if (orders.ask == Ask::read) {
-    const auto read = parts_.local.read(scope, active.key, Durability::commit, tag);
-    if (!read) return active.proposer.on_refused(self);
-    if (!read->is_durable) return {};
-    return active.proposer.on_read(self, read->digest);
+  const BytesView key = orders.pages.empty() ? active.key : orders.pages[page].key;
+  registers::Proposer& proposer = active.proposer;
+  if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
+    const auto read = parts_.local.read(scope, key, Durability::commit, tag);
+    if (!read) return proposer.on_refused(self);
+    if (orders.ask == Ask::fetch) return proposer.on_page(self, page, read->record);
+    active.own_digest = read->digest;
+    return read->is_durable ? proposer.on_read(self, read->digest) : Orders{};
   }
   if (orders.ask == Ask::prepare) {
-    auto promised =
-        parts_.local.promise({.scope = scope,
-                              .key = active.key,
-                              .attempt = {orders.ballot.counter, orders.ballot.coordinator}},
-                             tag);
+    auto promised = parts_.local.promise(prepare_of(scope, key, orders), tag);
     if (!promised || !promised->is_granted) {
-      return active.proposer.on_refused(
-          self, {.configuration = {}, .counter = promised ? promised->promised : 0});
+      return proposer.on_refused(self, {.counter = promised ? promised->promised : 0});
     }
     active.own_record = std::move(promised->record);
-    return promised->is_durable ? active.proposer.on_promise(self, active.own_record) : Orders{};
+    return promised->is_durable ? proposer.on_promise(self, active.own_record) : Orders{};
   }
-  const auto accepted = parts_.local.accept(scope, active.key, orders.record, tag);
+  const auto accepted = parts_.local.accept(scope, key, record_of(orders, page), tag);
   if (!accepted) {
     active.last_error = accepted.error().message;
-    return active.proposer.on_refused(self);
+    return proposer.on_refused(self);
   }
-  return accepted->is_durable ? active.proposer.on_accepted(self) : Orders{};
+  if (!accepted->is_durable) return {};
+  return orders.ask == Ask::store ? proposer.on_stored(self, page) : proposer.on_accepted(self);
 }
 
 /// Returns the register that waits for this answer, or null if the answer comes too late.
@@ -272,8 +284,7 @@ Applies::Active* Applies::find(const TagParts& tag, NodeId from) {
   const Order* order = orders_.find(tag.operation);
   if (order == nullptr) return nullptr;
   Active* active = actives_.find(order->active);
-  const bool is_awaited = active != nullptr && active->order == tag.operation &&
-                          tag.owner < active->owners.count &&
+  const bool is_awaited = active != nullptr && tag.owner < active->owners.count &&
                           active->owners.nodes[tag.owner] == from;
   return is_awaited ? active : nullptr;
 }
@@ -290,34 +301,34 @@ void Applies::on_promise(const TagParts& tag, NodeId from, const wire::RegisterP
          now);
 }
 
-void Applies::on_digest(const TagParts& tag, NodeId from, std::uint64_t digest, const Now& now) {
+void Applies::on_read(const TagParts& tag, NodeId from, const wire::ReplicaReadReply& reply,
+                      const Now& now) {
   Active* active = find(tag, from);
-  if (active == nullptr || active->asked != Ask::read) return;
-  const std::uint64_t id = orders_.find(tag.operation)->active;
-  follow(id, active->proposer.on_read(tag.owner, digest), now);
+  if (active == nullptr) return;
+  const Order order = *orders_.find(tag.operation);
+  follow(order.active,
+         active->asked == Ask::fetch ? active->proposer.on_page(tag.owner, order.page, reply.record)
+                                     : active->proposer.on_read(tag.owner, reply.digest),
+         now);
 }
 
 void Applies::on_accepted(const TagParts& tag, NodeId from, const Now& now) {
   Active* active = find(tag, from);
-  if (active == nullptr || active->asked != Ask::accept) return;
-  const std::uint64_t id = orders_.find(tag.operation)->active;
-  follow(id, active->proposer.on_accepted(tag.owner), now);
+  if (active == nullptr) return;
+  const Order order = *orders_.find(tag.operation);
+  follow(order.active,
+         active->asked == Ask::store ? active->proposer.on_stored(tag.owner, order.page)
+                                     : active->proposer.on_accepted(tag.owner),
+         now);
 }
 
 void Applies::on_local_durable(const TagParts& tag, const Now& now) {
   Active* active = find(tag, parts_.self);
-  if (active == nullptr) return;
-  const std::uint64_t id = orders_.find(tag.operation)->active;
-  registers::Proposer& proposer = active->proposer;
-  if (active->asked == Ask::read) {
-    const std::uint64_t digest =
-        active->own_record.empty() ? 0 : digest_of_encoded(active->own_record);
-    return follow(id, proposer.on_read(tag.owner, digest), now);
-  }
-  follow(id,
-         active->asked == Ask::prepare ? proposer.on_promise(tag.owner, active->own_record)
-                                       : proposer.on_accepted(tag.owner),
-         now);
+  if (active == nullptr || active->asked == Ask::fetch) return;
+  if (active->asked == Ask::read)
+    return on_read(tag, parts_.self, {.digest = active->own_digest}, now);
+  if (active->asked != Ask::prepare) return on_accepted(tag, parts_.self, now);
+  on_promise(tag, parts_.self, {.is_granted = true, .record = active->own_record}, now);
 }
 
 void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now) {
@@ -331,7 +342,7 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   // the generation of that purge. If this node cannot read its own copy, it learns the generation
   // only in this way. The next round reads the register again.
   if (error.code == ErrorCode::stale_configuration) {
-    active->generation = std::max(active->generation, Generation{error.generation});
+    active->heard = std::max(active->heard, Generation{error.generation});
   }
   const std::uint64_t id = orders_.find(tag.operation)->active;
   follow(id, active->proposer.on_refused(tag.owner), now);
@@ -362,17 +373,14 @@ void Applies::on_deadline(std::uint64_t id, const Now& now) {
   });
   for (const Waiting& call : expired) {
     const bool may_have_run = active->proposer.drop(call.request);
-    ++parts_.counters.failed;
     if (may_have_run) ++parts_.counters.unknown;
-    --calls_;
     std::string why = "too few owners have answered in time";
     if (!active->last_error.empty()) why += "; the last error was: " + active->last_error;
-    parts_.outbox.fail(call.client,
-                       {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
-                        .message = std::move(why),
-                        .retry_after_ms = unavailable_retry_ms});
+    end(call, {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
+               .message = std::move(why),
+               .retry_after_ms = unavailable_retry_ms});
   }
-  if (!active->proposer.has_calls()) release(id, *active);
+  if (active->calls.empty() && !expired.empty()) release(id, *active);
 }
 
 void Applies::on_late(std::uint64_t id, const Now& now) {
@@ -402,7 +410,7 @@ void Applies::on_ring(const Now& now) {
 void Applies::rest(std::uint64_t id, Active& active, const Now& now) {
   ++parts_.counters.rounds_lost;
   ++active.rounds_lost;
-  if (active.order != 0) orders_.release(std::exchange(active.order, 0));
+  forget_orders(active);
   active.asked = Ask::rest;
   active.late_at = now.time + pause_after(active.rounds_lost, parts_.options.run, active.key);
   parts_.timers.add(active.late_at,
@@ -414,11 +422,13 @@ void Applies::answer(Active& active, Answer answer, const Now& now) {
   if (found == active.calls.end()) return;
   Waiting call = std::move(*found);
   active.calls.erase(found);
-  --calls_;
+  if (!answer.result) return end(call, answer.result.error());
+  --(call.client ? calls_ : repairs_);
+  if (!call.client) return;
   const bool has_time = now.time + limits::register_watch_margin < call.deadline;
-  if (answer.result && answer.revision < call.until_revision && has_time) {
+  if (answer.revision < call.until_revision && has_time) {
     return watches_.add(active.key,
-                        {.client = call.client,
+                        {.client = *call.client,
                          .partition = active.partition,
                          .until_revision = call.until_revision,
                          .function = call.function,
@@ -426,9 +436,18 @@ void Applies::answer(Active& active, Answer answer, const Now& now) {
                          .deadline = call.deadline},
                         now.time);
   }
-  if (!answer.result) return refuse(call.client, answer.result.error());
-  parts_.outbox.reply(call.client,
+  parts_.outbox.reply(*call.client,
                       wire::ApplyReply{.revision = answer.revision, .result = *answer.result});
+}
+
+void Applies::end(const Waiting& call, const Error& error) {
+  --(call.client ? calls_ : repairs_);
+  if (call.client) refuse(*call.client, error);
+}
+
+void Applies::forget_orders(Active& active) {
+  for (const std::uint64_t order : active.orders) orders_.release(order);
+  active.orders.clear();
 }
 
 void Applies::refuse(ClientHandle client, const Error& error) {
@@ -437,7 +456,7 @@ void Applies::refuse(ClientHandle client, const Error& error) {
 }
 
 void Applies::release(std::uint64_t id, Active& active) {
-  if (active.order != 0) orders_.release(active.order);
+  forget_orders(active);
   by_key_.erase(active.key);
   actives_.release(id);
 }

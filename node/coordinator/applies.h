@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -34,7 +35,8 @@ class Applies {
 
   void on_promise(const TagParts& tag, NodeId from, const wire::RegisterPrepareReply& reply,
                   const Now& now);
-  void on_digest(const TagParts& tag, NodeId from, std::uint64_t digest, const Now& now);
+  void on_read(const TagParts& tag, NodeId from, const wire::ReplicaReadReply& reply,
+               const Now& now);
   void on_accepted(const TagParts& tag, NodeId from, const Now& now);
   void on_local_durable(const TagParts& tag, const Now& now);
   void on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now);
@@ -58,7 +60,7 @@ class Applies {
 
   struct Waiting {
     registers::RequestNumber request = 0;
-    ClientHandle client;
+    std::optional<ClientHandle> client;  // a repair has no client
     Instant deadline;
     // The client waits until the register has this revision. 0 if it does not wait.
     std::uint64_t until_revision = 0;
@@ -74,11 +76,14 @@ class Applies {
     std::vector<Waiting> calls;
     Owners owners;
     ConfigurationNumber configuration;
-    Generation generation;
-    // The id (in orders_) of the order that waits for the owners' answers, or 0.
-    std::uint64_t order = 0;
+    Generation generation;  // the generation of this round
+    Generation heard;       // the highest generation that an owner has named in a refusal
+    // The ids (in orders_) of the messages that wait for the owners' answers.
+    std::vector<std::uint64_t> orders;
     Orders::Ask asked = Orders::Ask::nothing;
-    Bytes own_record;  // this node's own register, encoded; empty if there is none
+    // This node's own answer to a prepare or a read, while it waits for the disk.
+    Bytes own_record;
+    std::uint64_t own_digest = 0;
     // During a round, this is when the round has taken too long. Between two rounds, it is when the
     // next one may begin.
     Instant late_at;
@@ -89,7 +94,8 @@ class Applies {
   };
   struct Order {
     std::uint64_t active = 0;
-    void reset() { active = 0; }
+    std::size_t page = 0;  // the index in Orders::pages
+    void reset() { *this = {}; }
   };
 
   [[nodiscard]] std::uint64_t activate(PartitionId partition, BytesView key);
@@ -98,8 +104,12 @@ class Applies {
   [[nodiscard]] Active* find(const TagParts& tag, NodeId from);
   void begin(std::uint64_t id, Active& active, const Now& now);
   void follow(std::uint64_t id, Orders orders, const Now& now);
-  [[nodiscard]] Orders carry_out(std::uint64_t id, Active& active, Orders orders, const Now& now);
-  [[nodiscard]] Orders ask_self(Active& active, const Orders& orders);
+  [[nodiscard]] Orders carry_out(std::uint64_t id, Active& active, const Orders& orders,
+                                 const Now& now);
+  [[nodiscard]] std::uint32_t ask_others(Active& active, const Orders& orders, std::size_t page);
+  [[nodiscard]] Orders ask_self(Active& active, const Orders& orders, std::size_t page);
+  void forget_orders(Active& active);
+  void end(const Waiting& call, const Error& error);
   void rest(std::uint64_t id, Active& active, const Now& now);
   void answer(Active& active, registers::Answer answer, const Now& now);
   void refuse(ClientHandle client, const Error& error);
@@ -114,6 +124,7 @@ class Applies {
   Watches watches_;
   registers::RequestNumber next_request_ = 1;
   std::size_t calls_ = 0;
+  std::size_t repairs_ = 0;
 };
 
 }  // namespace coterie::coordinator

@@ -88,7 +88,7 @@ void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaWriteReply&,
 void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaReadReply& reply,
                            const Now& now) {
   const TagParts parts = split(tag);
-  if (parts.kind == Kind::apply) return applies_.on_digest(parts, from, reply.digest, now);
+  if (parts.kind == Kind::apply) return applies_.on_read(parts, from, reply, now);
   if (parts.kind != Kind::get || parts.purpose == Purpose::repair) return;
   gets_.on_answer(parts, from, reply, now);
 }

@@ -14,33 +14,33 @@
 namespace coterie::registers {
 namespace {
 
-wire::StepResult result_of(const RegisterEntry* entry) {
-  if (entry == nullptr) return {};
+wire::StepResult result_of(const std::optional<RegisterEntry>& entry) {
+  if (!entry) return {};
   return {.is_present = true,
           .revision = entry->revision,
           .expires_ms = entry->expires_ms,
           .value = entry->value};
 }
 
-bool holds(const wire::Step& step, const RegisterEntry* entry) {
+bool holds(const wire::Step& step, const std::optional<RegisterEntry>& entry) {
   switch (step.condition) {
     case wire::Condition::none:
       return true;
     case wire::Condition::absent:
-      return entry == nullptr;
+      return !entry;
     case wire::Condition::present:
-      return entry != nullptr;
+      return entry.has_value();
     case wire::Condition::revision:
-      return (entry == nullptr ? 0 : entry->revision) == step.revision;
+      return (entry ? entry->revision : 0) == step.revision;
     case wire::Condition::value:
-      return entry != nullptr && entry->value == step.expected;
+      return entry && entry->value == step.expected;
   }
   return false;
 }
 
-Result<std::string> sum(const RegisterEntry* entry, std::int64_t amount) {
+Result<std::string> sum(const std::optional<RegisterEntry>& entry, std::int64_t amount) {
   std::int64_t number = 0;
-  if (entry != nullptr) {
+  if (entry) {
     const char* end = entry->value.data() + entry->value.size();
     const auto read = std::from_chars(entry->value.data(), end, number);
     if (read.ec != std::errc() || read.ptr != end) {
@@ -56,14 +56,13 @@ Result<std::string> sum(const RegisterEntry* entry, std::int64_t amount) {
 
 std::uint64_t expiry(const Draft& draft, std::uint64_t time_to_live_ms) {
   if (time_to_live_ms == 0) return 0;
-  const auto now =
-      std::chrono::duration_cast<std::chrono::milliseconds>(draft.now().time_since_epoch());
-  return static_cast<std::uint64_t>(now.count()) + time_to_live_ms;
+  return draft.now_ms() + std::min(time_to_live_ms, ~draft.now_ms());  // the sum cannot overflow
 }
 
 Result<void> act(Draft& draft, const wire::Step& step) {
-  const RegisterEntry* entry = draft.get(step.sort_key);
-  const std::uint64_t expires_ms = entry == nullptr ? 0 : entry->expires_ms;
+  const auto entry = draft.get(step.sort_key);
+  const std::uint64_t expires_ms =
+      entry ? entry->expires_ms : expiry(draft, draft.default_time_to_live_ms());
   switch (step.action) {
     case wire::Action::read:
       return {};
@@ -83,13 +82,13 @@ Result<void> act(Draft& draft, const wire::Step& step) {
       return {};
     }
     case wire::Action::append: {
-      Bytes value(entry == nullptr ? BytesView() : entry->value);
+      Bytes value(entry ? entry->value : BytesView());
       value += step.value;
       draft.put(step.sort_key, value, expires_ms);
       return {};
     }
     case wire::Action::expire:
-      if (entry != nullptr) {
+      if (entry) {
         draft.put(step.sort_key, entry->value, expiry(draft, step.time_to_live_ms));
       }
       return {};
@@ -97,19 +96,28 @@ Result<void> act(Draft& draft, const wire::Step& step) {
   return {};
 }
 
+/// A short batch can name a large record many times, so the size is checked before encoding.
+Result<Bytes> encode_bounded(const wire::BatchReply& reply) {
+  std::size_t bytes = 0;
+  for (const auto& result : reply.results) bytes += result.value.size();
+  if (bytes <= limits::register_change_bytes) return wire::encode(reply);
+  return fail(ErrorCode::too_large, "the values in the answer to a batch may have at most " +
+                                        std::to_string(limits::register_change_bytes) + " bytes");
+}
+
 Result<Bytes> run_batch(Draft& draft, BytesView arguments) {
   const auto batch = wire::decode_batch(arguments);
   if (!batch) return std::unexpected(batch.error());
   wire::BatchReply reply{.is_applied = true};
   for (std::uint32_t i = 0; i < batch->steps.size(); ++i) {
-    const RegisterEntry* entry = draft.get(batch->steps[i].sort_key);
+    const auto entry = draft.get(batch->steps[i].sort_key);
     if (reply.is_applied && !holds(batch->steps[i], entry)) {
       reply.is_applied = false;
       reply.failed = i;
     }
     reply.results.push_back(result_of(entry));
   }
-  if (!reply.is_applied) return wire::encode(reply);
+  if (!reply.is_applied) return encode_bounded(reply);
   for (const auto& step : batch->steps) {
     if (auto done = act(draft, step); !done) return std::unexpected(done.error());
   }
@@ -117,7 +125,7 @@ Result<Bytes> run_batch(Draft& draft, BytesView arguments) {
     reply.results[i] = result_of(draft.get(batch->steps[i].sort_key));
     if (batch->steps[i].action == wire::Action::put) reply.results[i].value = {};
   }
-  return wire::encode(reply);
+  return encode_bounded(reply);
 }
 
 bool batch_only_reads(BytesView arguments) {
@@ -133,15 +141,20 @@ Result<Bytes> run_range(Draft& draft, BytesView arguments) {
       asked == 0 ? limits::scan_page_records : std::min(asked, limits::scan_page_records);
   wire::RangeReply reply;
   std::size_t bytes = 0;
-  const auto entries = draft.entries();
-  auto at = std::ranges::lower_bound(entries, range->from, {}, &RegisterEntry::sort_key);
-  for (; at != entries.end() && (range->to.empty() || at->sort_key < range->to); ++at) {
+  for (std::size_t index = draft.position(range->from); index < draft.size();) {
+    const RegisterEntry entry = draft.at(index);
+    if (!range->to.empty() && entry.sort_key >= range->to) break;
+    if (entry.expires_ms != 0 && !draft.get(entry.sort_key)) {
+      index = draft.position(entry.sort_key);
+      continue;
+    }
+    ++index;
     if (reply.records.size() == most || bytes > limits::scan_page_bytes) {
       reply.has_more = true;
       break;
     }
-    bytes += at->sort_key.size() + at->value.size();
-    reply.records.push_back({.sort_key = at->sort_key, .record = result_of(&*at)});
+    bytes += entry.sort_key.size() + entry.value.size();
+    reply.records.push_back({.sort_key = entry.sort_key, .record = result_of(entry)});
   }
   return wire::encode(reply);
 }

@@ -9,7 +9,8 @@
 namespace coterie::registers {
 
 /// A function that reads and changes the records of one partition key, atomically. It sees the
-/// records through the draft, and must depend on nothing but the draft and its arguments.
+/// records through the draft, and must depend on nothing but the draft and its arguments. It may
+/// run several times for one call, and must end without harm when the draft is stuck.
 struct Function {
   std::string_view name;
   /// Returns the answer for the client. If it returns an error, the caller drops the writes of this

@@ -1,5 +1,6 @@
 registers_lib = static_library('coterie_registers',
-  'draft.cc', 'functions.cc', 'proposer.cc',
+  'calls.cc', 'draft.cc', 'functions.cc', 'outcomes.cc', 'page_traffic.cc', 'page_tree.cc', 'pages.cc',
+  'proposer.cc',
   'redis/bits.cc', 'redis/command.cc', 'redis/connection.cc', 'redis/hashes.cc', 'redis/keys.cc',
   'redis/glob.cc',
   'redis/keyspace.cc', 'redis/lists.cc', 'redis/numbers.cc', 'redis/pubsub.cc', 'redis/reply.cc',

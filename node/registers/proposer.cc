@@ -9,188 +9,190 @@
 namespace coterie::registers {
 namespace {
 
-/// Encodes an outcome: first the error's code, or 0 if there was no error, then the reply or the
-/// error's message.
-Bytes kept(const Result<Bytes>& result) {
-  Bytes out(1, static_cast<char>(result ? 0 : std::to_underlying(result.error().code)));
-  return out += result ? *result : result.error().message;
-}
-
-Result<Bytes> read_kept(BytesView kept) {
-  if (kept.empty()) return fail(ErrorCode::corrupt, "a stored outcome is empty");
-  Bytes rest(kept.substr(1));
-  if (kept[0] == 0) return rest;
-  return fail(static_cast<ErrorCode>(kept[0]), std::move(rest));
-}
-
-Ballot accepted_in(BytesView key, BytesView record) {
-  if (record.empty()) return {};
-  const auto read = decode_register(key, record);
-  return read ? read->accepted : Ballot{};
+Result<Register> contents_of(BytesView key, BytesView record) {
+  return record.empty() ? Register{} : decode_register(key, record);
 }
 
 }  // namespace
 
-bool Proposer::drop(RequestNumber request) {
-  const auto is_it = [request](const Call& call) { return call.request == request; };
-  if (const auto at = std::ranges::find_if(waiting_, is_it); at != waiting_.end()) {
-    const bool may_have_run = at->is_retry;
-    waiting_.erase(at);
-    return may_have_run;
-  }
-  const auto at = std::ranges::find_if(running_, is_it);
-  if (at == running_.end()) return false;
-  const bool may_have_run = at->is_retry || (phase_ == Phase::accepting && !at->only_reads);
-  running_.erase(at);
-  std::erase_if(answers_, [request](const Answer& answer) { return answer.request == request; });
-  return may_have_run;
-}
-
-Orders Proposer::begin(const Situation& situation) {
-  configuration_ = situation.configuration;
-  floor_ = situation.floor;
-  now_ = situation.now;
+Orders Proposer::begin(Situation situation) {
+  situation_ = std::move(situation);
   // A round always needs a majority of the old owners and a majority of the new ones. With smaller
   // quorums, two coordinators could decide different things. With a quorum of only one group, a
   // coordinator would miss what the other group has chosen.
-  quorum_ = {static_cast<std::uint32_t>(situation.replicas / 2 + 1), situation.groups.old_owners,
-             situation.groups.new_owners};
+  const auto majority = static_cast<std::uint32_t>(situation_.replicas / 2 + 1);
+  quorum_ = transition::PlaceQuorum::of_write(situation_.groups, majority);
 #ifdef COTERIE_PLANT_ONE_GROUP  // a bug planted on purpose, which a test must find
-  quorum_ = {static_cast<std::uint32_t>(situation.replicas / 2 + 1), situation.groups.readers(), 0};
+  quorum_ = transition::PlaceQuorum::of_read(situation_.groups, majority);
 #endif
-  local_ = Bytes(situation.local.value_or(BytesView()));
+  base_ = std::move(situation_.local);
   chosen_ = {};
-  running_.insert(running_.end(), std::make_move_iterator(waiting_.begin()),
-                  std::make_move_iterator(waiting_.end()));
-  waiting_.clear();
-  if (running_.empty()) return {};
+  calls_.begin_round();
+  if (!has_work()) return {};
 
-  const Ballot ours = accepted_in(key_, local_);
+  auto ours = contents_of(key_, base_);
+  base_ballot_ = ours ? ours->accepted : Ballot{};
+  ballot_ = base_ballot_.successor();
   // An owner that accepts a ballot also promises the next one to the same coordinator. So any other
   // new ballot must be higher than that.
-  highest_ = std::max({highest_, ours.successor().counter, floor_});
-  // Votes of an earlier configuration prove nothing in this one.
+  highest_ = std::max({highest_, ballot_.counter, situation_.floor});
+  if (!ours) return prepare();
+  if (ours->promised.configuration == situation_.configuration) {
+    highest_ = std::max(highest_, ours->promised.counter);
+  }
+  if (base_ballot_.is_none()) return decide(Basis::guessed);
 #ifndef COTERIE_PLANT_OLD_VOTES  // without this check, a test must fail
-  if (!ours.is_none() && ours.configuration != configuration_) return prepare();
+  // Votes of an earlier configuration prove nothing in this one.
+  if (base_ballot_.configuration != situation_.configuration) return prepare();
 #endif
-  const bool is_leased = !ours.is_none() && ours == situation.last;
-  ballot_ = ours.successor();
-  return decide(local_, is_leased ? Basis::leased : Basis::guessed);
+  const bool is_leased = base_ballot_ == situation_.last && ours->promised.is_none();
+  return decide(is_leased ? Basis::leased : Basis::guessed);
 }
 
 Orders Proposer::on_read(std::size_t place, std::uint64_t digest) {
   if (phase_ != Phase::reading) return {};
-  if (digest != (local_.empty() ? 0 : digest_of_encoded(local_))) return on_refused(place);
-  return take_answer(place) ? decide(local_, Basis::read) : Orders{};
+  // The remaining owners might agree with this node, but they might also be dead.
+  if (digest != (base_.empty() ? 0 : digest_of_encoded(base_))) return prepare();
+  if (!take_answer(place)) return {};
+  return has_answers_ ? finish() : decide(Basis::read);
 }
 
 Orders Proposer::on_promise(std::size_t place, BytesView record) {
   if (phase_ != Phase::preparing) return {};
-  const Ballot theirs = accepted_in(key_, record);
-  if (answered_ == 0) {
-    do_all_agree_ = true;
-  } else if (theirs != newest_ballot_) {
-    do_all_agree_ = false;
-  }
-  if (answered_ == 0 || theirs > newest_ballot_) {
-    newest_ballot_ = theirs;
-    newest_ = Bytes(record);
+  const auto theirs = contents_of(key_, record);
+  if (!theirs) return on_refused(place);
+  if (answered_ != 0 && theirs->accepted != base_ballot_) basis_ = Basis::promised;
+  if (answered_ == 0 || theirs->accepted > base_ballot_) {
+    base_ballot_ = theirs->accepted;
+    base_ = record;
   }
   if (!take_answer(place)) return {};
-  const bool is_chosen =
-      do_all_agree_ && (newest_ballot_.is_none() || newest_ballot_.configuration == configuration_);
-  return decide(std::exchange(newest_, {}), is_chosen ? Basis::agreed : Basis::promised);
+  const bool is_current =
+      base_ballot_.is_none() || base_ballot_.configuration == situation_.configuration;
+  return decide(is_current ? basis_ : Basis::promised);
 }
 
 Orders Proposer::on_accepted(std::size_t place) {
   if (phase_ != Phase::accepting || !take_answer(place)) return {};
   chosen_ = ballot_;
-  return finish();
+  is_tidying_ = storing_.has_value();
+  auto answers = finish().answers;
+  Orders orders = storing_ ? store() : Orders{};
+  orders.answers = std::move(answers);
+  return orders;
+}
+
+Orders Proposer::on_page(std::size_t place, std::size_t index, BytesView record) {
+  if (phase_ != Phase::fetching) return {};
+  return after_fetch(fetch_.on_page(key_, place, index, record));
+}
+
+Orders Proposer::on_stored(std::size_t place, std::size_t index) {
+  if (phase_ != Phase::storing || !storing_->on_stored(place, index)) return {};
+  return take_answer(place) ? store() : Orders{};
 }
 
 Orders Proposer::on_refused(std::size_t place, const Ballot& promised) {
   if (phase_ == Phase::idle) return {};
+  if (phase_ == Phase::fetching) return after_fetch(fetch_.on_refused(place));
   highest_ = std::max(highest_, promised.counter);
   refused_ |= transition::Places{1} << place;
-  if (quorum_.is_reachable_without(refused_)) return {};
+  // A higher ballot is quicker than waiting for the remaining owners, which might be dead.
+  if (promised.is_none() && quorum_.is_reachable_without(refused_)) return {};
   return phase_ == Phase::reading ? prepare() : give_up();
 }
 
-Orders Proposer::prepare() {
-  ballot_ = {.configuration = configuration_, .counter = ++highest_, .coordinator = self_};
-  newest_.clear();
-  newest_ballot_ = {};
-  await(Phase::preparing);
-  return {.ask = Orders::Ask::prepare, .ballot = ballot_};
+/// Runs the calls on base_, and decides what must happen before they are answered.
+Orders Proposer::decide(Basis basis) {
+  basis_ = basis;
+  Draft draft(*contents_of(key_, base_),
+              {.now = situation_.now,
+               .floor = situation_.floor,
+               .default_time_to_live_ms = calls_.default_time_to_live_ms(),
+               .page_bytes = situation_.page_bytes,
+               .key = key_,
+               .stored_through = stored_through_,
+               .source = [this](const PageName& name) { return page(name); }});
+  const bool must_propose = calls_.run(draft) || is_tidying_ || basis == Basis::promised;
+  if (must_propose) draft.pages().erase_dropped();
+  const bool may_be_old = basis == Basis::guessed || basis == Basis::leased;
+  if (draft.is_stuck()) {
+    // The pages of old contents may exist nowhere any more.
+    if (may_be_old) return read(false);
+    await(Phase::fetching);
+    const auto owners = situation_.groups.old_owners | situation_.groups.new_owners;
+    return {.ask = Orders::Ask::fetch,
+            .pages = fetch_.begin(key_, draft.pages().missing(), owners)};
+  }
+  if (!must_propose) return may_be_old ? read(true) : finish();
+  if (basis == Basis::guessed || basis == Basis::read) return prepare();
+  const std::uint64_t now_ms = draft.now_ms();
+  return propose(draft.close(ballot_), now_ms);
 }
 
-/// Runs the calls on `base`, and decides what must happen before they are answered.
-Orders Proposer::decide(Bytes base, Basis basis) {
-  auto contents = base.empty() ? Register{} : decode_register(key_, base);
-  if (!contents) return give_up();
-  Draft draft(*std::move(contents), {.now = now_, .floor = floor_});
-  answers_.clear();
-  for (const Call& call : running_) run(draft, call);
-  const bool is_changed = draft.is_changed() || std::ranges::any_of(running_, &Call::repairs);
-  if (!is_changed) {
-    if (basis == Basis::guessed || basis == Basis::leased) return read();
-    if (basis != Basis::promised) return finish();
-  } else if (basis == Basis::guessed || basis == Basis::read) {
-    return prepare();
-  }
-  for (Call& call : running_) call.is_retry = call.is_retry || !call.only_reads;
-  await(Phase::accepting);
-  return {.ask = Orders::Ask::accept, .ballot = ballot_, .record = draft.encode(key_, ballot_)};
-}
-
-/// Runs one call and stores its answer in answers_.
-void Proposer::run(Draft& draft, const Call& call) {
-  Answer answer{.request = call.request};
-  if (const auto* known = call.only_reads ? nullptr : draft.outcome(call.id)) {
-    answer.revision = known->revision;
-    answer.result = read_kept(known->reply);
-    answers_.push_back(std::move(answer));
-    return;
-  }
-  if (!call.only_reads) draft.meet(call.id.high, call.answered_through);
-  if (!call.only_reads && draft.is_answered(call.id)) {
-    answer.result = fail(ErrorCode::closed, "the client has had an answer to this call");
-  } else if (!call.only_reads && !draft.has_room_for_outcome(call.id)) {
-    answer.result = fail(call.is_retry ? ErrorCode::unknown_outcome : ErrorCode::overloaded,
-                         "too many clients have changed this partition key in the last minutes");
-  } else if (call.function != nullptr) {
-    answer.result = call.function->run(draft, call.arguments);
-    if (auto fits = draft.check_size(); answer.result && !fits) {
-      answer.result = std::unexpected(fits.error());
-    }
-    if (!answer.result) draft.undo();
-    bool is_kept = !call.only_reads && (draft.has_written() || call.is_retry);
-#ifdef COTERIE_PLANT_FORGOTTEN_FAILURE  // a bug planted on purpose, which a test must find
-    is_kept = !call.only_reads && draft.has_written();
-#endif
-    draft.finish();
-    if (is_kept) draft.remember(call.id, kept(answer.result));
-  }
-  answer.revision = draft.revision();
-  answers_.push_back(std::move(answer));
+Result<Bytes> Proposer::page(const PageName& name) const {
+  auto fetched = fetch_.find(name);
+  if (!fetched || !fetched->empty()) return fetched;
+  return situation_.stored_page(page_key(key_, name.number));
 }
 
 /// Asks the owners whether this node's copy is the newest.
-Orders Proposer::read() {
+Orders Proposer::read(bool has_answers) {
+  has_answers_ = has_answers;
   await(Phase::reading);
   return {.ask = Orders::Ask::read};
 }
 
+Orders Proposer::prepare() {
+  ballot_ = {
+      .configuration = situation_.configuration, .counter = ++highest_, .coordinator = self_};
+  basis_ = Basis::agreed;
+  await(Phase::preparing);
+  return {.ask = Orders::Ask::prepare, .ballot = ballot_};
+}
+
+Orders Proposer::propose(const Register& contents, std::uint64_t now_ms) {
+  std::size_t held_bytes = 0;
+  for (const HeldPage& held : contents.held) held_bytes += held.record.size();
+  storing_.reset();
+  // Without held pages, this round has made no progress with tidying, and the next would make none.
+  if (held_bytes > (needs_tidying(contents, now_ms) ? 0 : situation_.held_bytes)) {
+    storing_.emplace(key_, contents);
+  }
+  calls_.on_proposed();
+  await(Phase::accepting);
+  return {.ask = Orders::Ask::accept, .ballot = ballot_, .record = encode_register(key_, contents)};
+}
+
+Orders Proposer::after_fetch(PageFetch::State state) {
+  if (state == PageFetch::State::waiting) return {};
+  return state == PageFetch::State::done ? decide(basis_) : give_up();
+}
+
+Orders Proposer::store() {
+  auto pages = storing_->next_step();
+#ifdef COTERIE_PLANT_UNSTORED_PAGES  // a bug planted on purpose, which a test must find
+  stored_through_ = storing_->through();
+#endif
+  if (!pages.empty()) {
+    await(Phase::storing);
+    return {.ask = Orders::Ask::store, .pages = std::move(pages)};
+  }
+  stored_through_ = storing_->through();
+  phase_ = Phase::idle;
+  return {};
+}
+
 Orders Proposer::finish() {
   phase_ = Phase::idle;
-  running_.clear();
-  return {.answers = std::exchange(answers_, {})};
+  fetch_ = {};
+  return {.answers = calls_.end_round()};
 }
 
 Orders Proposer::give_up() {
   if (phase_ == Phase::idle) return {};
   phase_ = Phase::idle;
-  answers_.clear();
+  is_tidying_ = false;  // The next change goes on with it.
   return {.ask = Orders::Ask::rest};
 }
 
@@ -198,27 +200,22 @@ Bytes Proposer::fingerprint() const {
   Bytes out;
   ByteWriter writer(out);
   writer.u8(std::to_underlying(phase_));
-  for (const auto* calls : {&waiting_, &running_}) {
-    writer.varint(calls->size());
-    for (const Call& call : *calls) {
-      writer.varint(call.request);
-      writer.u8(call.is_retry ? 1 : 0);
-    }
-  }
-  writer.varint(answers_.size());
-  for (const Answer& answer : answers_) writer.sized(kept(answer.result));
-  writer.sized(local_);
-  writer.sized(newest_);
-  for (const Ballot& ballot : {ballot_, newest_ballot_, chosen_}) {
-    writer.varint(ballot.configuration.value);
-    writer.varint(ballot.counter);
-    writer.varint(ballot.coordinator.value);
-  }
-  writer.varint(configuration_.value);
+  calls_.describe(writer);
   writer.varint(highest_);
+  writer.varint(stored_through_);
+  writer.u8(is_tidying_ ? 1 : 0);
+  writer.varint(chosen_.counter);
+  fetch_.describe(writer);
+  if (is_idle()) return out;
+  writer.sized(base_);
+  writer.u8(std::to_underlying(basis_));
+  writer.u8(has_answers_ ? 1 : 0);
+  writer.varint(ballot_.counter);
+  writer.varint(situation_.configuration.value);
+  writer.varint(situation_.floor);
   writer.varint(answered_);
   writer.varint(refused_);
-  writer.u8(do_all_agree_ ? 1 : 0);
+  if (storing_) storing_->describe(writer);
   return out;
 }
 

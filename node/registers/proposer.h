@@ -1,43 +1,20 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
-#include <span>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/instant.h"
-#include "node/registers/functions.h"
+#include "node/registers/calls.h"
+#include "node/registers/page_traffic.h"
 #include "ring/transition/place_quorum.h"
 #include "storage/register.h"
 
 namespace coterie::registers {
-
-/// Names a request of a client. The caller chooses the number.
-using RequestNumber = std::uint64_t;
-
-/// A function that a client wants to run on the records of one partition key.
-struct Call {
-  RequestNumber request = 0;
-  const Function* function = nullptr;
-  Bytes arguments;
-  /// Names the call if it may change something. `high` names the client, `low` is the number that
-  /// it gave to the call. Every attempt has the same id.
-  RequestId id;
-  /// The client has the answers of all its calls through this number.
-  std::uint64_t answered_through = 0;
-  std::uint64_t default_time_to_live_ms = 0;
-  bool only_reads = false;
-  /// True if an earlier attempt may have been executed. The answer to this attempt is then stored
-  /// even if it changes nothing. Otherwise the earlier attempt could still take effect after this
-  /// answer.
-  bool is_retry = false;
-  /// True if all owners shall get the newest contents, although nothing changes. `function` may be
-  /// null then.
-  bool repairs = false;
-};
 
 /// The partition as the coordinator knows it now, and its own copy of the register.
 struct Situation {
@@ -47,16 +24,14 @@ struct Situation {
   std::size_t replicas = 0;
   std::uint64_t floor = 0;  ///< replica::register_floor() of this node's copy
   WallTime now;
-  std::optional<BytesView> local;
+  Bytes local;  ///< empty if this node has no such register, or cannot read it
   /// The ballot of this coordinator's last change of the register. None if it is unknown whether
   /// that change was chosen.
   Ballot last;
-};
-
-struct Answer {
-  RequestNumber request = 0;
-  std::uint64_t revision = 0;
-  Result<Bytes> result;
+  /// Returns the record that this node has stored under the key of a page, or empty bytes.
+  std::function<Bytes(BytesView key)> stored_page;
+  std::size_t page_bytes = limits::register_page_bytes;
+  std::size_t held_bytes = limits::register_held_bytes;
 };
 
 /// What the caller must do after an event.
@@ -66,11 +41,14 @@ struct Orders {
     read,     ///< ask all owners, this node included, for the digest of their register
     prepare,  ///< ask all owners, this node included, to promise `ballot`
     accept,   ///< ask all owners, this node included, to accept `record`
+    fetch,    ///< ask all owners, this node included, for each of `pages`
+    store,    ///< ask all owners, this node included, to store each of `pages`
     rest,     ///< call begin() again after a short random pause
   };
   Ask ask = Ask::nothing;
   Ballot ballot;
   Bytes record;
+  std::vector<PageOrder> pages;
   std::vector<Answer> answers;
 };
 
@@ -81,19 +59,23 @@ struct Orders {
 /// under it. Then the change is chosen. A coordinator whose last change was chosen may use the next
 /// ballot without asking for promises, so further changes take one round trip. A read takes one,
 /// unless owners differ; then it first completes what another coordinator may have left unfinished.
+///
+/// The pages that a change of a large register touches are part of the new contents. When these are
+/// chosen and hold many pages, the proposer has most owners store the pages apart. The next
+/// contents then leave them out.
 class Proposer {
  public:
   Proposer(Bytes key, RunId self) : key_(std::move(key)), self_(self) {}
 
-  void add(Call call) { waiting_.push_back(std::move(call)); }
+  void add(Call call) { calls_.add(std::move(call)); }
   /// Forgets a call whose deadline has passed. Returns true if the call may have been executed, or
   /// may still be executed.
-  bool drop(RequestNumber request);
+  bool drop(RequestNumber request) { return calls_.drop(request); }
 
   /// Begins a round for all waiting calls. Must be called only while the proposer is idle.
-  [[nodiscard]] Orders begin(const Situation& situation);
+  [[nodiscard]] Orders begin(Situation situation);
   /// Call this when an owner has sent the digest of its register. `place` is the owner's bit in
-  /// Situation::groups. Like the next three functions, this is only for answers to the last order.
+  /// Situation::groups. Like the other on_ functions, this is only for answers to the last order.
   /// Ignore answers to earlier ones.
   [[nodiscard]] Orders on_read(std::size_t place, std::uint64_t digest);
   /// Call this when an owner has promised the ballot. `record` is the owner's register, or empty if
@@ -101,6 +83,10 @@ class Proposer {
   [[nodiscard]] Orders on_promise(std::size_t place, BytesView record);
   /// Call this when an owner has accepted the new contents.
   [[nodiscard]] Orders on_accepted(std::size_t place);
+  /// Call this when an owner has sent its record of the page with this index in Orders::pages.
+  [[nodiscard]] Orders on_page(std::size_t place, std::size_t index, BytesView record);
+  /// Call this when an owner has stored the page with this index in Orders::pages.
+  [[nodiscard]] Orders on_stored(std::size_t place, std::size_t index);
   /// Call this when an owner has refused the order, or does not answer. `promised` is the higher
   /// ballot that it named, if any.
   [[nodiscard]] Orders on_refused(std::size_t place, const Ballot& promised = {});
@@ -111,7 +97,8 @@ class Proposer {
 
   /// Returns true if no round is under way.
   [[nodiscard]] bool is_idle() const { return phase_ == Phase::idle; }
-  [[nodiscard]] bool has_calls() const { return !waiting_.empty() || !running_.empty(); }
+  /// Returns true if calls wait, or if the register is being tidied.
+  [[nodiscard]] bool has_work() const { return !calls_.empty() || is_tidying_; }
   /// Returns the ballot of the last change if it was chosen, else none. The next begin() for this
   /// key needs it as Situation::last, even if the coordinator has made a new Proposer by then.
   [[nodiscard]] const Ballot& chosen() const { return chosen_; }
@@ -120,7 +107,7 @@ class Proposer {
   [[nodiscard]] Bytes fingerprint() const;
 
  private:
-  enum class Phase : std::uint8_t { idle, reading, preparing, accepting };
+  enum class Phase : std::uint8_t { idle, reading, preparing, fetching, accepting, storing };
 
   /// Says how sure it is that the contents on which the calls run are the newest.
   enum class Basis : std::uint8_t {
@@ -134,36 +121,36 @@ class Proposer {
     promised,  ///< the newest contents of the owners that have promised; perhaps not chosen yet
   };
 
-  [[nodiscard]] Orders decide(Bytes base, Basis basis);
-  [[nodiscard]] Orders read();
+  [[nodiscard]] Orders decide(Basis basis);
+  [[nodiscard]] Orders read(bool has_answers);
   [[nodiscard]] Orders prepare();
+  [[nodiscard]] Orders propose(const Register& contents, std::uint64_t now_ms);
+  [[nodiscard]] Orders after_fetch(PageFetch::State state);
+  [[nodiscard]] Orders store();
   [[nodiscard]] Orders finish();
-  void run(Draft& draft, const Call& call);
+  [[nodiscard]] Result<Bytes> page(const PageName& name) const;
   void await(Phase phase);
   [[nodiscard]] bool take_answer(std::size_t place);
 
   Bytes key_;
   RunId self_;
-  std::vector<Call> waiting_;  // calls that the next round takes
-  std::vector<Call> running_;  // calls of this round
-  // The answers to these calls. They are given once the round is decided.
-  std::vector<Answer> answers_;
+  Calls calls_;
   Phase phase_ = Phase::idle;
-  // The next members hold the situation when this round began.
-  ConfigurationNumber configuration_;
-  std::uint64_t floor_ = 0;
-  WallTime now_;
+  Situation situation_;  // as it was when this round began
   transition::PlaceQuorum quorum_;
-  Bytes local_;
   Ballot ballot_;
   std::uint64_t highest_ = 0;  // the highest ballot counter that this proposer has heard of
   transition::Places answered_ = 0;
   transition::Places refused_ = 0;
-  // The next members are about the promises of this round: the newest register that they showed,
-  // its ballot, and whether all of them showed the same register.
-  Bytes newest_;
-  Ballot newest_ballot_;
-  bool do_all_agree_ = false;
+  // The contents on which the calls run, and the ballot under which they were accepted.
+  Bytes base_;
+  Ballot base_ballot_;
+  Basis basis_ = Basis::guessed;
+  bool has_answers_ = false;  // whether the calls have run on base_ before the owners were read
+  PageFetch fetch_;
+  std::optional<PageStoring> storing_;  // set if the proposed contents need tidying
+  std::uint64_t stored_through_ = 0;    // most owners have stored the held pages up to this version
+  bool is_tidying_ = false;  // whether new contents are due even if no call changes anything
   Ballot chosen_;
 };
 

@@ -87,8 +87,10 @@ bool may_erase(const Register& value, Generation generation, WallTime now) {
                2 * std::chrono::milliseconds(limits::register_outcome_kept) <
            now;
   };
-  return value.entries.empty() && std::ranges::all_of(value.clients, is_old) &&
-         value.revision < floor && value.accepted.counter < floor && value.promised.counter < floor;
+  const bool has_pages = !value.links.empty() || !value.held.empty() || !value.dropped.empty();
+  return value.entries.empty() && !has_pages && value.page_counter < floor &&
+         std::ranges::all_of(value.clients, is_old) && value.revision < floor &&
+         value.accepted.counter < floor && value.promised.counter < floor;
 }
 
 Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
@@ -103,7 +105,7 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   auto ours = read_local(key, local);
   if (!ours) {
     if (source != Source::owner_for_damaged) return std::unexpected(ours.error());
-    theirs->promised = no_votes_in(copy.configuration());
+    if (!is_page(*theirs)) theirs->promised = no_votes_in(copy.configuration());
     merged.outcome = MergeOutcome::take_merged;
     merged.record = encode_register(key, *theirs);
     merged.replaced_damaged = true;

@@ -76,7 +76,7 @@ foreach plant : [
 endforeach
 
 # Changes and reads of linearizable partition keys.
-explore_registers_lib = static_library('coterie_explore_registers', 'registers/world.cc',
+explore_registers_lib = static_library('coterie_explore_registers', 'registers/judge.cc', 'registers/world.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, storage, ring, replica, registers])
 explore_registers = executable('explore_registers', 'registers_test.cc',
@@ -89,7 +89,9 @@ foreach plant : [
   ['no floor', '../../node/replica/register_votes.cc'],
   ['one group', '../../node/registers/proposer.cc'],
   ['old votes', '../../node/registers/proposer.cc'],
-  ['forgotten failure', '../../node/registers/proposer.cc'],
+  ['forgotten failure', '../../node/registers/calls.cc'],
+  ['unstored pages', '../../node/registers/proposer.cc'],
+  ['any page version', '../../node/registers/pages.cc'],
   ['any source', 'registers/world.cc'],
   ['votes after loss', 'registers/world.cc'],
 ]

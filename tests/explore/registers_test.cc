@@ -64,6 +64,20 @@ TEST_CASE("an owner is replaced, and no answer goes back") {
                 .replaces = true});
 }
 
+TEST_CASE("records in pages are kept while coordinators compete and an owner is replaced") {
+  for (const bool replaces : {false, true}) {
+    walk_through({.plans = {{0, 'a'},
+                            {1, 'b'},
+                            {.coordinator = 0, .letter = 'c', .after = 0},
+                            {.coordinator = 1, .letter = 'd', .after = 2},
+                            {.coordinator = 0, .letter = '?', .after = 3}},
+                  .rounds = 10,
+                  .has_change = replaces,
+                  .replaces = replaces,
+                  .has_pages = true});
+  }
+}
+
 TEST_CASE("an owner forgets its votes, and no answer goes back") {
   walk_through({.plans = {{0, 'a'},
                           {0, 'b'},

@@ -1,21 +1,34 @@
 #include "node/registers/redis/keyspace.h"
 
+#include <algorithm>
 #include <bit>
-#include <chrono>
-#include <span>
 #include <utility>
 
 #include "base/codec.h"
+#include "base/hash.h"
 
 namespace coterie::redis {
 namespace {
 
 // The first byte of a sort key tells what the record is.
-constexpr char key_mark = 'k';      // a key; the rest is its name
+constexpr char key_mark = 'k';      // a key; then come its hash and its name
 constexpr char element_mark = 'o';  // an element; then come the collection's number and its own key
 
+constexpr std::size_t head_prefix_bytes = 9;
+
+Bytes head_prefix(std::uint64_t hash) {
+  Bytes out(1, key_mark);
+  for (int shift = 56; shift >= 0; shift -= 8) out += static_cast<char>(hash >> shift & 0xff);
+  return out;
+}
+
 Bytes head_key(BytesView key) {
-  return key_mark + Bytes(key);
+  return head_prefix(Keyspace::key_hash(key)).append(key);
+}
+
+/// Returns the rest of a sort key. A draft that is stuck shows empty sort keys.
+BytesView without_prefix(BytesView sort_key, std::size_t prefix_bytes) {
+  return sort_key.substr(std::min(prefix_bytes, sort_key.size()));
 }
 
 /// Numbers of collections are written with as few bytes as possible, in an order that sorts.
@@ -38,10 +51,10 @@ Bytes head(Type type, std::uint64_t object) {
 }
 
 /// Returns a number that no collection of the register has.
-std::uint64_t next_object(const registers::Draft& draft) {
+std::uint64_t next_object(registers::Draft& draft) {
   const std::size_t end = draft.position(Bytes(1, element_mark + 1));
   if (end == 0) return 0;
-  ByteReader last(draft.entries()[end - 1].sort_key);
+  ByteReader last(draft.at(end - 1).sort_key);
   if (last.u8() != element_mark) return 0;
   std::uint64_t object = 0;
   for (unsigned left = last.u8(); left > 0; --left) object = object << 8 | last.u8();
@@ -66,6 +79,12 @@ std::string_view name_of(Type type) {
   return "none";
 }
 
+std::optional<std::pair<BytesView, Type>> key_in(const RegisterEntry& entry) {
+  if (!entry.sort_key.starts_with(key_mark) || entry.value.empty()) return std::nullopt;
+  return std::pair(without_prefix(entry.sort_key, head_prefix_bytes),
+                   static_cast<Type>(entry.value[0]));
+}
+
 Elements::Elements(registers::Draft& draft, BytesView key, Type type,
                    const std::optional<Value>& present)
     : draft_(draft), head_key_(head_key(key)) {
@@ -76,34 +95,58 @@ Elements::Elements(registers::Draft& draft, BytesView key, Type type,
   prefix_end_ = element_prefix(object + 1);
 }
 
+/// Finds the elements among the register's records, unless nothing was written since the last time.
+void Elements::locate() const {
+  if (located_at_ == draft_.writes()) return;
+  begin_ = draft_.position(prefix_);
+  end_ = draft_.position(prefix_end_);
+  located_at_ = draft_.writes();
+}
+
+std::size_t Elements::size() const {
+  locate();
+  return draft_.is_stuck() || end_ < begin_ ? 0 : end_ - begin_;
+}
+
 Elements::Element Elements::at(std::size_t index) const {
-  const RegisterEntry& entry = draft_.entries()[begin() + index];
-  return {.key = entry.sort_key.substr(prefix_.size()), .value = entry.value};
+  if (index >= size()) return {};
+  const RegisterEntry entry = draft_.at(begin_ + index);
+  return {.key = without_prefix(entry.sort_key, prefix_.size()), .value = entry.value};
 }
 
 std::size_t Elements::position(BytesView element_key) const {
-  return draft_.position(full(element_key)) - begin();
+  locate();
+  return std::max(draft_.position(full(element_key)), begin_) - begin_;
 }
 
 std::optional<BytesView> Elements::find(BytesView element_key) const {
-  const RegisterEntry* entry = draft_.get(full(element_key));
-  return entry == nullptr ? std::nullopt : std::optional(entry->value);
+  const auto entry = draft_.get(full(element_key));
+  return entry ? std::optional(entry->value) : std::nullopt;
 }
 
 void Elements::put(BytesView element_key, BytesView value) {
-  draft_.put(full(element_key), value, expires_ms_);
   touch();
+  draft_.put(full(element_key), value, 0);
 }
 
 bool Elements::remove(BytesView element_key) {
   if (!draft_.remove(full(element_key))) return false;
-  if (!empty()) {
-    touch();
-  } else {
-    draft_.remove(head_key_);
-    expires_ms_ = 0;
-  }
+  after_removal();
   return true;
+}
+
+void Elements::remove_at(std::size_t first, std::size_t count) {
+  const std::size_t all = size();
+  if (count == 0 || first >= all) return;
+  const Bytes from = full(at(first).key);
+  draft_.remove_range(from, count >= all - first ? prefix_end_ : full(at(first + count).key));
+  after_removal();
+}
+
+void Elements::after_removal() {
+  if (!empty()) return touch();
+  draft_.remove(head_key_);
+  expires_ms_ = 0;
 }
 
 Bytes Elements::full(BytesView element_key) const {
@@ -112,14 +155,14 @@ Bytes Elements::full(BytesView element_key) const {
 
 /// Gives the key the revision of this change. WATCH compares the revisions of keys.
 void Elements::touch() {
-  const RegisterEntry* entry = draft_.get(head_key_);
-  if (entry != nullptr && entry->revision == draft_.next_revision()) return;
-  draft_.put(head_key_, head_, expires_ms_);
+  const auto entry = draft_.get(head_key_);
+  if (entry && entry->revision == draft_.next_revision()) return;
+  draft_.put(head_key_, head_, expires_ms_, prefix_);
 }
 
 std::optional<Value> Keyspace::find(BytesView key) const {
-  const RegisterEntry* entry = draft_.get(head_key(key));
-  if (entry == nullptr) return std::nullopt;
+  const auto entry = draft_.get(head_key(key));
+  if (!entry) return std::nullopt;
   ByteReader reader(entry->value);
   Value value{.type = static_cast<Type>(reader.u8()),
               .revision = entry->revision,
@@ -132,13 +175,26 @@ std::optional<Value> Keyspace::find(BytesView key) const {
   return value;
 }
 
-std::vector<BytesView> Keyspace::keys() const {
-  std::vector<BytesView> out;
-  const std::size_t end = draft_.position(Bytes(1, key_mark + 1));
-  for (std::size_t i = draft_.position(Bytes(1, key_mark)); i < end; ++i) {
-    out.push_back(draft_.entries()[i].sort_key.substr(1));
-  }
-  return out;
+std::uint64_t Keyspace::key_hash(BytesView key) {
+  return hash64(key);
+}
+
+std::size_t Keyspace::keys_before(BytesView sort_key) const {
+  const std::size_t first = draft_.position(Bytes(1, key_mark));
+  return std::max(draft_.position(sort_key), first) - first;
+}
+
+std::size_t Keyspace::key_count() const {
+  return keys_before(Bytes(1, key_mark + 1));
+}
+
+std::size_t Keyspace::key_position(std::uint64_t hash) const {
+  return keys_before(head_prefix(hash));
+}
+
+BytesView Keyspace::key_at(std::size_t index) const {
+  const std::size_t first = draft_.position(Bytes(1, key_mark));
+  return without_prefix(draft_.at(first + index).sort_key, head_prefix_bytes);
 }
 
 void Keyspace::put_string(BytesView key, BytesView text, std::uint64_t expires_ms) {
@@ -153,32 +209,31 @@ bool Keyspace::remove(BytesView key) {
   const auto present = find(key);
   if (!present) return false;
   if (present->type != Type::string) {
-    const Bytes prefix = element_prefix(present->object);
-    const std::size_t first = draft_.position(prefix);
-    // The last element is removed first, so that the others need not be moved.
-    for (auto at = draft_.position(element_prefix(present->object + 1)); at > first; --at) {
-      draft_.remove(draft_.entries()[at - 1].sort_key);
-    }
+    draft_.remove_range(element_prefix(present->object), element_prefix(present->object + 1));
   }
   return draft_.remove(head_key(key));
 }
 
+void Keyspace::clear() {
+  draft_.remove_range(Bytes(1, key_mark), Bytes(1, element_mark + 1));
+}
+
 void Keyspace::set_expiry(BytesView key, std::uint64_t expires_ms) {
-  const auto present = find(key);
-  const auto renew = [&](const RegisterEntry& entry) {
-    draft_.put(entry.sort_key, entry.value, expires_ms);
-  };
-  if (present->type != Type::string) {
-    const std::size_t end = draft_.position(element_prefix(present->object + 1));
-    for (auto at = draft_.position(element_prefix(present->object)); at < end; ++at) {
-      renew(draft_.entries()[at]);
-    }
-  }
-  renew(*draft_.get(head_key(key)));
+  const auto entry = draft_.get(head_key(key));
+  if (entry) draft_.put(entry->sort_key, entry->value, expires_ms, entry->owns);
+}
+
+void Keyspace::rename(BytesView from, BytesView to) {
+  const auto entry = draft_.get(head_key(from));
+  if (!entry || from == to) return;
+  remove(to);
+  draft_.remove(entry->sort_key);
+  draft_.put(head_key(to), entry->value, entry->expires_ms, entry->owns);
 }
 
 void Keyspace::copy(BytesView from, BytesView to) {
   const auto source = find(from);
+  if (!source) return;
   remove(to);
   if (source->type == Type::string) return put_string(to, source->text, source->expires_ms);
   const Elements elements = open(from, source->type);
@@ -191,9 +246,7 @@ void Keyspace::copy(BytesView from, BytesView to) {
 }
 
 std::uint64_t Keyspace::now_ms() const {
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(draft_.now().time_since_epoch())
-          .count());
+  return draft_.now_ms();
 }
 
 }  // namespace coterie::redis

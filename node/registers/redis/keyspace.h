@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 #include "base/bytes.h"
 #include "node/registers/draft.h"
@@ -18,6 +18,9 @@ enum class Type : std::uint8_t { string = 1, list = 2, set = 3, hash = 4, sorted
 /// Returns the name that TYPE answers.
 [[nodiscard]] std::string_view name_of(Type type);
 
+/// Returns the name and type of the key that a record stands for, or nullopt if it is an element.
+[[nodiscard]] std::optional<std::pair<BytesView, Type>> key_in(const RegisterEntry& entry);
+
 /// What a key holds.
 struct Value {
   Type type{};
@@ -29,8 +32,8 @@ struct Value {
 
 /// The elements of one list, set, hash or sorted set, ascending by their element keys. An element
 /// key and its value are whatever the commands of the type choose. The key of the whole collection
-/// appears with the first element, and disappears with the last one. Views into it are valid until
-/// the next change.
+/// appears with the first element, and disappears with the last one. Views into it are valid as
+/// long as the draft.
 class Elements {
  public:
   struct Element {
@@ -41,7 +44,7 @@ class Elements {
   /// Opens the collection of this key. If `present` is empty, the collection is new.
   Elements(registers::Draft& draft, BytesView key, Type type, const std::optional<Value>& present);
 
-  [[nodiscard]] std::size_t size() const { return end() - begin(); }
+  [[nodiscard]] std::size_t size() const;
   [[nodiscard]] bool empty() const { return size() == 0; }
   [[nodiscard]] Element at(std::size_t index) const;
   /// Returns the index of the first element whose key is not less than this one.
@@ -51,10 +54,12 @@ class Elements {
   void put(BytesView element_key, BytesView value);
   /// Returns false if there was no such element.
   bool remove(BytesView element_key);
+  /// Removes `count` elements from the index `first` on. This takes logarithmic time.
+  void remove_at(std::size_t first, std::size_t count);
 
  private:
-  [[nodiscard]] std::size_t begin() const { return draft_.position(prefix_); }
-  [[nodiscard]] std::size_t end() const { return draft_.position(prefix_end_); }
+  void locate() const;
+  void after_removal();
   [[nodiscard]] Bytes full(BytesView element_key) const;
   void touch();
 
@@ -64,6 +69,10 @@ class Elements {
   std::uint64_t expires_ms_ = 0;
   Bytes prefix_;      // the sort keys of all elements begin with this
   Bytes prefix_end_;  // the least sort key after them
+  // The indexes of the elements among all records, and Draft::writes() when they were found.
+  mutable std::size_t begin_ = 0;
+  mutable std::size_t end_ = 0;
+  mutable std::optional<std::uint64_t> located_at_;
 };
 
 /// The Redis keys in one register. All of them have the same partition key.
@@ -72,8 +81,14 @@ class Keyspace {
   explicit Keyspace(registers::Draft& draft) : draft_(draft) {}
 
   [[nodiscard]] std::optional<Value> find(BytesView key) const;
-  /// Returns the keys in ascending order.
-  [[nodiscard]] std::vector<BytesView> keys() const;
+
+  // Keys are numbered in the order of their hashes. An expired key may still have a number. find()
+  // removes such a key, and the keys after it move up.
+  [[nodiscard]] static std::uint64_t key_hash(BytesView key);
+  [[nodiscard]] std::size_t key_count() const;
+  [[nodiscard]] BytesView key_at(std::size_t index) const;
+  /// Returns the index of the first key whose hash is not less than this one.
+  [[nodiscard]] std::size_t key_position(std::uint64_t hash) const;
 
   /// Replaces whatever the key holds.
   void put_string(BytesView key, BytesView text, std::uint64_t expires_ms);
@@ -81,6 +96,10 @@ class Keyspace {
   [[nodiscard]] Elements open(BytesView key, Type type) { return {draft_, key, type, find(key)}; }
   /// Removes the key and all that it holds. Returns false if there was no such key.
   bool remove(BytesView key);
+  /// Removes all keys.
+  void clear();
+  /// Gives a key another name, and replaces what `to` holds. The elements are not touched.
+  void rename(BytesView from, BytesView to);
   /// Sets when the key expires. 0 means never. The key must exist.
   void set_expiry(BytesView key, std::uint64_t expires_ms);
   /// Copies what `from` holds, with its expiry, to `to`, and replaces what `to` holds. `from` must
@@ -90,7 +109,12 @@ class Keyspace {
   /// Wall-clock milliseconds since 1970.
   [[nodiscard]] std::uint64_t now_ms() const;
 
+  /// Returns true if the command's result will be thrown away (Draft::is_stuck()).
+  [[nodiscard]] bool is_stuck() const { return draft_.is_stuck(); }
+
  private:
+  [[nodiscard]] std::size_t keys_before(BytesView sort_key) const;
+
   registers::Draft& draft_;
 };
 

@@ -11,14 +11,15 @@
 namespace coterie::explore::registers {
 namespace {
 
-using coterie::registers::Answer;
-using coterie::registers::Call;
 using coterie::registers::Orders;
 using Ask = Orders::Ask;
 
 const Bytes key = "the key";
 constexpr WallTime now{std::chrono::hours(1)};
 constexpr WallTime much_later{std::chrono::hours(2)};
+
+// Worlds are copied with their proposers, so a proposer's callback cannot point to its world.
+thread_local const World* performing = nullptr;
 
 wire::Step step_of(const char& letter) {
   const BytesView value(&letter, 1);
@@ -40,6 +41,10 @@ std::string_view name(Ask ask) {
       return "prepare";
     case Ask::accept:
       return "accept";
+    case Ask::fetch:
+      return "fetch";
+    case Ask::store:
+      return "store";
     default:
       return "";
   }
@@ -98,10 +103,10 @@ bool World::may_advance() const {
 bool World::can_matter(const Request& request) const {
   const bool is_awaited = coordinators_[request.coordinator].order == request.order;
   if (is_awaited) return true;
-  if (request.ask == Ask::read) return false;
+  if (request.ask == Ask::read || request.ask == Ask::fetch) return false;
   const Owner& owner = owners_[request.to];
   if (request.configuration < owner.copy.configuration().value) return false;
-  if (!owner.record) return true;
+  if (!owner.record || request.ask == Ask::store) return true;
   const auto held = decode_register(key, *owner.record);
   return request.ballot >= std::max(held->promised, held->accepted);
 }
@@ -128,7 +133,7 @@ std::vector<Action> World::actions() const {
   }
   for (std::size_t i = 0; i < coordinators; ++i) {
     const Coordinator& each = coordinators_[i];
-    if (each.rounds < scope_->rounds && each.proposer.is_idle() && each.proposer.has_calls()) {
+    if (each.rounds < scope_->rounds && each.proposer.is_idle() && each.proposer.has_work()) {
       add(Action::Act::begin, i, 0, "coordinator " + std::to_string(i) + " begins a round");
     }
   }
@@ -175,6 +180,7 @@ std::vector<Action> World::actions() const {
 }
 
 void World::perform(const Action& action) {
+  performing = this;
   switch (action.act) {
     case Action::Act::submit:
       submit(action.who);
@@ -218,6 +224,9 @@ void World::submit(std::size_t plan) {
   const std::uint64_t number = wanted.next_of < 0 ? 1 : 2;
   wire::Batch batch;
   batch.steps.push_back(step_of(wanted.letter));
+  if (scope_->has_pages && wanted.letter != '?') {
+    batch.steps.push_back({.sort_key = "other", .action = batch.steps[0].action});
+  }
   coordinators_[wanted.coordinator].proposer.add(
       {.request = plan,
        .function = coterie::registers::find_function("batch"),
@@ -233,15 +242,20 @@ void World::begin(std::size_t coordinator) {
   const Owner& home = owners_[coordinator];
   ++self.rounds;
   self.configuration = static_cast<std::uint8_t>(home.copy.configuration().value - 1);
-  follow(coordinator,
-         self.proposer.begin(
-             {.configuration = home.copy.configuration(),
-              .groups = groups(self.configuration),
-              .replicas = 3,
-              .floor = replica::register_floor(home.copy.generation()),
-              .now = now,
-              .local = home.record ? std::optional<BytesView>(*home.record) : std::nullopt,
-              .last = self.last}));
+  follow(coordinator, self.proposer.begin({.configuration = home.copy.configuration(),
+                                           .groups = groups(self.configuration),
+                                           .replicas = 3,
+                                           .floor = replica::register_floor(home.copy.generation()),
+                                           .now = now,
+                                           .local = home.record.value_or(""),
+                                           .last = self.last,
+                                           .stored_page =
+                                               [coordinator](BytesView name) {
+                                                 return page_of(performing->owners_[coordinator],
+                                                                name);
+                                               },
+                                           .page_bytes = 1,
+                                           .held_bytes = 0}));
 }
 
 void World::follow(std::size_t coordinator, Orders orders) {
@@ -254,14 +268,20 @@ void World::follow(std::size_t coordinator, Orders orders) {
   const auto all = groups(self.configuration);
   for (std::size_t i = 0; i < owners_.size(); ++i) {
     if (((all.old_owners | all.new_owners) >> i & 1) == 0) continue;
-    requests_.push_back({.coordinator = static_cast<std::uint8_t>(coordinator),
-                         .order = self.order,
-                         .to = static_cast<std::uint8_t>(i),
-                         .ask = orders.ask,
-                         .ballot = orders.ballot,
-                         .record = orders.record,
-                         .configuration = self.configuration + 1U,
-                         .generation = owners_[coordinator].copy.generation()});
+    Request request({.coordinator = static_cast<std::uint8_t>(coordinator),
+                     .order = self.order,
+                     .to = static_cast<std::uint8_t>(i),
+                     .ask = orders.ask,
+                     .ballot = orders.ballot,
+                     .record = orders.record,
+                     .configuration = self.configuration + 1U,
+                     .generation = owners_[coordinator].copy.generation()});
+    if (orders.pages.empty()) requests_.push_back(request);
+    for (; request.page < orders.pages.size(); ++request.page) {
+      request.page_key = orders.pages[request.page].key;
+      request.record = orders.pages[request.page].record;
+      requests_.push_back(request);
+    }
   }
 }
 
@@ -295,6 +315,17 @@ void World::deliver(std::size_t index) {
     if (is_awaited) answer(asker.proposer.on_read(request.to, digest_of(owner.record)));
     return;
   }
+  if (request.ask == Ask::fetch) {
+    if (!is_awaited) return;
+    return answer(
+        asker.proposer.on_page(request.to, request.page, page_of(owner, request.page_key)));
+  }
+  if (request.ask == Ask::store) {
+    const bool is_stored = store_page(owner, request.page_key, request.record);
+    if (!is_awaited) return;
+    return answer(is_stored ? asker.proposer.on_stored(request.to, request.page)
+                            : asker.proposer.on_refused(request.to));
+  }
   if (request.ask == Ask::prepare) {
     const auto promise = replica::promise(owner.copy, key, local, request.ballot);
     if (promise->is_granted) owner.record = promise->record;
@@ -309,6 +340,20 @@ void World::deliver(std::size_t index) {
   answer(taken ? asker.proposer.on_accepted(request.to) : asker.proposer.on_refused(request.to));
 }
 
+Bytes World::page_of(const Owner& owner, BytesView name) {
+  const auto found = owner.pages.find(Bytes(name));
+  return found == owner.pages.end() ? Bytes() : found->second;
+}
+
+bool World::store_page(Owner& owner, const Bytes& name, BytesView record) {
+  Bytes& page = owner.pages[name];
+  const auto local = page.empty() ? std::nullopt : std::optional<BytesView>(page);
+  const auto taken =
+      replica::take_register(owner.copy, name, local, record, replica::Source::proposal);
+  if (taken && taken->outcome != replica::MergeOutcome::unchanged) page = record;
+  return taken.has_value();
+}
+
 void World::store(Owner& owner, const Result<replica::Merged>& merged, BytesView incoming) {
   if (!merged || merged->outcome == replica::MergeOutcome::unchanged) return;
   owner.record =
@@ -321,6 +366,9 @@ void World::copy(std::size_t from, std::size_t to) {
       to == 3 && configuration_ == 1 && owners_[from].copy.configuration().value == 2;
   if (is_stream) streamed_from_ |= static_cast<std::uint8_t>(1U << from);
   if (!is_stream && !owner.has_lost) ++copies_;
+  if (is_stream || owner.has_lost) {
+    for (const auto& [name, page] : owners_[from].pages) store_page(owner, name, page);
+  }
   if (owners_[from].record) {
     const auto local = owner.record ? std::optional<BytesView>(*owner.record) : std::nullopt;
     store(owner,
@@ -341,6 +389,7 @@ void World::copy(std::size_t from, std::size_t to) {
 
 void World::lose(std::size_t owner) {
   owners_[owner].record.reset();
+  owners_[owner].pages.clear();
   owners_[owner].has_lost = true;
   // A coordinator ends with its node, and nobody hears of its rounds any more.
   if (owner < coordinators) coordinators_[owner].rounds = 100;
@@ -368,45 +417,6 @@ void World::purge(std::size_t owner) {
   }
 }
 
-void World::judge(const Answer& answer) {
-  const Plan& plan = scope_->plans[answer.request];
-  Client& client = clients_[answer.request];
-  if (!answer.result && answer.result.error().code == ErrorCode::closed) return;  // nobody waits
-  client.is_answered = true;
-  const std::string who = std::string("the answer to ") + plan.letter;
-  if (!answer.result) {
-    violation_ = who + " is an error: " + answer.result.error().message;
-    return;
-  }
-  const auto reply = wire::decode_batch_reply(*answer.result);
-  const Bytes value(reply->results[0].value);
-  const bool changes = plan.letter != '?' && reply->is_applied && plan.letter != '-';
-  const bool is_retry = plan.retries >= 0;
-  if (plan.letter != '?' && !reply->is_applied) failed_ += plan.letter;
-  const auto is_in = [&value](char letter) { return std::ranges::count(value, letter) != 0; };
-  if (std::ranges::any_of(failed_, is_in)) violation_ = who + " shows a change that had failed";
-  for (const char letter : value) {
-    if (std::ranges::count(value, letter) > 1) violation_ = who + " shows a change twice";
-  }
-  if (is_retry) return;
-  if (answer.revision < client.seen_revision) violation_ = who + " is older than an earlier one";
-  if (changes && answer.revision == client.seen_revision) {
-    violation_ = who + " has a revision that was given before";
-  }
-  const bool has_removal = std::ranges::count(scope_->plans, '-', &Plan::letter) != 0;
-  const bool is_put = plan.letter >= 'A' && plan.letter <= 'Z' && reply->is_applied;
-  if (!has_removal && !is_put && !value.starts_with(client.seen)) {
-    violation_ = who + " lacks an acknowledged change: " + value + " after " + client.seen;
-  }
-  if (is_put) return;  // the answer has no value
-  const auto at = std::ranges::lower_bound(seen_, answer.revision, {}, &Seen::revision);
-  if (at == seen_.end() || at->revision != answer.revision) {
-    seen_.insert(at, {.revision = answer.revision, .value = value});
-  } else if (at->value != value) {
-    violation_ = who + " differs from another answer of the same revision";
-  }
-}
-
 Bytes World::fingerprint() const {
   Bytes out;
   ByteWriter writer(out);
@@ -418,6 +428,7 @@ Bytes World::fingerprint() const {
     writer.u8(owner.has_lost ? 1 : 0);
     writer.u8(owner.refilled_from);
     writer.varint(owner.mute_through);
+    for (const auto& [name, page] : owner.pages) writer.sized(page);
   }
   for (const Coordinator& each : coordinators_) {
     writer.sized(each.proposer.fingerprint());
@@ -436,6 +447,7 @@ Bytes World::fingerprint() const {
     each.varint(request.generation.value);
     each.varint(request.ballot.counter);
     each.sized(request.record);
+    each.sized(request.page_key);
   }
   std::ranges::sort(requests);
   for (const Bytes& request : requests) writer.sized(request);

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +41,8 @@ struct Scope {
   bool replaces = false;
   /// Owner 1 forgets everything, and is refilled from the two others.
   bool has_loss = false;
+  /// Each change writes a second record too, and each record lies in a page of its own.
+  bool has_pages = false;
 };
 
 struct Action {
@@ -75,6 +78,7 @@ class World {
     std::uint8_t refilled_from = 0;  // since then: a bit for each owner
     // It has forgotten promises of configurations up to this one.
     std::uint64_t mute_through = 0;
+    std::map<Bytes, Bytes> pages;
   };
   struct Request {
     std::uint8_t coordinator = 0;
@@ -85,6 +89,8 @@ class World {
     Bytes record;
     std::uint64_t configuration = 0;
     Generation generation;
+    Bytes page_key;
+    std::size_t page = 0;
   };
   struct Coordinator {
     coterie::registers::Proposer proposer;
@@ -116,6 +122,8 @@ class World {
   [[nodiscard]] bool can_matter(const Request& request) const;
   [[nodiscard]] transition::Groups groups(std::size_t configuration) const;
   [[nodiscard]] std::size_t owners_now() const { return scope_->replaces ? 4 : 3; }
+  static bool store_page(Owner& owner, const Bytes& name, BytesView record);
+  [[nodiscard]] static Bytes page_of(const Owner& owner, BytesView name);
   void store(Owner& owner, const Result<replica::Merged>& merged, BytesView incoming);
 
   const Scope* scope_;

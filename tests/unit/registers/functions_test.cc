@@ -30,9 +30,9 @@ struct Rig {
     if (!reply_) return std::unexpected(reply_.error());
     return *wire::decode_batch_reply(*reply_);
   }
-  [[nodiscard]] Bytes value(BytesView sort_key) const {
-    const auto* entry = draft.get(sort_key);
-    return Bytes(entry == nullptr ? "(absent)" : entry->value);
+  [[nodiscard]] Bytes value(BytesView sort_key) {
+    const auto entry = draft.get(sort_key);
+    return Bytes(entry ? entry->value : "(absent)");
   }
 
  private:
@@ -110,7 +110,7 @@ TEST_CASE("records expire, and keep their time when they are changed in place") 
   CHECK_FALSE(rig.run({{.sort_key = "z", .action = Action::expire}})->results[0].is_present);
 
   const Register old{.revision = 4, .entries = {{.revision = 2, .expires_ms = 10'000}}};
-  const Rig later(old);
+  Rig later(old);
   CHECK(later.value("") == "(absent)");
   CHECK(later.draft.is_changed());  // its deletion must be stored before anybody is told of it
   CHECK(later.draft.revision() == 5);
@@ -120,7 +120,7 @@ TEST_CASE("the records of one partition key have a limit") {
   Rig rig;
   const Bytes large(limits::register_bytes + 1, 'x');
   (void)rig.run({{.action = Action::put, .value = large}});
-  CHECK(rig.draft.check_size().error().code == ErrorCode::too_large);
+  CHECK(rig.draft.check_change(0).error().code == ErrorCode::too_large);
 }
 
 TEST_CASE("a range of records is read in pages") {

@@ -60,7 +60,8 @@ TEST_CASE("a collection appears with its first element and disappears with its l
   first.put("a", "1");
   Elements second = data.open("second", Type::set);
   second.put("c", "");
-  CHECK(data.keys() == std::vector<BytesView>{"first", "s", "second"});
+  CHECK(data.key_count() == 3);
+  CHECK(data.key_at(data.key_position(Keyspace::key_hash("s"))) == "s");
   CHECK(first.size() == 2);
   CHECK(first.at(0).key == "a");
   CHECK(first.position("b") == 1);
@@ -77,5 +78,5 @@ TEST_CASE("a collection appears with its first element and disappears with its l
   CHECK(data.remove("third"));
   CHECK(second.size() == 1);
   CHECK(data.remove("second"));
-  CHECK(draft.entries().size() == 1);
+  CHECK(draft.size() == 1);
 }

@@ -31,16 +31,16 @@ class Session {
   }
   Bytes run(const Request& request) {
     auto contents = stored_.empty() ? Register{} : *decode_register("key", stored_);
-    registers::Draft draft(std::move(contents), {.now = now_});
+    registers::Draft draft(std::move(contents), {.now = now_, .key = "key"});
     const Bytes arguments = encode(request);
     const auto result = redis::run(draft, arguments);
     if (!result) return result.error().message;
     draft.finish();
     const auto answer = *decode_answer(*result);
     must_wait = answer.must_wait;
-    records = draft.entries().size();
+    records = draft.size();
     Bytes reply(answer.reply);
-    stored_ = draft.encode("key", {.configuration = {}, .counter = 1, .coordinator = {}});
+    stored_ = encode_register("key", draft.close({.counter = 1}));
     return reply;
   }
   void pass(std::chrono::milliseconds time) { now_ += time; }

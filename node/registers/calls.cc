@@ -1,0 +1,109 @@
+#include "node/registers/calls.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie::registers {
+namespace {
+
+Result<Bytes> run_function(Draft& draft, const Call& call) {
+  auto result = call.function->run(draft, call.arguments);
+  const std::size_t kept_bytes = result && !call.only_reads ? result->size() : 0;
+  if (auto fits = draft.check_change(kept_bytes); !fits) result = std::unexpected(fits.error());
+  if (!result || draft.is_stuck()) draft.undo();
+  bool is_kept = !call.only_reads && (draft.has_written() || call.is_retry);
+#ifdef COTERIE_PLANT_FORGOTTEN_FAILURE  // a bug planted on purpose, which a test must find
+  is_kept = !call.only_reads && draft.has_written();
+#endif
+  draft.finish();
+  if (is_kept) draft.outcomes().remember(call.id, draft.revision(), result);
+  return result;
+}
+
+/// Runs a call, unless it was executed before.
+Answer run_once(Draft& draft, const Call& call) {
+  Answer answer{.request = call.request};
+  Outcomes& outcomes = draft.outcomes();
+  if (!call.only_reads) {
+    if (auto known = outcomes.find(call.id)) {
+      return {call.request, known->revision, std::move(known->result)};
+    }
+    outcomes.forget(call.id.high, call.answered_through);
+    if (!outcomes.has_room(call.id)) outcomes.forget_silent_clients();
+  }
+  if (!call.only_reads && outcomes.is_answered(call.id)) {
+    answer.result = fail(ErrorCode::closed, "the client has had an answer to this call");
+  } else if (!call.only_reads && !outcomes.has_room(call.id)) {
+    answer.result = fail(call.is_retry ? ErrorCode::unknown_outcome : ErrorCode::overloaded,
+                         "this partition key must remember too many answers of the last minutes");
+  } else if (call.function != nullptr) {
+    answer.result = run_function(draft, call);
+  }
+  answer.revision = draft.revision();
+  return answer;
+}
+
+}  // namespace
+
+bool Calls::drop(RequestNumber request) {
+  const auto at = std::ranges::find(calls_, request, &Call::request);
+  if (at == calls_.end()) return false;
+  const bool may_have_run = at->is_retry;
+  if (static_cast<std::size_t>(at - calls_.begin()) < in_round_) --in_round_;
+  calls_.erase(at);
+  std::erase_if(answers_, [request](const Answer& answer) { return answer.request == request; });
+  return may_have_run;
+}
+
+std::uint64_t Calls::default_time_to_live_ms() const {
+  const auto newest = std::ranges::find(calls_.rbegin(), calls_.rend(), false, &Call::only_reads);
+  return newest == calls_.rend() ? 0 : newest->default_time_to_live_ms;
+}
+
+bool Calls::run(Draft& draft) {
+  answers_.clear();
+  bool must_propose = false;
+  std::size_t answer_bytes = 0;
+  for (std::size_t i = 0; i < in_round_ && !draft.is_stuck(); ++i) {
+    const Call& call = calls_[i];
+    // Held pages can be stored apart only after a proposal. A change waits for that if it finds
+    // too many of them, and so does a read that could add to them by removing expired records.
+    const bool holds_too_much = draft.pages().held_bytes() > limits::register_round_bytes &&
+                                (!call.only_reads || draft.is_changed());
+    must_propose = must_propose || holds_too_much || call.repairs;
+    const std::size_t memory = draft.pages().work_bytes() + answer_bytes;
+    if (holds_too_much || (i > 0 && memory > limits::register_change_bytes)) {
+      in_round_ = i;
+      break;
+    }
+    answers_.push_back(run_once(draft, call));
+    if (answers_.back().result) answer_bytes += answers_.back().result->size();
+  }
+  return must_propose || draft.is_changed();
+}
+
+void Calls::on_proposed() {
+  for (std::size_t i = 0; i < in_round_; ++i) {
+    if (!calls_[i].only_reads) calls_[i].is_retry = true;
+  }
+}
+
+std::vector<Answer> Calls::end_round() {
+  calls_.erase(calls_.begin(), calls_.begin() + static_cast<std::ptrdiff_t>(in_round_));
+  in_round_ = 0;
+  return std::exchange(answers_, {});
+}
+
+void Calls::describe(ByteWriter& writer) const {
+  writer.varint(calls_.size());
+  for (const Call& call : calls_) {
+    writer.varint(call.request);
+    writer.u8(call.is_retry ? 1 : 0);
+  }
+  writer.varint(in_round_);
+}
+
+}  // namespace coterie::registers

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/codec.h"
+#include "node/registers/functions.h"
+
+namespace coterie::registers {
+
+/// Names a request of a client. The caller chooses the number.
+using RequestNumber = std::uint64_t;
+
+/// A function that a client wants to run on the records of one partition key.
+struct Call {
+  RequestNumber request = 0;
+  const Function* function = nullptr;
+  Bytes arguments;
+  /// Names the call if it may change something. `high` names the client, `low` is the number that
+  /// it gave to the call. Every attempt has the same id.
+  RequestId id;
+  /// The client has the answers of all its calls through this number.
+  std::uint64_t answered_through = 0;
+  std::uint64_t default_time_to_live_ms = 0;
+  bool only_reads = false;
+  /// True if an earlier attempt may have been executed. The answer to this attempt is then stored
+  /// even if it changes nothing. Otherwise the earlier attempt could still take effect after this
+  /// answer.
+  bool is_retry = false;
+  /// True if all owners shall get the newest contents, although nothing changes. `function` may be
+  /// null then.
+  bool repairs = false;
+};
+
+struct Answer {
+  RequestNumber request = 0;
+  std::uint64_t revision = 0;
+  Result<Bytes> result;
+};
+
+/// The calls on one register that have no answer yet, in the order of their arrival. The first
+/// ones belong to the current round, and the others wait for the next.
+class Calls {
+ public:
+  void add(Call call) { calls_.push_back(std::move(call)); }
+  /// Forgets a call. Returns true if it may have been executed, or may still be executed.
+  bool drop(RequestNumber request);
+  [[nodiscard]] bool empty() const { return calls_.empty(); }
+  /// The bucket's default time to live, as the newest call that may write has stated it.
+  [[nodiscard]] std::uint64_t default_time_to_live_ms() const;
+
+  /// Takes all calls into a new round.
+  void begin_round() { in_round_ = calls_.size(); }
+  /// Runs the calls of the round, and keeps their answers. Calls that find the round full wait for
+  /// the next one. Returns true if the owners must accept the draft before anybody is answered.
+  [[nodiscard]] bool run(Draft& draft);
+  /// Call this when the result of the last run() is sent to the owners.
+  void on_proposed();
+  /// Ends the round, and returns the answers of the last run().
+  [[nodiscard]] std::vector<Answer> end_round();
+  void describe(ByteWriter& writer) const;
+
+ private:
+  std::vector<Call> calls_;
+  std::size_t in_round_ = 0;
+  std::vector<Answer> answers_;
+};
+
+}  // namespace coterie::registers

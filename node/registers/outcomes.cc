@@ -1,0 +1,84 @@
+#include "node/registers/outcomes.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie::registers {
+
+Outcomes::Outcomes(std::vector<RegisterClient>& clients, std::uint64_t now_ms)
+    : clients_(clients), now_ms_(now_ms) {
+  count_bytes();
+}
+
+void Outcomes::forget_silent_clients() {
+  constexpr std::uint64_t kept = std::chrono::milliseconds(limits::register_outcome_kept).count();
+  const auto is_silent = [this](const RegisterClient& each) {
+    return each.time_ms + kept < now_ms_;
+  };
+  if (std::erase_if(clients_, is_silent) != 0) count_bytes();
+}
+
+void Outcomes::count_bytes() {
+  bytes_ = 0;
+  for (const RegisterClient& client : clients_) {
+    for (const RegisterOutcome& outcome : client.outcomes) bytes_ += outcome.reply.size();
+  }
+}
+
+RegisterClient* Outcomes::find_client(std::uint64_t id) const {
+  const auto at = std::ranges::lower_bound(clients_, id, {}, &RegisterClient::id);
+  return at != clients_.end() && at->id == id ? &*at : nullptr;
+}
+
+std::optional<Outcomes::Outcome> Outcomes::find(RequestId id) const {
+  const RegisterClient* known = find_client(id.high);
+  if (known == nullptr) return std::nullopt;
+  const auto at = std::ranges::lower_bound(known->outcomes, id.low, {}, &RegisterOutcome::number);
+  if (at == known->outcomes.end() || at->number != id.low) return std::nullopt;
+  if (at->reply.empty()) return Outcome{.result = fail(ErrorCode::corrupt, "an outcome is empty")};
+  Bytes rest(at->reply.substr(1));
+  if (at->reply[0] == 0) return Outcome{.revision = at->revision, .result = std::move(rest)};
+  return Outcome{.revision = at->revision,
+                 .result = fail(static_cast<ErrorCode>(at->reply[0]), std::move(rest))};
+}
+
+void Outcomes::forget(std::uint64_t client, std::uint64_t answered_through) {
+  RegisterClient* known = find_client(client);
+  if (known == nullptr || known->answered_through >= answered_through) return;
+  known->answered_through = answered_through;
+  auto end = known->outcomes.begin();
+  for (; end != known->outcomes.end() && end->number <= answered_through; ++end) {
+    bytes_ -= end->reply.size();
+  }
+  known->outcomes.erase(known->outcomes.begin(), end);
+}
+
+bool Outcomes::is_answered(RequestId id) const {
+  const RegisterClient* known = find_client(id.high);
+  return known != nullptr && id.low <= known->answered_through;
+}
+
+bool Outcomes::has_room(RequestId id) const {
+  if (bytes_ > limits::register_outcome_bytes) return false;
+  const RegisterClient* known = find_client(id.high);
+  return known == nullptr ? clients_.size() < limits::register_clients
+                          : known->outcomes.size() < limits::register_outcomes;
+}
+
+void Outcomes::remember(RequestId id, std::uint64_t revision, const Result<Bytes>& result) {
+  // A stored reply is the error's code, or 0, followed by the error's message or the result.
+  Bytes& reply = replies_.emplace_front();
+  reply += static_cast<char>(result ? 0 : std::to_underlying(result.error().code));
+  reply += result ? *result : result.error().message;
+  bytes_ += reply.size();
+  auto at = std::ranges::lower_bound(clients_, id.high, {}, &RegisterClient::id);
+  if (at == clients_.end() || at->id != id.high) at = clients_.insert(at, {.id = id.high});
+  at->time_ms = std::max(at->time_ms, now_ms_);
+  const auto place = std::ranges::lower_bound(at->outcomes, id.low, {}, &RegisterOutcome::number);
+  at->outcomes.insert(place, {.number = id.low, .revision = revision, .reply = reply});
+}
+
+}  // namespace coterie::registers

@@ -1,0 +1,224 @@
+#include "node/registers/page_tree.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace coterie::registers {
+namespace {
+
+template <class Item>
+auto nth(std::vector<Item>& items, std::size_t index) {
+  return items.begin() + static_cast<std::ptrdiff_t>(index);
+}
+
+/// Returns the index of the link under which a record with this sort key belongs.
+std::size_t link_for(const Page& page, BytesView sort_key) {
+  const auto second = page.links.begin() + 1;
+  return static_cast<std::size_t>(
+      std::ranges::upper_bound(second, page.links.end(), sort_key, {}, &PageLink::from) - second);
+}
+
+std::size_t entries_before(const Page& page, BytesView sort_key) {
+  const auto at = std::ranges::lower_bound(page.entries, sort_key, {}, &RegisterEntry::sort_key);
+  return static_cast<std::size_t>(at - page.entries.begin());
+}
+
+std::uint8_t height_below(const Page& page) {
+  return static_cast<std::uint8_t>(page.height - 1);
+}
+
+/// Removes and returns the items after the first `bytes`. Both parts have at least `least` items.
+template <class Item>
+std::vector<Item> cut_off(std::vector<Item>& items, std::size_t bytes, std::size_t least) {
+  std::size_t kept = 0;
+  for (std::size_t sum = 0; sum < bytes; ++kept) sum += bytes_of(items[kept]);
+  kept = std::clamp(kept, least, items.size() - least);
+  std::vector<Item> rest(nth(items, kept), items.end());
+  items.resize(kept);
+  return rest;
+}
+
+/// Returns the shortest beginning of `high` that is greater than `low`.
+BytesView separator(BytesView low, BytesView high) {
+  const auto common = std::ranges::mismatch(low, high).in2 - high.begin();
+  return high.substr(0, static_cast<std::size_t>(common) + 1);
+}
+
+}  // namespace
+
+std::size_t PageTree::size() const {
+  return pages_.is_stuck() ? 0 : records_in(pages_.root());
+}
+
+const Page* PageTree::below(const Page& page, std::size_t link) {
+  return pages_.is_stuck() ? nullptr : pages_.read(page.links[link].page, height_below(page));
+}
+
+std::optional<RegisterEntry> PageTree::find(BytesView sort_key) {
+  const Page* page = top();
+  while (page != nullptr && page->height > 0) page = below(*page, link_for(*page, sort_key));
+  if (page == nullptr) return std::nullopt;
+  const std::size_t index = entries_before(*page, sort_key);
+  const bool is_there = index < page->entries.size() && page->entries[index].sort_key == sort_key;
+  return is_there ? std::optional(page->entries[index]) : std::nullopt;
+}
+
+RegisterEntry PageTree::at(std::size_t index) {
+  const Page* page = top();
+  if (page == nullptr) return {};
+  if (last_leaf_ != nullptr && index - last_leaf_index_ < last_leaf_->entries.size()) {
+    return last_leaf_->entries[index - last_leaf_index_];
+  }
+  std::size_t rest = index;
+  while (page->height > 0) {
+    std::size_t link = 0;
+    while (link + 1 < page->links.size() && rest >= page->links[link].records) {
+      rest -= page->links[link++].records;
+    }
+    const Page* next = below(*page, link);
+    if (next == nullptr) {
+      // The caller probably reads on. So the following pages are fetched in the same round trip.
+      while (++link < page->links.size()) {
+        (void)pages_.read(page->links[link].page, height_below(*page));
+      }
+      return {};
+    }
+    page = next;
+  }
+  if (rest >= page->entries.size()) return {};
+  last_leaf_ = page;
+  last_leaf_index_ = index - rest;
+  return page->entries[rest];
+}
+
+std::size_t PageTree::position(BytesView sort_key) {
+  std::size_t before = 0;
+  const Page* page = top();
+  while (page != nullptr && page->height > 0) {
+    const std::size_t link = link_for(*page, sort_key);
+    for (std::size_t i = 0; i < link; ++i) before += page->links[i].records;
+    page = below(*page, link);
+  }
+  return page == nullptr ? 0 : before + entries_before(*page, sort_key);
+}
+
+std::optional<RegisterEntry> PageTree::expired(std::uint64_t now_ms) {
+  const auto is_due = [now_ms](const auto& item) {
+    return item.expires_ms != 0 && item.expires_ms <= now_ms;
+  };
+  const Page* page = top();
+  while (page != nullptr && page->height > 0) {
+    const auto link = std::ranges::find_if(page->links, is_due);
+    if (link == page->links.end()) return std::nullopt;
+    page = below(*page, static_cast<std::size_t>(link - page->links.begin()));
+  }
+  if (page == nullptr) return std::nullopt;
+  const auto entry = std::ranges::find_if(page->entries, is_due);
+  return entry == page->entries.end() ? std::nullopt : std::optional(*entry);
+}
+
+void PageTree::put(const RegisterEntry& entry) {
+  if (pages_.is_stuck()) return;
+  last_leaf_ = nullptr;
+  Page& root = pages_.change(0);
+  put(root, entry);
+  while (must_split(root)) {
+    Page higher{.height = static_cast<std::uint8_t>(root.height + 1)};
+    const PageName lower = pages_.add(std::exchange(root, std::move(higher)));
+    root.links.push_back({.page = lower});
+    mend_link(root, 0);
+  }
+}
+
+void PageTree::put(Page& page, const RegisterEntry& entry) {
+  if (page.height > 0) {
+    const std::size_t link = link_for(page, entry.sort_key);
+    if (below(page, link) == nullptr) return;
+    put(pages_.change(page.links[link].page.number), entry);
+    return mend_link(page, link);
+  }
+  const auto place = nth(page.entries, entries_before(page, entry.sort_key));
+  if (place != page.entries.end() && place->sort_key == entry.sort_key) {
+    *place = entry;
+  } else {
+    page.entries.insert(place, entry);
+  }
+}
+
+void PageTree::remove(BytesView from, BytesView to) {
+  if (pages_.is_stuck() || from >= to) return;
+  last_leaf_ = nullptr;
+  Page& root = pages_.change(0);
+  remove(root, from, to);
+  while (root.links.size() == 1) {
+    const Page* only = below(root, 0);
+    if (only == nullptr) return;
+    const std::uint64_t number = root.links[0].page.number;
+    root = *only;
+    pages_.erase(number);
+  }
+  if (root.links.empty()) root.height = 0;
+}
+
+void PageTree::remove(Page& page, BytesView from, BytesView to) {
+  if (page.height == 0) {
+    page.entries.erase(nth(page.entries, entries_before(page, from)),
+                       nth(page.entries, entries_before(page, to)));
+    return;
+  }
+  const auto remove_below = [&](std::size_t link) {
+    if (below(page, link) == nullptr) return;
+    remove(pages_.change(page.links[link].page.number), from, to);
+    mend_link(page, link);
+  };
+  const std::size_t first = link_for(page, from);
+  const std::size_t last = link_for(page, to);
+  if (last > first) {
+    remove_below(last);
+    for (std::size_t link = first + 1; link < last; ++link) {
+      pages_.drop({.page = page.links[link].page, .height = height_below(page)});
+    }
+    page.links.erase(nth(page.links, first + 1), nth(page.links, last));
+  }
+  remove_below(first);
+}
+
+void PageTree::undo() {
+  last_leaf_ = nullptr;
+  pages_.undo();
+}
+
+/// Brings a link up to date after its page has changed. Splits or erases that page if necessary.
+void PageTree::mend_link(Page& page, std::size_t link) {
+  const std::uint64_t number = page.links[link].page.number;
+  Page& child = pages_.change(number);
+  if (child.entries.empty() && child.links.empty()) {
+    pages_.erase(number);
+    page.links.erase(nth(page.links, link));
+    return;
+  }
+  while (must_split(child)) {
+    Page right{.height = child.height};
+    BytesView from;
+    if (child.height == 0) {
+      right.entries = cut_off(child.entries, bytes_of(child) / 2, 1);
+      from = separator(child.entries.back().sort_key, right.entries.front().sort_key);
+    } else {
+      right.links = cut_off(child.links, bytes_of(child) / 2, 2);
+      from = std::exchange(right.links.front().from, {});
+    }
+    page.links.insert(nth(page.links, link + 1),
+                      {.from = from, .page = pages_.add(std::move(right))});
+    mend_link(page, link + 1);
+  }
+  page.links[link].page.version = pages_.version();
+  page.links[link].records = records_in(child);
+  page.links[link].expires_ms = first_expiry_ms(child);
+}
+
+bool PageTree::must_split(const Page& page) const {
+  return (page.entries.size() >= 2 || page.links.size() >= 4) && bytes_of(page) > page_bytes_;
+}
+
+}  // namespace coterie::registers

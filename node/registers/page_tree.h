@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "node/registers/pages.h"
+
+namespace coterie::registers {
+
+/// The records of a register as a B-tree. Each link counts the records below it, so a record is
+/// found by its index as fast as by its sort key. A page is split when it grows too large, and
+/// erased when it is empty. While the pages are stuck, the tree looks empty and ignores writes.
+class PageTree {
+ public:
+  PageTree(Pages& pages, std::size_t page_bytes) : pages_(pages), page_bytes_(page_bytes) {}
+
+  [[nodiscard]] std::size_t size() const;
+  [[nodiscard]] std::optional<RegisterEntry> find(BytesView sort_key);
+  /// Returns an empty record if the index is too large.
+  [[nodiscard]] RegisterEntry at(std::size_t index);
+  /// Returns the index of the first record whose sort key is not less than this one.
+  [[nodiscard]] std::size_t position(BytesView sort_key);
+  /// Returns one of the records that have expired, if there are any.
+  [[nodiscard]] std::optional<RegisterEntry> expired(std::uint64_t now_ms);
+
+  /// The bytes that `entry` points to must outlive the pages.
+  void put(const RegisterEntry& entry);
+  /// Removes the records from `from` up to but not including `to`. Only the pages at the two ends
+  /// of the range are read.
+  void remove(BytesView from, BytesView to);
+  /// Takes back the current change.
+  void undo();
+
+ private:
+  [[nodiscard]] const Page* top() const { return pages_.is_stuck() ? nullptr : &pages_.root(); }
+  [[nodiscard]] const Page* below(const Page& page, std::size_t link);
+  void put(Page& page, const RegisterEntry& entry);
+  void remove(Page& page, BytesView from, BytesView to);
+  void mend_link(Page& page, std::size_t link);
+  [[nodiscard]] bool must_split(const Page& page) const;
+
+  Pages& pages_;
+  std::size_t page_bytes_;
+  // The page of the last at() and the index of its first record. Neighbours are often read next.
+  const Page* last_leaf_ = nullptr;
+  std::size_t last_leaf_index_ = 0;
+};
+
+}  // namespace coterie::registers

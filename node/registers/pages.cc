@@ -1,0 +1,164 @@
+#include "node/registers/pages.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie::registers {
+namespace {
+
+std::uint64_t number_of(const HeldPage& held) {
+  return held.page.number;
+}
+
+}  // namespace
+
+std::size_t bytes_of(const RegisterEntry& entry) {
+  return entry.sort_key.size() + entry.value.size() + entry.owns.size() + 12;
+}
+
+std::size_t bytes_of(const PageLink& link) {
+  return link.from.size() + 20;
+}
+
+std::size_t bytes_of(const Page& page) {
+  std::size_t bytes = 0;
+  for (const RegisterEntry& entry : page.entries) bytes += bytes_of(entry);
+  for (const PageLink& link : page.links) bytes += bytes_of(link);
+  return bytes;
+}
+
+Pages::Pages(Register& from, Options options)
+    : options_(std::move(options)),
+      root_{.page = {.entries = std::move(from.entries),
+                     .height = from.height,
+                     .links = std::move(from.links)}},
+      held_(std::move(from.held)),
+      dropped_(std::move(from.dropped)),
+      version_(std::max(from.page_counter, options_.floor) + 1),
+      last_number_(version_),
+      finished_drops_(dropped_.size()) {
+  std::erase_if(
+      held_, [this](const HeldPage& held) { return held.page.version <= options_.stored_through; });
+  for (const HeldPage& held : held_) held_bytes_ += held.record.size();
+}
+
+void Pages::move_into(Register& to) {
+  std::erase_if(held_, [this](const HeldPage& held) {
+    const auto found = slots_.find(held.page.number);
+    return found != slots_.end() && found->second.is_changed;
+  });
+  for (auto& [number, each] : slots_) {
+    if (!each.is_changed) continue;
+    each.page.accepted = page_ballot(version_);
+    kept_.push_front(encode_register(page_key(options_.key, number), each.page));
+    held_.push_back({.page = {number, version_}, .record = kept_.front()});
+    to.page_counter = last_number_;
+  }
+  std::ranges::sort(held_, {}, number_of);
+  to.height = root_.page.height;
+  to.entries = std::move(root_.page.entries);
+  to.links = std::move(root_.page.links);
+  to.held = std::move(held_);
+  to.dropped = std::move(dropped_);
+}
+
+const Page* Pages::read(const PageName& name, std::uint8_t height) {
+  if (const auto found = slots_.find(name.number); found != slots_.end()) {
+    return &found->second.page;
+  }
+  const BytesView record = record_of(name);
+  if (error_) return nullptr;
+  auto page = decode_register(page_key(options_.key, name.number), record);
+  bool is_right = page && page->accepted == page_ballot(name.version) && page->height == height;
+#ifdef COTERIE_PLANT_ANY_PAGE_VERSION  // a bug planted on purpose, which a test must find
+  is_right = page && page->height == height;
+#endif
+  if (is_right) return &(slots_[name.number].page = *std::move(page));
+  missing_.push_back(name);
+  return nullptr;
+}
+
+BytesView Pages::record_of(const PageName& name) {
+  const auto held = std::ranges::lower_bound(held_, name.number, {}, number_of);
+  if (held != held_.end() && held->page == name) return held->record;
+  if (!options_.source || error_) return {};
+  auto stored = options_.source(name);
+  if (!stored) {
+    refuse(stored.error());
+    return {};
+  }
+  count_work(stored->size());
+  return kept_.emplace_front(*std::move(stored));
+}
+
+Page& Pages::change(std::uint64_t number) {
+  Slot& changed = slot(number);
+  if (!changed.is_saved) saved_.emplace_back(&changed, changed);
+  changed.is_saved = true;
+  changed.is_changed = true;
+  return changed.page;
+}
+
+PageName Pages::add(Page page) {
+  change(++last_number_) = std::move(page);
+  return {.number = last_number_, .version = version_};
+}
+
+void Pages::erase_dropped() {
+  for (std::size_t i = 0; i < limits::register_step && !dropped_.empty(); ++i) {
+    const DroppedPage next = dropped_.back();
+    const Page* page = next.height == 0 ? nullptr : read(next.page, next.height);
+    if (!missing_.empty()) return;
+    error_.reset();  // The pages below a lost page stay. That must not stop the register.
+    dropped_.pop_back();
+    for (std::size_t below = 0; page != nullptr && below < page->links.size(); ++below) {
+      drop({.page = page->links[below].page, .height = static_cast<std::uint8_t>(next.height - 1)});
+    }
+    erase(next.page.number);
+    finish();
+  }
+}
+
+BytesView Pages::keep(BytesView bytes) {
+  count_work(bytes.size() + sizeof(Bytes));
+  return bytes.empty() ? BytesView() : kept_.emplace_front(bytes);
+}
+
+void Pages::count_work(std::size_t bytes) {
+  work_ += bytes;
+  if (work_ <= limits::register_work_bytes) return;
+  refuse({.code = ErrorCode::too_large,
+          .message = "one call may read and write at most " +
+                     std::to_string(limits::register_work_bytes) + " bytes of a partition key"});
+}
+
+void Pages::finish() {
+  for (const auto& [changed, before] : saved_) {
+    changed->is_saved = false;
+    if (changed == &root_) continue;
+    held_bytes_ += bytes_of(changed->page);
+    if (before.is_changed) held_bytes_ -= bytes_of(before.page);
+  }
+  saved_.clear();
+  finished_drops_ = dropped_.size();
+  earlier_work_ += std::exchange(work_, 0);
+}
+
+void Pages::undo() {
+  for (auto& [changed, before] : saved_) *changed = std::move(before);
+  saved_.clear();
+  dropped_.resize(finished_drops_);
+  error_.reset();
+  finish();
+}
+
+std::size_t Pages::change_bytes() const {
+  std::size_t bytes = 0;
+  for (const auto& [changed, before] : saved_) bytes += bytes_of(changed->page);
+  return bytes;
+}
+
+}  // namespace coterie::registers
