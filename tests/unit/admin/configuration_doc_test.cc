@@ -49,7 +49,7 @@ class Limits {
     return known == values.end() ? std::nullopt : std::optional(known->second);
   }
   [[nodiscard]] std::optional<std::uint64_t> evaluate(const std::string& text) const {
-    static const std::regex operation(R"(([^<*/+]+)(<<|\*|/|\+)([^<*/+]+))");
+    static const std::regex operation(R"(([^<*/+-]+)(<<|\*|/|\+|-)([^<*/+-]+))");
     std::smatch match;
     if (!std::regex_match(text, match, operation)) return term(text);
     const auto left = term(match[1]);
@@ -58,6 +58,7 @@ class Limits {
     if (match[2] == "<<") return *left << *right;
     if (match[2] == "*") return *left * *right;
     if (match[2] == "/") return *left / *right;
+    if (match[2] == "-") return *left - *right;
     return *left + *right;
   }
 };
