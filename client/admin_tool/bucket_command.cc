@@ -152,8 +152,8 @@ int run_bucket(const Options& options, const BucketOptions& own) {
   }
   if (is_fence) {
     return tell_buckets(options, {{"action", "fence_buckets"}},
-                        "a change has begun that moves no data. When it has ended, the lower R of "
-                        "earlier no longer counts, and refilled copies vote in linearizable "
+                        "a change has begun that moves no data. When it has ended, an earlier, "
+                        "lower R no longer counts, and refilled copies vote in linearizable "
                         "buckets. To see the progress: cluster-admin transfers --watch" +
                             again(options));
   }

@@ -10,7 +10,7 @@ from namespaces import NamespacedCluster, shell
 
 
 class NamedCluster(NamespacedCluster):
-    """Peers listen on all addresses, and are told of by names that only a hosts file knows."""
+    """Peers listen on all addresses, and advertise names that only a hosts file knows."""
 
     def make_peers(self, count):
         peers = super().make_peers(count)
@@ -35,7 +35,7 @@ class NamedCluster(NamespacedCluster):
             config.write(text)
 
     def move(self, peer, address):
-        """What a pod goes through that is started anew."""
+        """Gives a peer a new address, as happens to a pod that restarts."""
         shell(f"ip netns exec {peer.name} ip address flush dev inside")
         shell(f"ip netns exec {peer.name} ip address add {address}/24 dev inside")
         self.addresses[peer.host] = address

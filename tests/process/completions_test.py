@@ -57,7 +57,7 @@ def run(command, text=""):
 
 
 def long_options(lines):
-    """Those at the beginnings of lines; in zsh after what they exclude."""
+    """Returns the options that begin lines. In zsh they follow a list of exclusions."""
     found = (re.match(r"(?:\*|\([^)]*\))?(--[\w-]+)", line) for line in lines)
     return {option.group(1) for option in found if option}
 
@@ -71,7 +71,7 @@ class Completions(unittest.TestCase):
         run([os.path.join(SOURCE, "packaging/completions/install"), cls.folder, *programs])
 
     def offers(self, lines):
-        """What each shell offers for each line, as lists of lines."""
+        """Returns what each shell offers for each line, as lists of lines."""
         shells = {"bash": ["bash", "-uc", BASH, "bash"], "zsh": ["zsh", "-fc", ZSH, "zsh"],
                   "fish": ["fish", "--no-config", "-c", FISH]}
         out = {}

@@ -14,13 +14,13 @@ def id_of(peer):
 
 class Owners(unittest.TestCase):
     def admin(self, asked, *words):
-        """What cluster-admin prints; it must end well."""
+        """Returns the output of cluster-admin, which must succeed."""
         code, out, errors = run([ADMIN, *words, "--node", asked.address("admin")])
         self.assertEqual(code, 0, f"{words}: {out}{errors}")
         return out
 
     def status(self, asked):
-        """Also of a cluster in trouble."""
+        """Returns the status, even if the cluster is in trouble."""
         return run([ADMIN, "status", "--node", asked.address("admin")])[1]
 
     def write(self, cluster, value):
@@ -50,13 +50,13 @@ class Owners(unittest.TestCase):
             self.stop(second, leaving)
 
     def stop(self, asked, left):
-        """It has left and still runs: nobody minds, and once it has stopped it is forgotten."""
+        """A node that has left may keep running. Once it stops, the others forget it."""
         name = id_of(left)[:8]
         self.assertIn(f"node {name} is no longer a member of the cluster, but still runs; you can "
                       "stop it", self.admin(asked, "status"))
         for words in (["repair"], ["scrub"], ["handoff"], ["transfers"]):
             self.assertNotIn(name, self.admin(asked, *words))
-        # Also whoever asks the one that has left.
+        # This also holds if the node that has left is asked.
         self.admin(left, "repair")
         self.assertIn("stopped cleanly", self.admin(asked, "drain", name))
         wait_until(lambda: name not in self.status(asked) + self.admin(asked, "members"),

@@ -142,7 +142,7 @@ class Sdk(unittest.TestCase):
                 self.read(INITIALISERS, *STRICT, compiler=[compiler])
 
     def test_each_header_compiles_alone(self):
-        """Those that have a source file are its first include, so that the build has tried them."""
+        """Skips headers with a source file: it includes them first, so the build checks them."""
         root = os.path.join(self.include, "coterie")
         headers = [os.path.relpath(os.path.join(folder, name), root)
                    for folder, _, names in os.walk(root) for name in names]

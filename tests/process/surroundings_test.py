@@ -17,7 +17,7 @@ BENCH = os.path.join(BUILD, "coterie-bench")
 
 
 def settings_of(unit):
-    """Each setting's values, over all lines that give it some."""
+    """Returns the values of each setting, collected from all its lines."""
     settings = {}
     with open(unit, encoding="utf-8") as text:
         for line in text:
@@ -28,7 +28,7 @@ def settings_of(unit):
 
 
 def system_calls(names):
-    """Those that these names of sets and calls stand for."""
+    """Returns the system calls that these names of sets and calls stand for."""
     found = set()
     for name in names:
         if not name.startswith("@"):
@@ -43,7 +43,7 @@ def system_calls(names):
 
 
 def whole_calls(trace):
-    """The lines of strace, each call that another thread's interrupted in one line again."""
+    """Returns the lines of strace. Joins calls that another thread has split in two."""
     begun, whole = {}, []
     for line in trace:
         thread, _, call = line.partition(" ")
@@ -64,7 +64,7 @@ def stop_traced(peer):
 
 
 class Service(unittest.TestCase):
-    """A node's whole life as strace sees it, beside what coterie.service lets it do."""
+    """Compares what a node does under strace with what coterie.service allows."""
 
     @classmethod
     def setUpClass(cls):

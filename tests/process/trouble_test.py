@@ -9,7 +9,7 @@ OTHER_KEY = 'gossip_key = "000102030405060708090a0b0c0d0e0f"\n'
 
 
 def shown(peer, *command):
-    """What a command shows to people."""
+    """Returns what a command shows to people."""
     return run([ADMIN, *command, "--node", peer.address("admin")])
 
 
