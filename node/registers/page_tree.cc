@@ -161,27 +161,27 @@ void PageTree::remove(BytesView from, BytesView to) {
   if (root.links.empty()) root.height = 0;
 }
 
-void PageTree::remove(Page& page, BytesView from, BytesView to) {
+void PageTree::remove(Page& page, Bound from, Bound to) {
   if (page.height == 0) {
-    page.entries.erase(nth(page.entries, entries_before(page, from)),
-                       nth(page.entries, entries_before(page, to)));
+    page.entries.erase(nth(page.entries, from ? entries_before(page, *from) : 0),
+                       nth(page.entries, to ? entries_before(page, *to) : page.entries.size()));
     return;
   }
-  const auto remove_below = [&](std::size_t link) {
+  const auto remove_below = [&](std::size_t link, Bound low, Bound high) {
     if (below(page, link) == nullptr) return;
-    remove(pages_.change(page.links[link].page.number), from, to);
+    remove(pages_.change(page.links[link].page.number), low, high);
     mend_link(page, link);
   };
-  const std::size_t first = link_for(page, from);
-  const std::size_t last = link_for(page, to);
-  if (last > first) {
-    remove_below(last);
-    for (std::size_t link = first + 1; link < last; ++link) {
-      pages_.drop({.page = page.links[link].page, .height = height_below(page)});
-    }
-    page.links.erase(nth(page.links, first + 1), nth(page.links, last));
+  // The links from `first` up to but not including `end` lie wholly within the range.
+  const std::size_t first = from ? link_for(page, *from) + 1 : 0;
+  const std::size_t end = to ? link_for(page, *to) : page.links.size();
+  if (first > end) return remove_below(end, from, to);
+  if (to) remove_below(end, {}, to);
+  for (std::size_t link = first; link < end; ++link) {
+    pages_.drop({.page = page.links[link].page, .height = height_below(page)});
   }
-  remove_below(first);
+  page.links.erase(nth(page.links, first), nth(page.links, end));
+  if (from) remove_below(first - 1, from, {});
 }
 
 void PageTree::undo() {

@@ -36,7 +36,9 @@ class PageTree {
   [[nodiscard]] const Page* top() const { return pages_.is_stuck() ? nullptr : &pages_.root(); }
   [[nodiscard]] const Page* below(const Page& page, std::size_t link);
   void put(Page& page, const RegisterEntry& entry);
-  void remove(Page& page, BytesView from, BytesView to);
+  /// An end of a range. None stands for the end of the page.
+  using Bound = std::optional<BytesView>;
+  void remove(Page& page, Bound from, Bound to);
   void mend_link(Page& page, std::size_t link);
   [[nodiscard]] bool must_split(const Page& page) const;
 
