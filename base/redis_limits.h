@@ -10,7 +10,8 @@ namespace coterie::limits {
 
 // Commands on data.
 /// The longest string that APPEND, SETRANGE, SETBIT and BITFIELD make.
-inline constexpr std::size_t redis_string_bytes = 4U << 20;
+/// A record of register_bytes has room for this and the key.
+inline constexpr std::size_t redis_string_bytes = 4'000'000;
 /// The most elements that SRANDMEMBER, HRANDFIELD and ZRANDMEMBER return for a negative count.
 inline constexpr std::size_t redis_random_elements = 100'000;
 /// Commands that can repeat a value, such as MGET and HMGET, fail if the answer grows beyond this.
@@ -19,6 +20,8 @@ inline constexpr std::size_t redis_repeated_bytes = 16U << 20;
 inline constexpr std::size_t redis_scan_elements = 10'000;
 /// The most elements that one union, intersection, difference or SORT looks at.
 inline constexpr std::size_t redis_combined_elements = 1'000'000;
+/// The most bytes in all sources of one BITOP, union, intersection or difference.
+inline constexpr std::size_t redis_combined_bytes = 64U << 20;
 /// The greatest product of the lengths of the two strings of LCS.
 inline constexpr std::size_t redis_lcs_cells = 16U << 20;
 /// Comparing a text with a pattern may take this many steps, and more for each byte of the text.

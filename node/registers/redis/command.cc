@@ -21,22 +21,69 @@ Bytes lower(BytesView text) {
 
 constexpr std::size_t shown_bytes = 128;  // Redis shows this much of an unknown command
 
-}  // namespace
-
-std::optional<Elements> Invocation::open(BytesView key, Type type) {
-  const auto present = data.find(key);
-  if (present && present->type != type) {
-    reply.error(wrong_type);
-    return std::nullopt;
+/// Returns the key after the last STORE among the options of SORT.
+std::optional<BytesView> destination_of_sort(Words words) {
+  std::optional<BytesView> key;
+  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
+    if (is_word(words[i], "store")) {
+      key = words[++i];
+    } else if (is_word(words[i], "by") || is_word(words[i], "get")) {
+      ++i;
+    }
   }
-  return data.open(key, type);
+  return key;
 }
 
-std::optional<Value> Invocation::string(BytesView key, bool& has_failed) {
+}  // namespace
+
+void Invocation::fail(BytesView error) {
+  if (!has_failed) reply.error(error);
+  has_failed = true;
+}
+
+void Invocation::fail_by_name(BytesView problem) {
+  fail("ERR " + Bytes(problem) + " '" + lower(words[0]) + "' command");
+}
+
+bool Invocation::is(std::size_t index, std::string_view lower_case) const {
+  return index < words.size() && is_word(words[index], lower_case);
+}
+
+bool Invocation::has_value(std::size_t index, std::string_view lower_case) const {
+  return index + 1 < words.size() && is_word(words[index], lower_case);
+}
+
+std::int64_t Invocation::integer(std::size_t index, BytesView error) {
+  const auto value = read_integer(words[index]);
+  if (!value) fail(error);
+  return value.value_or(0);
+}
+
+std::size_t Invocation::at_least(std::size_t index, std::int64_t least, BytesView error) {
+  const std::int64_t value = integer(index, error);
+  if (value >= least) return static_cast<std::size_t>(value);
+  fail(error);
+  return 0;
+}
+
+double Invocation::number(std::size_t index, BytesView error) {
+  const auto value = read_number(words[index]);
+  if (!value) fail(error);
+  return value.value_or(0);
+}
+
+std::optional<Elements> Invocation::open(BytesView key, Type type) {
+  if (has_failed) return std::nullopt;
+  const auto present = data.find(key);
+  if (!present || present->type == type) return data.open(key, type);
+  fail(wrong_type);
+  return std::nullopt;
+}
+
+std::optional<Value> Invocation::string(BytesView key) {
   auto present = data.find(key);
-  has_failed = present && present->type != Type::string;
-  if (!has_failed) return present;
-  reply.error(wrong_type);
+  if (!present || present->type == Type::string) return present;
+  fail(wrong_type);
   return std::nullopt;
 }
 
@@ -57,7 +104,10 @@ const Command* find_command(BytesView name) {
     }
     return out;
   }();
-  const auto found = by_name.find(lower(name));
+  std::array<char, 32> letters{};  // no command has a longer name
+  if (name.size() > letters.size()) return nullptr;
+  std::ranges::transform(name, letters.begin(), [](char each) { return lower(each); });
+  const auto found = by_name.find({letters.data(), name.size()});
   return found == by_name.end() ? nullptr : found->second;
 }
 
@@ -76,7 +126,8 @@ std::optional<Bytes> refusal(Words words) {
   }
   const auto needed = static_cast<std::size_t>(std::abs(command->arity));
   const bool fits = command->arity < 0 ? words.size() >= needed : words.size() == needed;
-  if (fits) return std::nullopt;
+  const bool lacks_value = command->keys.step == 2 && words.size() % 2 == 0;
+  if (fits && !lacks_value) return std::nullopt;
   return "ERR wrong number of arguments for '" + Bytes(command->name) + "' command";
 }
 
@@ -96,9 +147,12 @@ std::optional<std::vector<BytesView>> keys_of(const Command& command, Words word
   }
   if (keys.first == 0) return out;
   const auto size = static_cast<int>(words.size());
-  const int last = keys.last < 0 ? size + keys.last : keys.last;
+  const int last = keys.last < 0 ? size + keys.last : std::min(keys.last, size - 1);
   for (int i = keys.first; i <= last; i += keys.step) {
     out.push_back(words[static_cast<std::size_t>(i)]);
+  }
+  if (command.name == "sort") {
+    if (const auto destination = destination_of_sort(words)) out.push_back(*destination);
   }
   return out;
 }

@@ -18,13 +18,25 @@ using Words = std::span<const BytesView>;
 
 /// What the commands of one request leave behind, besides data and answers.
 struct Effects {
-  Bytes published;  ///< see Answer
+  Bytes published;                 ///< see Answer
   std::uint64_t script_steps = 0;  ///< the work that scripts have done so far
   /// If a command sets this, the whole request fails with this text and changes nothing.
   std::string_view abort_reason;
 };
 
-/// What the function of a command works with.
+// Errors that many commands give.
+inline constexpr BytesView wrong_type =
+    "WRONGTYPE Operation against a key holding the wrong kind of value";
+inline constexpr BytesView not_an_integer = "ERR value is not an integer or out of range";
+inline constexpr BytesView not_a_number = "ERR value is not a valid float";
+inline constexpr BytesView syntax_error = "ERR syntax error";
+inline constexpr BytesView no_such_key = "ERR no such key";
+inline constexpr BytesView not_positive = "ERR value is out of range, must be positive";
+inline constexpr BytesView string_too_long =
+    "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
+
+/// What the function of a command works with. Only the first error becomes the answer, so a
+/// function can read all its arguments and look at `has_failed` once, before it changes anything.
 struct Invocation {
   Keyspace& data;
   Words words;
@@ -34,13 +46,28 @@ struct Invocation {
   /// a command whose time has passed. The caller may then execute it again later.
   bool must_wait = false;
   bool is_whole_database = false;  ///< see Request
-  Effects* effects = nullptr;  ///< shared by the commands of a request
+  Effects* effects = nullptr;      ///< shared by the commands of a request
+  bool has_failed = false;
 
-  /// Opens a collection. If the key holds something else, writes an error and returns nullopt.
+  /// Answers with this error, unless the command has failed before.
+  void fail(BytesView error);
+  /// Fails with "ERR <problem> '<name>' command".
+  void fail_by_name(BytesView problem);
+
+  /// Returns true if there is a word with this index, and it is this option.
+  [[nodiscard]] bool is(std::size_t index, std::string_view lower_case) const;
+  /// Like is(), but a value must follow the option.
+  [[nodiscard]] bool has_value(std::size_t index, std::string_view lower_case) const;
+  // These read the word with this index. If it is no such number, they fail and return 0.
+  std::int64_t integer(std::size_t index, BytesView error = not_an_integer);
+  std::size_t at_least(std::size_t index, std::int64_t least, BytesView error);
+  double number(std::size_t index, BytesView error = not_a_number);
+
+  /// Opens a collection, and fails if the key holds something else. Returns nullopt if the command
+  /// has failed, now or before.
   [[nodiscard]] std::optional<Elements> open(BytesView key, Type type);
-  /// Returns the value of a string, or nullopt if the key does not exist. If the key holds
-  /// something else, also writes an error and sets `has_failed`.
-  [[nodiscard]] std::optional<Value> string(BytesView key, bool& has_failed);
+  /// Returns nullopt if the key holds no string. Also fails if it holds something else.
+  [[nodiscard]] std::optional<Value> string(BytesView key);
 };
 
 /// Says which words of a command are keys.
@@ -86,6 +113,23 @@ struct Command {
   std::string_view help;  ///< one line
 };
 
+inline constexpr Keys one_key{.first = 1, .last = 1};
+inline constexpr Keys two_keys{.first = 1, .last = 2};
+inline constexpr Keys only_keys{.first = 1, .last = -1};
+
+/// Makes the row of a command on data.
+constexpr Command data_row(std::string_view name, int arity, std::uint32_t flags,
+                           void (*function)(Invocation&), std::string_view help,
+                           Keys keys = one_key, Split split = Split::never) {
+  return {.name = name,
+          .arity = arity,
+          .flags = keys.counted_at == 0 ? flags : flags | movablekeys,
+          .keys = keys,
+          .split = split,
+          .run = function,
+          .help = help};
+}
+
 /// The commands of one group, as `COMMAND DOCS` and docs/redis.md show them.
 struct Group {
   std::string_view name;
@@ -118,14 +162,6 @@ struct Group {
 /// Returns the keys among the words. The command must exist, and have the right number of words.
 /// Returns nullopt if the number of keys in the command is wrong.
 [[nodiscard]] std::optional<std::vector<BytesView>> keys_of(const Command& command, Words words);
-
-// Errors that many commands give.
-inline constexpr BytesView wrong_type =
-    "WRONGTYPE Operation against a key holding the wrong kind of value";
-inline constexpr BytesView not_an_integer = "ERR value is not an integer or out of range";
-inline constexpr BytesView not_a_number = "ERR value is not a valid float";
-inline constexpr BytesView syntax_error = "ERR syntax error";
-inline constexpr BytesView no_such_key = "ERR no such key";
 
 /// Compares without regard to case, for options such as "EX".
 [[nodiscard]] bool is_word(BytesView word, std::string_view lower_case);

@@ -15,6 +15,13 @@ namespace coterie::redis {
 /// "nan" or " 1".
 [[nodiscard]] std::optional<double> read_number(BytesView text);
 
+/// Like read_number(), with the precision in which INCRBYFLOAT adds.
+[[nodiscard]] std::optional<long double> read_long_number(BytesView text);
+/// Reads the end of a range of scores. Redis also accepts "", " 1" and "1e999" there.
+[[nodiscard]] std::optional<double> read_lax_number(BytesView text);
+
 [[nodiscard]] Bytes print_number(double value);
+/// Writes a finite number without an exponent, and with at most 17 digits after the point.
+[[nodiscard]] Bytes print_long_number(long double value);
 
 }  // namespace coterie::redis

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "base/bytes.h"
 
@@ -22,9 +23,11 @@ class Reply {
   /// Writes an error. By convention `text` begins with a code in capitals, such as "ERR".
   void error(BytesView text) { line('-', text); }
   void integer(std::int64_t value);
+  void count(std::size_t value) { head(':', value); }
   void boolean(bool value);
   void number(double value);
   void bulk(BytesView bytes);
+  void bulk_or_null(std::optional<BytesView> bytes) { bytes ? bulk(*bytes) : null(); }
   void null();
   /// Like null(), but RESP2 has another null where an array is expected.
   void null_array();

@@ -2,5 +2,6 @@ test('unit registers', executable('unit_registers', 'functions_test.cc', 'pages_
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, base, wire, storage, registers]))
 test('unit redis', executable('unit_redis', 'redis/run_test.cc',
+  'redis/data_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, base, wire, storage, registers]))

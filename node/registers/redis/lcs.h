@@ -1,0 +1,10 @@
+#pragma once
+
+#include "node/registers/redis/command.h"
+
+namespace coterie::redis {
+
+/// Executes LCS.
+void longest_common_subsequence(Invocation& call);
+
+}  // namespace coterie::redis
