@@ -352,6 +352,21 @@ def links_resolve(tree):
                 yield f"{where}: {target} names no heading"
 
 
+CITATION = re.compile(r'(docs/[\w-]+\.md), (?:section |\\?")?([A-Z][\w\' -]*)')
+
+
+@rule
+def cited_sections_exist(tree):
+    """Checks comments that name a page and, after a comma, one of its sections."""
+    for file in tree.cpp():
+        text = re.sub(r'"\n\s*"', "", re.sub(r"\n\s*//+", "", file.text))
+        for path, cited in CITATION.findall(text):
+            anchor = cited.lower().replace("'", "").replace(" ", "-") + "-"
+            if not any(anchor.startswith(title + "-") or title.startswith(anchor)
+                       for title in headings(tree.by_path.get(path))):
+                yield f"{file.path}: {path} has no section {cited}"
+
+
 def headings(file):
     """The anchors that GitHub makes of a page's headings."""
     titles = re.findall(r"^#+ +(.+?)\s*$", file.text, re.M) if file else []

@@ -97,6 +97,7 @@ BAD = {
     "nothing_points_elsewhere": [
         ("ring/a.cc", "// see #" + "12\n"), ("docs/a.md", "as issue " + "12 says\n"),
         ("ring/a.cc", "// in /wo" + "rk/main\n"), ("a.sh", "cd /tmp/coter" + "ie/wt\n")],
+    "cited_sections_exist": [("ring/a.cc", "// (docs/a.md,\n// Nowhere)\n")],
     "no_big_files": [("docs/a.md", "x" * ((1 << 20) + 1))],
     "scripts_are_executable": [("tests/run", "#!/bin/sh\n")],
     "rooms_have_a_readme": [("storage/a.cc", ""), ("tests/sim/a.cc", "")],
