@@ -1,6 +1,6 @@
 env_lib = static_library('coterie_env',
   'descriptors.cc', 'file_descriptor.cc', 'frame_reader.cc', 'hello.cc', 'look_up.cc', 'names.cc', 'posix_file.cc', 'system.cc', 'uv_address.cc', 'uv_connection.cc',
-  'uv_datagrams.cc', 'uv_listener.cc', 'uv_loop.cc', 'uv_resolver.cc', 'uv_stream.cc',
+  'uv_byte_streams.cc', 'uv_datagrams.cc', 'uv_listener.cc', 'uv_loop.cc', 'uv_resolver.cc', 'uv_stream.cc',
   'uv_transport.cc', 'uv_waker.cc', 'uv_worker.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [base, wire, libuv, threads])

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/env/frame_reader.h"
 #include "base/env/uv_address.h"
+#include "base/env/uv_byte_streams.h"
 #include "base/wire/codec.h"
 
 namespace coterie {
@@ -22,16 +23,7 @@ void refuse(GreetedSocket socket, const Error& why) {
       wire::ErrorReply{
           .code = why.code, .retry_after_ms = why.retry_after_ms, .message = why.message},
       wire::Envelope{});
-  // Nothing was written to this socket, so its buffer has room for a small frame. If the frame
-  // cannot be sent all the same, the other side only sees that the connection is closed.
-  static_cast<void>(
-      ::send(socket.socket.get(), frame.data(), frame.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
-  // Read everything that has arrived. If bytes were left unread, closing would send a reset, and
-  // the other side could lose the frame.
-  std::array<char, 4096> rest{};
-  while (::recv(socket.socket.get(), rest.data(), rest.size(), MSG_DONTWAIT) > 0) {
-  }
-  ::shutdown(socket.socket.get(), SHUT_WR);
+  close_with(std::move(socket.socket), frame);
 }
 
 namespace {
@@ -160,6 +152,12 @@ class UvListener::Impl {
       drop(half_open_.begin()->second);
       socket = lowest(socket);
     }
+    if (options_.foreign_refusal) {
+      ++counters_.accepted;
+      GreetedSocket plain;
+      plain.socket = std::move(socket);
+      return on_hello_(std::move(plain));
+    }
     auto* guest = new Guest{.owner = this,
                             .number = ++last_number_,
                             .timer = {},
@@ -183,13 +181,17 @@ class UvListener::Impl {
 
   void turn_away(FileDescriptor socket) {
     ++counters_.refused;
+    const Error why{.code = ErrorCode::overloaded,
+                    .message =
+                        "this node cannot accept more connections, because its limit of file "
+                        "descriptors is reached; try again later, or use another node",
+                    .retry_after_ms = 1000};
+    if (options_.foreign_refusal) {
+      return close_with(std::move(socket), options_.foreign_refusal(why));
+    }
     GreetedSocket guest;
     guest.socket = std::move(socket);
-    refuse(std::move(guest),
-           {.code = ErrorCode::overloaded,
-            .message = "this node cannot accept more connections, because its limit of file "
-                       "descriptors is reached; try again later, or use another node",
-            .retry_after_ms = 1000});
+    refuse(std::move(guest), why);
   }
 
   static void on_space(uv_handle_t* handle, std::size_t, uv_buf_t* buffer) {

@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "base/env/file_descriptor.h"
 
-// Only the implementation of UvTransport uses this header.
+// Only the implementations of UvTransport and UvByteStreams use this header.
 namespace coterie::uv {
 
 /// Receives the events of a Stream. All calls come from libuv's callbacks. A status is 0 or a

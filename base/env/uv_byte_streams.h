@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <unordered_map>
+#include <vector>
+
+#include "base/env/byte_streams.h"
+#include "base/env/file_descriptor.h"
+#include "base/env/uv_loop.h"
+
+namespace coterie {
+
+/// ByteStreams over TCP sockets. All methods are called on the loop's thread.
+class UvByteStreams final : public ByteStreams {
+ public:
+  explicit UvByteStreams(UvLoop& loop);
+  UvByteStreams(const UvByteStreams&) = delete;
+  UvByteStreams& operator=(const UvByteStreams&) = delete;
+  /// Closes all connections, without events.
+  ~UvByteStreams() override;
+
+  /// Serves an accepted socket. Calls on_open() within this call, unless the socket is broken.
+  void adopt(FileDescriptor socket, ByteStreamHandler& handler);
+  [[nodiscard]] std::size_t connections() const { return sockets_.size(); }
+
+  void send(ConnectionId connection, Bytes bytes) override;
+  [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const override;
+  void set_reading(ConnectionId connection, bool is_reading) override;
+  void close(ConnectionId connection) override;
+  void abort(ConnectionId connection) override;
+
+ private:
+  class Socket;
+  /// Returns null if the connection has ended.
+  [[nodiscard]] Socket* find(ConnectionId connection) const;
+
+  UvLoop& loop_;
+  std::unordered_map<ConnectionId, std::shared_ptr<Socket>> sockets_;
+  std::uint64_t last_id_ = 0;
+  std::vector<char> read_space_;
+};
+
+/// Sends a short text if the socket takes it at once, and closes the socket.
+void close_with(FileDescriptor socket, BytesView last_words);
+
+}  // namespace coterie
