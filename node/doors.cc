@@ -6,16 +6,17 @@
 #include <utility>
 
 #include "base/env/look_up.h"
+#include "base/env/uv_byte_streams.h"
 
 namespace coterie {
 namespace {
 
 /// Returns the IP address to listen on. If `address` is a host name, it is looked up only once, at
 /// the start.
-Result<Address> to_listen_on(const std::string& door, const Address& address) {
+Result<Address> to_listen_on(const std::string& setting, const Address& address) {
   const auto found = look_up(address);
   if (found) return found->front();
-  return fail(found.error().code, "doors." + door + ": " + found.error().message +
+  return fail(found.error().code, setting + ": " + found.error().message +
                                       "; use 0.0.0.0 to listen on all addresses of this machine");
 }
 
@@ -25,9 +26,9 @@ Doors::Doors(const Parts& parts)
     : parts_(parts), gossip_transport_(parts.loop, parts.lifecycle.control()) {}
 
 Result<void> Doors::open(const Config::Doors& at) {
-  const auto gossip_at = to_listen_on("gossip", at.gossip);
-  const auto peer_at = to_listen_on("peer", at.peer);
-  const auto client_at = to_listen_on("client", at.client);
+  const auto gossip_at = to_listen_on("doors.gossip", at.gossip);
+  const auto peer_at = to_listen_on("doors.peer", at.peer);
+  const auto client_at = to_listen_on("doors.client", at.client);
   for (const auto* address : {&gossip_at, &peer_at, &client_at}) {
     if (!*address) return std::unexpected(address->error());
   }
@@ -54,11 +55,38 @@ Result<void> Doors::open(const Config::Doors& at) {
       {.descriptors = static_cast<int>(for_clients)});
   if (!client) return std::unexpected(client.error());
   client_ = *std::move(client);
+  return open_ports(static_cast<int>(for_clients));
+}
+
+Result<void> Doors::open_ports(int descriptors) {
+  for (const Port& port : parts_.shards.ports()) {
+    const auto at = to_listen_on(port.setting, port.address);
+    if (!at) return std::unexpected(at.error());
+    auto listener =
+        UvListener::listen(parts_.loop, *at,
+                           [this, index = ports_.size()](GreetedSocket plain) {
+                             on_port_socket(index, std::move(plain.socket));
+                           },
+                           {.descriptors = descriptors, .foreign_refusal = port.refusal});
+    if (!listener) {
+      return fail(listener.error().code, port.setting + ": " + listener.error().message);
+    }
+    ports_.push_back(*std::move(listener));
+    parts_.log.info("node", port.setting + ": the node listens on " + at->text());
+  }
   return {};
+}
+
+void Doors::on_port_socket(std::size_t port, FileDescriptor socket) {
+  if (parts_.lifecycle.is_serving()) return parts_.shards.adopt(port, std::move(socket));
+  const Error why{.code = ErrorCode::unavailable,
+                  .message = "the node is still starting; try again later"};
+  close_with(std::move(socket), parts_.shards.ports()[port].refusal(why));
 }
 
 void Doors::close_to_shards() {
   client_.reset();
+  ports_.clear();
   peer_.reset();
 }
 
@@ -91,7 +119,9 @@ void Doors::look_at_descriptors() {
 
 void Doors::tell_of_descriptors() {
   DescriptorWatch::Counts counts;
-  for (const auto* door : {client_.get(), peer_.get(), gossip_.get()}) {
+  std::vector doors = {client_.get(), peer_.get(), gossip_.get()};
+  for (const auto& port : ports_) doors.push_back(port.get());
+  for (const auto* door : doors) {
     if (door == nullptr) continue;
     counts.refused += door->counters().refused;
     counts.failed += door->counters().failed;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "base/env/uv_datagrams.h"
 #include "base/env/uv_listener.h"
@@ -33,7 +34,7 @@ class Doors {
 
   /// Starts to listen. An error says what is wrong and what to do.
   [[nodiscard]] Result<void> open(const Config::Doors& at);
-  /// Closes the client door and the peer door. The gossip door stays open.
+  /// Closes the doors for clients and the peer door. The gossip door stays open.
   void close_to_shards();
 
   [[nodiscard]] Transport& gossip_transport() { return gossip_transport_; }
@@ -47,6 +48,8 @@ class Doors {
   [[nodiscard]] const DescriptorUse& descriptors() const { return descriptors_in_use_; }
 
  private:
+  [[nodiscard]] Result<void> open_ports(int descriptors);
+  void on_port_socket(std::size_t port, FileDescriptor socket);
   void on_gossip_hello(GreetedSocket socket);
   void on_data_hello(GreetedSocket socket, wire::Role role);
   void tell_of_descriptors();
@@ -57,6 +60,7 @@ class Doors {
   std::unique_ptr<UvListener> gossip_;
   std::unique_ptr<UvListener> peer_;
   std::unique_ptr<UvListener> client_;
+  std::vector<std::unique_ptr<UvListener>> ports_;
   DescriptorWatch descriptor_watch_;
   DescriptorUse descriptors_in_use_;
 };

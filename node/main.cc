@@ -63,7 +63,8 @@ int run_node(Config config, const coterie::BeginAnew& anew) {
   coterie::Signals signals(clock, **log, [&log = **log] {
     if (auto opened = log.reopen(); !opened) log.error("node", opened.error().message);
   });
-  auto node = coterie::Node::open(std::move(config), **log, anew);
+  coterie::Ports ports;
+  auto node = coterie::Node::open(std::move(config), std::move(ports), **log, anew);
   if (!node) {
     (*log)->error("node", node.error().message);
     return 1;

@@ -64,7 +64,8 @@ Result<void> begin_anew_in(FileSystem& files, const Config& config, const BeginA
 
 }  // namespace
 
-Result<std::unique_ptr<Node>> Node::open(Config config, Log& log, const BeginAnew& anew) {
+Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
+                                         const BeginAnew& anew) {
   std::error_code unknown;
   const auto where = std::filesystem::absolute(config.node.data_directory, unknown);
   log.info("node", "the data directory is " + where.lexically_normal().string());
@@ -99,7 +100,7 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Log& log, const BeginAne
                                        .build = COTERIE_VERSION,
                                        .gossip = {},
                                        .has_data = has_data},
-                                      log, *std::move(files), *std::move(lock)));
+                                      std::move(ports), log, *std::move(files), *std::move(lock)));
   Control& control = node->lifecycle_.control();
   if (auto opened = control.open(); !opened) return std::unexpected(opened.error());
   const bool belongs = !control.hello().cluster.is_zero();
@@ -112,14 +113,14 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Log& log, const BeginAne
   return node;
 }
 
-Node::Node(Control::Options options, Log& log, std::unique_ptr<PosixFileSystem> files,
+Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
            DirectoryLock lock)
     : log_(log),
       files_(std::move(files)),
       lock_(std::move(lock)),
       started_(loop_.clock().now()),
       worker_(loop_, "control files"),
-      shards_(options.config.node.data_directory, log),
+      shards_(options.config.node.data_directory, std::move(ports), log),
       lifecycle_(lifecycle_parts(), std::move(options), Random(random_bits())),
       doors_({.loop = loop_,
               .worker = worker_,

@@ -62,7 +62,7 @@ struct BeginAnew {
 class Node {
  public:
   /// Locks the data directory and opens the doors. An error says what is wrong and what to do.
-  [[nodiscard]] static Result<std::unique_ptr<Node>> open(Config config, Log& log,
+  [[nodiscard]] static Result<std::unique_ptr<Node>> open(Config config, Ports ports, Log& log,
                                                           const BeginAnew& anew = {});
   ~Node();
   Node(const Node&) = delete;
@@ -91,7 +91,7 @@ class Node {
   [[nodiscard]] const Config& config() const { return lifecycle_.options().config; }
 
  private:
-  Node(Control::Options options, Log& log, std::unique_ptr<PosixFileSystem> files,
+  Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
        DirectoryLock lock);
   [[nodiscard]] Lifecycle::Parts lifecycle_parts();
   void look_at_machine();

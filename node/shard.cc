@@ -45,7 +45,8 @@ Shard::Shard(const Environment& environment, Options options, Random random,
               .is_idle =
                   [this] {
                     return !connections_.has_clients() && service_.in_progress() == 0 &&
-                           gate_.waiting() == 0 && parked_.size() == 0;
+                           gate_.waiting() == 0 && parked_.size() == 0 &&
+                           std::ranges::all_of(servers_, &PortServer::is_drained);
                   }}),
       wakeup_(env_.clock, env_.timers, [this] {
         coordinator_.on_time(now());
@@ -258,6 +259,7 @@ coordinator::Now Shard::now() const {
 
 void Shard::drain(std::move_only_function<void()> done) {
   connections_.say_goodbye();
+  for (const auto& server : servers_) server->drain();
   drain_.start(std::move(done));
 }
 

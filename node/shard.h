@@ -29,6 +29,7 @@
 #include "node/peer_calls.h"
 #include "node/peer_links.h"
 #include "node/peer_requests.h"
+#include "node/port.h"
 #include "node/ring_view.h"
 #include "node/service/placements.h"
 #include "node/service/service.h"
@@ -110,6 +111,17 @@ class Shard final : public TransportHandler {
   /// Returns the streams by which this node receives partitions, so that their speed can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 
+  /// Takes the server of a further client protocol. It uses the functions below.
+  void add(std::unique_ptr<PortServer> server) { servers_.push_back(std::move(server)); }
+  [[nodiscard]] PortServer& server(std::size_t index) { return *servers_[index]; }
+  [[nodiscard]] service::Service& service() { return service_; }
+  [[nodiscard]] const RingView& view() const { return *view_; }
+  [[nodiscard]] const Clock& clock() const { return clock_; }
+  [[nodiscard]] const Options& options() const { return options_; }
+  /// Call this at the end of each event. It reports lost links to the other parts and sets the next
+  /// wake-up.
+  void settle();
+
   // The next two functions take requests and answers from other shards of this node (see Mesh).
   void on_passed(const PassedRequest& request) { service_.on_passed(request); }
   void on_passed_answer(coordinator::ClientHandle client, Bytes answer) {
@@ -123,9 +135,6 @@ class Shard final : public TransportHandler {
  private:
   void on_answer(NodeId from, const wire::FrameHeader& header, BytesView body);
   void on_store_progress();
-  /// Call this at the end of each event. It reports lost links to the other parts and sets the next
-  /// wake-up.
-  void settle();
   /// If links were lost since the last call, tells the parts that wait for answers over them.
   void report_lost_links();
   [[nodiscard]] coordinator::Now now() const;
@@ -159,6 +168,7 @@ class Shard final : public TransportHandler {
   Alarm wakeup_;
   StoreState reported_state_ = StoreState::healthy;
   std::uint64_t frames_undecodable_ = 0;
+  std::vector<std::unique_ptr<PortServer>> servers_;
 };
 
 }  // namespace coterie

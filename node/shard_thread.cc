@@ -8,6 +8,7 @@
 
 #include "base/env/posix_file.h"
 #include "base/env/system.h"
+#include "base/env/uv_byte_streams.h"
 #include "base/env/uv_transport.h"
 #include "base/env/uv_worker.h"
 #include "base/limits.h"
@@ -29,6 +30,12 @@ std::function<std::uint64_t()> disk_free(const FileSystem& files, const Clock& c
   };
 }
 
+Error too_many_connections() {
+  return {.code = ErrorCode::overloaded,
+          .message = "this shard has reached its limit of connections; try again later",
+          .retry_after_ms = 1000};
+}
+
 }  // namespace
 
 /// The members are in the order in which they are created. They are destroyed in the reverse order.
@@ -39,6 +46,7 @@ struct ShardThread::Running {
   std::unique_ptr<UvWorker> checkpoint;
   std::unique_ptr<UvWorker> fetch;
   std::unique_ptr<PagePool> pages;
+  std::unique_ptr<UvByteStreams> streams;  // nullptr until the shard serves
   std::unique_ptr<ShardLifecycle> life;
   std::unique_ptr<UvTransport> transport;  // nullptr until the shard serves
   UvLoop::HookId flush;
@@ -84,27 +92,38 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   }
   options_.shard.boot = boot_id();
   options_.shard.store.at_rest = give_back_idle_memory;
-  auto life = ShardLifecycle::open({.clock = loop_.clock(),
-                                    .timers = loop_.timers(),
-                                    .turns = loop_.turns(),
-                                    .files = *out->files,
-                                    .table = *out->table,
-                                    .commit = *out->commit,
-                                    .checkpoint = *out->checkpoint,
-                                    .pages = out->pages.get(),
-                                    .mesh = mesh_,
-                                    .log = log_,
-                                    .connect = [this](Shard& serving) -> Transport& {
-                                      running_->transport =
-                                          std::make_unique<UvTransport>(loop_, serving);
-                                      return *running_->transport;
-                                    }},
-                                   options_.shard, Random(random_bits()));
+  auto life = ShardLifecycle::open(
+      {.clock = loop_.clock(),
+       .timers = loop_.timers(),
+       .turns = loop_.turns(),
+       .files = *out->files,
+       .table = *out->table,
+       .commit = *out->commit,
+       .checkpoint = *out->checkpoint,
+       .pages = out->pages.get(),
+       .mesh = mesh_,
+       .log = log_,
+       .connect = [this](Shard& serving) -> Transport& { return connect(serving); }},
+      options_.shard, Random(random_bits()));
   if (!life) return std::unexpected(life.error());
   out->life = *std::move(life);
   out->flush =
       loop_.at_turn_end(UvLoop::TurnEnd::gather, [&store = out->life->store()] { store.flush(); });
   return out;
+}
+
+Transport& ShardThread::connect(Shard& shard) {
+  running_->streams = std::make_unique<UvByteStreams>(loop_);
+  for (const Port& port : options_.ports) {
+    shard.add(port.make_server({.shard = shard,
+                                .timers = loop_.timers(),
+                                .turns = loop_.turns(),
+                                .streams = *running_->streams,
+                                .mailbox = loop_.lasting_mailbox(),
+                                .seed = random_bits()}));
+  }
+  running_->transport = std::make_unique<UvTransport>(loop_, shard);
+  return *running_->transport;
 }
 
 void ShardThread::run(const ShardLoops::OnOpened& on_opened) {
@@ -132,15 +151,25 @@ void ShardThread::adopt(GreetedSocket socket) {
   const bool posted = loop_.mailbox().post([this, socket = std::move(socket)]() mutable {
     if (running_ == nullptr || running_->transport == nullptr) return;
     if (running_->transport->connections() >= limits::connections_a_shard) {
-      return refuse(std::move(socket),
-                    {.code = ErrorCode::overloaded,
-                     .message = "this shard has reached its limit of connections; try again later",
-                     .retry_after_ms = 1000});
+      return refuse(std::move(socket), too_many_connections());
     }
     const auto hello = running_->life->shard()->hello(options_.shard.shard.shard);
     if (auto taken = running_->transport->adopt(std::move(socket), hello); !taken) {
       log_.warn("shard", taken.error().message);
     }
+  });
+  if (!posted)
+    log_.warn("shard", "a connection was closed, because the queue of the shard is full");
+}
+
+void ShardThread::adopt(std::size_t port, FileDescriptor socket) {
+  const bool posted = post([this, port,
+                            socket = std::move(socket)](const ShardLifecycle& life) mutable {
+    if (life.shard() == nullptr) return;
+    if (running_->streams->connections() >= limits::connections_a_shard) {
+      return close_with(std::move(socket), options_.ports[port].refusal(too_many_connections()));
+    }
+    running_->streams->adopt(std::move(socket), life.shard()->server(port));
   });
   if (!posted)
     log_.warn("shard", "a connection was closed, because the queue of the shard is full");

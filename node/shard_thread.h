@@ -21,6 +21,7 @@ class ShardThread {
     /// The directory of this shard's files. It is created if it does not exist.
     std::string directory;
     std::uint64_t map_bytes = 0;
+    Ports ports = {};
   };
 
   ShardThread(Options options, Mesh& mesh, Log& log, ShardLoops::OnOpened opened);
@@ -34,6 +35,8 @@ class ShardThread {
   /// Gives the shard a new connection. The client's or node's first message (the hello) has been
   /// read already.
   void adopt(GreetedSocket socket);
+  /// Gives the shard a new connection to the port with this index.
+  void adopt(std::size_t port, FileDescriptor socket);
   /// Refuses new requests, closes the store and ends the thread. Does not wait for the end.
   void stop();
   /// Ends the thread without closing the store, as a crash would. Does not wait for the end.
@@ -46,6 +49,7 @@ class ShardThread {
   struct Running;
   void run(const ShardLoops::OnOpened& opened);
   [[nodiscard]] Result<std::unique_ptr<Running>> open();
+  [[nodiscard]] Transport& connect(Shard& shard);
 
   Options options_;
   Mesh& mesh_;

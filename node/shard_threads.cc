@@ -12,7 +12,8 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
       ShardThread::Options{.shard = std::move(options),
                            .directory = data_directory_ + "/" + std::string(shard_prefix) +
                                         std::to_string(threads_.size()),
-                           .map_bytes = map_bytes},
+                           .map_bytes = map_bytes,
+                           .ports = ports_},
       mesh, log_, std::move(opened)));
 }
 

@@ -17,8 +17,8 @@ inline constexpr std::string_view shard_prefix = "shard-";
 /// The threads of a node's shards.
 class ShardThreads final : public ShardLoops {
  public:
-  ShardThreads(std::string data_directory, Log& log)
-      : data_directory_(std::move(data_directory)), log_(log) {}
+  ShardThreads(std::string data_directory, Ports ports, Log& log)
+      : data_directory_(std::move(data_directory)), ports_(std::move(ports)), log_(log) {}
 
   void start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) override;
   [[nodiscard]] bool post(ShardIndex shard,
@@ -30,12 +30,19 @@ class ShardThreads final : public ShardLoops {
   void adopt(ShardIndex shard, GreetedSocket socket) {
     threads_[shard.value]->adopt(std::move(socket));
   }
+  /// Gives a connection to one of ports() to the shard whose turn it is. The shards must serve.
+  void adopt(std::size_t port, FileDescriptor socket) {
+    threads_[adopted_++ % threads_.size()]->adopt(port, std::move(socket));
+  }
+  [[nodiscard]] const Ports& ports() const { return ports_; }
 
  private:
   void join();
 
   std::string data_directory_;
+  Ports ports_;
   Log& log_;
+  std::size_t adopted_ = 0;
   std::vector<std::unique_ptr<ShardThread>> threads_;
 };
 

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/env/byte_streams.h"
+#include "base/env/mailbox.h"
+#include "base/env/timers.h"
+#include "base/env/turns.h"
+#include "base/error.h"
+#include "base/ids.h"
+
+namespace coterie {
+
+class Shard;
+
+/// Serves the connections of a Port on one shard.
+class PortServer : public ByteStreamHandler {
+ public:
+  /// Called once when the node stops. The server answers the requests that it has begun, and closes
+  /// its connections.
+  virtual void drain() = 0;
+  /// Returns true once drain() has finished.
+  [[nodiscard]] virtual bool is_drained() const = 0;
+};
+
+/// A client protocol with a TCP address of its own. The node listens there, and gives the
+/// connections to its shards in turn. All threads may call the two functions.
+struct Port {
+  /// All of these outlive the server.
+  struct Parts {
+    Shard& shard;
+    Timers& timers;
+    const Turns& turns;
+    ByteStreams& streams;
+    std::shared_ptr<Mailbox> mailbox;  ///< runs tasks of other threads on the shard's thread
+    std::uint64_t seed = 0;            ///< different for each shard and each run
+  };
+
+  std::string setting;  ///< the name of the setting that holds the address
+  Address address;
+  /// Encodes the reason why the node does not serve a new connection.
+  std::function<Bytes(const Error&)> refusal;
+  std::function<std::unique_ptr<PortServer>(const Parts&)> make_server;
+};
+
+using Ports = std::vector<Port>;
+
+}  // namespace coterie
