@@ -96,7 +96,7 @@ subdir('bench')
 version_args = ['-DCOTERIE_VERSION="' + meson.project_version() + '"']
 coterie_node = executable('coterie-node', 'node/main.cc', cpp_args: version_args,
   implicit_include_directories: false, override_options: unhurried,
-  dependencies: [node, admin, cli11, jemalloc], install: true)
+  dependencies: [node, admin, redis, cli11, jemalloc], install: true)
 coterie_tool = executable('coterie', 'client/tool/main.cc',
   implicit_include_directories: false, dependencies: [tool], install: true)
 cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc', 'base/env/descriptors.cc', cpp_args: version_args,

@@ -7,6 +7,39 @@
 namespace coterie::limits {
 
 // Connections.
+/// The size of one command, and of all commands of a transaction.
+inline constexpr std::size_t redis_command_bytes = 16U << 20;
+inline constexpr std::size_t redis_command_words = 1U << 20;
+inline constexpr std::size_t redis_inline_bytes = 64U << 10;
+/// The answer of one register to a command or a transaction. It must fit in a frame.
+inline constexpr std::size_t redis_reply_bytes = 24U << 20;
+/// The name of a connection or of a client library.
+inline constexpr std::size_t redis_name_bytes = 1024;
+/// The keys of MGET and its like, and of BLPOP and its like, if they have different hash tags.
+inline constexpr std::size_t redis_split_keys = 100'000;
+inline constexpr std::size_t redis_blocking_keys = 1024;
+/// A connection begins this many commands together, and has this many requests in progress.
+inline constexpr std::size_t redis_batch_commands = 1024;
+inline constexpr std::size_t redis_batch_requests = 64;
+/// A request of a pipeline executes no further command once its answer has this size.
+inline constexpr std::size_t redis_batch_reply_bytes = 256U << 10;
+/// A batch slows down while this many bytes of its answers wait for an earlier answer.
+inline constexpr std::size_t redis_waiting_reply_bytes = 16U << 20;
+/// A connection reads this far ahead, and pauses while its client leaves this much unread.
+inline constexpr std::size_t redis_window_bytes = 1U << 20;
+/// The commands and answers that one connection may hold, and all connections of a shard. Beyond
+/// that, the shard closes the connection that holds most.
+inline constexpr std::size_t redis_connection_bytes = 128U << 20;
+inline constexpr std::size_t redis_shard_bytes = 256U << 20;
+/// If more bytes of answers arrive in one turn of a shard, further reads are repeated later.
+inline constexpr std::size_t redis_arrived_bytes = 64U << 20;
+/// A client that is silent for this long in the middle of a command is disconnected.
+inline constexpr auto redis_silence_time = std::chrono::seconds(30);
+/// The deadline of a request's first try, and the time after which no further try begins.
+inline constexpr auto redis_try_time = std::chrono::seconds(2);
+inline constexpr auto redis_retry_time = std::chrono::seconds(10);
+/// A request that waits for a change on behalf of blocked clients is renewed after this time.
+inline constexpr auto redis_watch_time = std::chrono::seconds(5);
 
 // Commands on data.
 /// The longest string that APPEND, SETRANGE, SETBIT and BITFIELD make.

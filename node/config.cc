@@ -188,6 +188,12 @@ void check_whole(Config& config, const toml::table& file, const Surroundings& su
   }
   add_all(check_doors(config, surroundings), file, complaints);
   add_all(check_members(config, surroundings), file, complaints);
+  for (const std::string& name : config.redis.atomic) {
+    if (std::ranges::count(config.redis.databases, name) > 0) continue;
+    add_all({{"redis", "atomic",
+              "the bucket \"" + name + "\" is not in redis.databases; add it there"}},
+            file, complaints);
+  }
   const auto& members = config.cluster.initial_members;
   if (members.empty()) return;
   const auto replicas = file["cluster"]["replicas"];
@@ -276,7 +282,8 @@ Announced announced(const Config& config) {
   return {.client = address(said.client, config.doors.client),
           .peer = address(said.peer, config.doors.peer),
           .gossip = address(said.gossip, config.doors.gossip),
-          .admin = address(said.admin, config.doors.admin)};
+          .admin = address(said.admin, config.doors.admin),
+          .redis = config.redis.listen ? address(said.redis, *config.redis.listen) : Address{}};
 }
 
 transfer::AntiEntropyOptions options_of(const Config::AntiEntropy& config) {

@@ -42,7 +42,13 @@ struct Config {
     std::optional<Address> peer;
     std::optional<Address> gossip;
     std::optional<Address> admin;
+    std::optional<Address> redis;
   } advertise;
+  struct Redis {
+    std::optional<Address> listen;
+    std::vector<std::string> databases = {"redis"};  // the bucket of each database number
+    std::vector<std::string> atomic;                 // the buckets that are one partition key
+  } redis;
   struct Admin {
     // Further host names that a request to the admin door may use, such as "node1.example.org" or
     // "*.example.org".
@@ -101,6 +107,7 @@ struct Announced {
   Address peer;
   Address gossip;
   Address admin;
+  Address redis = {};  // the port is 0 if the node does not serve the Redis protocol
 };
 /// Returns the addresses that other nodes and clients are told: the one in `advertise` if there is
 /// one, and otherwise the one in `doors`.

@@ -1,7 +1,6 @@
 #include "node/door_checks.h"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 
 #include "base/host.h"
@@ -16,15 +15,27 @@ struct Door {
   Address listens;
   Address announced;
   bool is_announced_itself = false;  // true if [advertise] has an entry for this door
+
+  /// Returns a complaint about the setting that holds `listens`.
+  [[nodiscard]] Complaint complaint(const std::string& what) const {
+    return key == "redis" ? Complaint{"redis", "listen", what} : Complaint{"doors", key, what};
+  }
+  [[nodiscard]] std::string setting() const {
+    return key == "redis" ? "redis.listen" : "doors." + key;
+  }
 };
 
-std::array<Door, 4> doors_of(const Config& config) {
+std::vector<Door> doors_of(const Config& config) {
   const Announced told = announced(config);
   const auto& said = config.advertise;
-  return {{{"client", config.doors.client, told.client, said.client.has_value()},
-           {"peer", config.doors.peer, told.peer, said.peer.has_value()},
-           {"gossip", config.doors.gossip, told.gossip, said.gossip.has_value()},
-           {"admin", config.doors.admin, told.admin, said.admin.has_value()}}};
+  std::vector<Door> out = {{"client", config.doors.client, told.client, said.client.has_value()},
+                           {"peer", config.doors.peer, told.peer, said.peer.has_value()},
+                           {"gossip", config.doors.gossip, told.gossip, said.gossip.has_value()},
+                           {"admin", config.doors.admin, told.admin, said.admin.has_value()}};
+  if (config.redis.listen) {
+    out.push_back({"redis", *config.redis.listen, told.redis, said.redis.has_value()});
+  }
+  return out;
 }
 
 /// Returns true if a node cannot listen on both addresses at the same time.
@@ -46,7 +57,7 @@ bool is_loopback(const Address& address, const Surroundings& surroundings) {
 
 void check_listening(const Door& door, const Config& config, const Surroundings& surroundings,
                      std::vector<Complaint>& out) {
-  const auto complain = [&](const std::string& what) { out.push_back({"doors", door.key, what}); };
+  const auto complain = [&](const std::string& what) { out.push_back(door.complaint(what)); };
   if (door.listens.port == 0) complain("needs a port from 1 to 65535");
   if (is_wildcard_host(door.listens.host) && is_wildcard_host(door.announced.host)) {
     complain(door.listens.host +
@@ -84,9 +95,8 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
     for (const Door& other : doors) {
       if (&other == &door) break;
       if (collide(door.listens, other.listens)) {
-        out.push_back(
-            {"doors", door.key,
-             "has the same port as doors." + other.key + "; each door needs its own port"});
+        out.push_back(door.complaint("has the same port as doors." + other.key +
+                                     "; each door needs its own port"));
       } else if (door.announced == other.announced) {
         out.push_back({"advertise", door.key,
                        door.announced.text() + " is also the advertised address of doors." +
@@ -102,7 +112,8 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
   // Gossip sends these host names together with other facts about the node, and has only limited
   // space for them.
   const std::size_t bytes = doors[0].announced.host.size() + doors[1].announced.host.size() +
-                            doors[3].announced.host.size() + config.node.zone.size();
+                            doors[3].announced.host.size() + announced(config).redis.host.size() +
+                            config.node.zone.size();
   if (bytes > limits::gossip_meta_bytes - 100) {
     out.push_back({"advertise", "host",
                    "the host names in the advertised addresses are too long; use shorter names or "
@@ -127,7 +138,7 @@ std::vector<Complaint> check_members(const Config& config, const Surroundings& s
     }
     for (const Door& door : doors) {
       if (door.key == "gossip" || member != door.announced) continue;
-      complain(member.text() + " is the address of this node's doors." + door.key +
+      complain(member.text() + " is the address of this node's " + door.setting() +
                "; the list needs gossip addresses, and that of this node is " + own.text());
     }
   }

@@ -14,6 +14,7 @@
 #include "node/admin/changes_admin.h"
 #include "node/config.h"
 #include "node/node.h"
+#include "node/redis/redis_port.h"
 #include "node/settings.h"
 #include "node/signals.h"
 #include "node/spd_log.h"
@@ -64,6 +65,7 @@ int run_node(Config config, const coterie::BeginAnew& anew) {
     if (auto opened = log.reopen(); !opened) log.error("node", opened.error().message);
   });
   coterie::Ports ports;
+  if (config.redis.listen) ports.push_back(coterie::redis::make_port(config));
   auto node = coterie::Node::open(std::move(config), std::move(ports), **log, anew);
   if (!node) {
     (*log)->error("node", node.error().message);

@@ -67,3 +67,4 @@ node_lib = static_library('coterie_node',
 node = declare_dependency(link_with: node_lib, include_directories: root,
   dependencies: [base, wire, env, ring, gossip, storage, coordinator, replica, transfer])
 subdir('admin')
+subdir('redis')

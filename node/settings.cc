@@ -43,6 +43,12 @@ std::string list_of(const std::vector<Address>& list) {
   return out + "]";
 }
 
+std::string list_of(const std::vector<std::string>& list) {
+  std::string names;
+  for (const auto& name : list) names += (names.empty() ? "" : ", ") + quoted(name);
+  return "[" + names + "]";
+}
+
 void add_node(std::vector<Setting>& out) {
   out.push_back({"node", "data_directory", "path",
                  "The directory in which this node keeps its data. The node makes it if it does "
@@ -126,6 +132,44 @@ void add_advertise(std::vector<Setting>& out) {
   door("peer", "The same for replication between nodes (`doors.peer`).", &Config::Advertise::peer);
   door("gossip", "The same for gossip (`doors.gossip`).", &Config::Advertise::gossip);
   door("admin", "The same for `cluster-admin` (`doors.admin`).", &Config::Advertise::admin);
+  door("redis", "The same for clients of Redis Cluster (`redis.listen`).",
+       &Config::Advertise::redis);
+}
+
+Result<std::vector<std::string>> bucket_names(const SettingValue& value) {
+  const auto* names = std::get_if<std::vector<std::string>>(&value);
+  const auto is_fine = [names](const std::string& name) {
+    return word(name, limits::bucket_name_bytes) && std::ranges::count(*names, name) == 1;
+  };
+  if (names == nullptr || names->size() > limits::buckets ||
+      !std::ranges::all_of(*names, is_fine)) {
+    return should_be(R"(a list of different bucket names, as in ["redis", "sessions"])");
+  }
+  return *names;
+}
+
+void add_redis(std::vector<Setting>& out) {
+  out.push_back(
+      {"redis", "listen", "host:port",
+       "The address at which the node listens for Redis clients. If it is empty, the node does not "
+       "serve the Redis protocol.",
+       set_with(
+           optional_address, [](Config & c) -> auto& { return c.redis.listen; }),
+       [](const Config& c) { return quoted(c.redis.listen ? c.redis.listen->text() : ""); }});
+  out.push_back({"redis", "databases", "bucket names",
+                 "The buckets of the Redis databases 0, 1, 2 and so on. Each must be linearizable, "
+                 "or eventual with the resolver `lww`. Write the same list on every node.",
+                 set_with(
+                     bucket_names, [](Config & c) -> auto& { return c.redis.databases; }),
+                 [](const Config& c) { return list_of(c.redis.databases); }});
+  out.push_back(
+      {"redis", "atomic", "bucket names",
+       "The databases in which a transaction or script may use any keys. All keys of such a "
+       "database lie on one set of owners. Write the same list on every node, before the first "
+       "write: keys that were written with the other choice are not found.",
+       set_with(
+           bucket_names, [](Config & c) -> auto& { return c.redis.atomic; }),
+       [](const Config& c) { return list_of(c.redis.atomic); }});
 }
 
 void add_admin(std::vector<Setting>& out) {
@@ -135,13 +179,7 @@ void add_admin(std::vector<Setting>& out) {
                  "all names that end with `.example.org`.",
                  set_with(
                      host_names, [](Config & c) -> auto& { return c.admin.allowed_hosts; }),
-                 [](const Config& c) {
-                   std::string names;
-                   for (const auto& name : c.admin.allowed_hosts) {
-                     names += (names.empty() ? "" : ", ") + quoted(name);
-                   }
-                   return "[" + names + "]";
-                 }});
+                 [](const Config& c) { return list_of(c.admin.allowed_hosts); }});
 }
 
 void add_cluster(std::vector<Setting>& out) {
@@ -343,6 +381,7 @@ const std::vector<Setting>& all_settings() {
     add_node(out);
     add_doors(out);
     add_advertise(out);
+    add_redis(out);
     add_admin(out);
     add_cluster(out);
     add_anti_entropy(out);

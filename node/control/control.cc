@@ -23,7 +23,8 @@ gossip::Gossip::Options gossip_options(const Control::Options& options) {
                         .run = options.run,
                         .zone = config.node.zone,
                         .weight = config.node.weight,
-                        .build = options.build};
+                        .build = options.build,
+                        .redis = own.redis};
   gossip::Gossip::Options out;
   out.id = options.identity.node;
   out.address = own.gossip;

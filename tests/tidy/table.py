@@ -17,7 +17,8 @@ ARROWS = {
     "node/admin": (*BELOW, "ring", "gossip", "storage", "node", "node/coordinator",
                    "node/replica", "node/transfer"),
     "node": (*BELOW, "ring", "gossip", "storage", "node/coordinator", "node/replica",
-             "node/transfer", "node/admin"),
+             "node/transfer", "node/admin", "node/redis"),
+    "node/redis": (*BELOW, "ring", "storage", "node", "node/coordinator", "node/registers"),
     "client": (*BELOW, "ring"),
     # measures the whole and its parts
     "bench": (*BELOW, "ring", "storage", "node", "node/coordinator", "node/replica",

@@ -1,8 +1,10 @@
 #include "node/registers/redis/request.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "base/codec.h"
+#include "base/redis_limits.h"
+#include "base/spare_buffers.h"
 
 namespace coterie::redis {
 namespace {
@@ -11,11 +13,14 @@ constexpr std::uint8_t format = 1;
 constexpr std::uint8_t transaction_bit = 1;
 constexpr std::uint8_t only_reads_bit = 2;
 constexpr std::uint8_t whole_database_bit = 4;
+// The bits of an answer.
+constexpr std::uint8_t must_wait_bit = 1;
+constexpr std::uint8_t aborted_bit = 2;
 
 }  // namespace
 
 Bytes encode(const Request& request) {
-  Bytes out;
+  Bytes out = spare_buffer();
   ByteWriter writer(out);
   writer.u8(format);
   writer.u8(std::to_underlying(request.version));
@@ -28,12 +33,26 @@ Bytes encode(const Request& request) {
     writer.sized(watched.key);
     writer.varint(watched.revision);
   }
-  writer.varint(request.commands.size());
-  for (const auto& words : request.commands) {
-    writer.varint(words.size());
-    for (const BytesView word : words) writer.sized(word);
-  }
+  for (const auto& words : request.commands) append_command(out, words);
   return out;
+}
+
+void append_command(Bytes& out, std::span<const BytesView> words) {
+  ByteWriter writer(out);
+  writer.varint(words.size());
+  for (const BytesView word : words) writer.sized(word);
+}
+
+std::vector<BytesView> read_command(ByteReader& reader) {
+  const std::uint64_t count = reader.varint();
+  if (count > std::min(reader.left(), limits::redis_command_words)) return {};
+  std::vector<BytesView> words(count);
+  for (BytesView& word : words) word = reader.sized();
+  return words;
+}
+
+bool only_reads(BytesView request) {
+  return request.size() < 3 || (static_cast<std::uint8_t>(request[2]) & only_reads_bit) != 0;
 }
 
 Result<Request> decode_request(BytesView bytes) {
@@ -51,11 +70,8 @@ Result<Request> decode_request(BytesView bytes) {
     const BytesView key = reader.sized();
     out.watched.push_back({.key = key, .revision = reader.varint()});
   }
-  for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
-    auto& words = out.commands.emplace_back();
-    for (std::uint64_t more = reader.varint(); more > 0 && reader.ok(); --more) {
-      words.push_back(reader.sized());
-    }
+  while (reader.ok() && reader.left() > 0) {
+    const auto& words = out.commands.emplace_back(read_command(reader));
     if (words.empty()) return fail(ErrorCode::invalid_argument, "a Redis command has no name");
   }
   const bool is_version = version == std::to_underlying(Version::resp2) ||
@@ -66,9 +82,43 @@ Result<Request> decode_request(BytesView bytes) {
   return out;
 }
 
+Bytes encode(const Answer& answer) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.u8(static_cast<std::uint8_t>((answer.must_wait ? must_wait_bit : 0) |
+                                      (answer.is_aborted ? aborted_bit : 0)));
+  writer.varint(answer.replies.size());
+  for (const BytesView reply : answer.replies) writer.varint(reply.size());
+  writer.sized(answer.reply);
+  return out;
+}
+
 Result<Answer> decode_answer(BytesView bytes) {
-  if (bytes.empty()) return fail(ErrorCode::corrupt, "the answer to a Redis command is empty");
-  return Answer{.must_wait = bytes[0] != 0, .reply = bytes.substr(1)};
+  ByteReader reader(bytes);
+  const std::uint8_t bits = reader.u8();
+  SmallVector<std::size_t, 16> sizes;
+  for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
+    sizes.push_back(reader.varint());
+  }
+  Answer out;
+  out.must_wait = (bits & must_wait_bit) != 0;
+  out.is_aborted = (bits & aborted_bit) != 0;
+  out.reply = reader.sized();
+  if (!reader.finished() || !out.cut_replies(sizes)) {
+    return fail(ErrorCode::internal, "the owner's answer is malformed");
+  }
+  return out;
+}
+
+bool Answer::cut_replies(std::span<const std::size_t> sizes) {
+  replies.resize(sizes.size());
+  std::size_t end = reply.size();
+  for (std::size_t i = sizes.size(); i-- > 0;) {
+    if (sizes[i] == 0 || sizes[i] > end) return false;
+    end -= sizes[i];
+    replies[i] = reply.substr(end, sizes[i]);
+  }
+  return true;
 }
 
 }  // namespace coterie::redis

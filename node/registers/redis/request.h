@@ -1,10 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/codec.h"
 #include "base/error.h"
+#include "base/small_vector.h"
 #include "node/registers/redis/reply.h"
 
 namespace coterie::redis {
@@ -13,13 +16,14 @@ namespace coterie::redis {
 struct Request {
   struct Watched {
     BytesView key;
-    std::uint64_t revision =
-        0;  ///< of the key when the client began to watch it; 0 if it was absent
+    /// The key's revision when the client began to watch it; 0 if the key was absent.
+    std::uint64_t revision = 0;
   };
 
   Version version = Version::resp2;
   /// True if the answer is an array with the answers of all commands (EXEC). If a watched key has
-  /// changed, no command is executed and the answer is null. Otherwise there is one command.
+  /// changed, no command is executed and the answer is null. Otherwise the commands are a pipeline:
+  /// the function may stop after any of them, and the caller sends the rest again.
   bool is_transaction = false;
   /// True if no command changes data.
   bool only_reads = false;
@@ -34,14 +38,30 @@ struct Request {
 [[nodiscard]] Bytes encode(const Request& request);
 /// The result points into `bytes`. Errors: invalid_argument.
 [[nodiscard]] Result<Request> decode_request(BytesView bytes);
+/// Returns Request::only_reads without decoding the commands.
+[[nodiscard]] bool only_reads(BytesView request);
+
+/// Encodes a command. If `out` is an encoded Request, the command becomes its last one.
+void append_command(Bytes& out, std::span<const BytesView> words);
+/// Reads what append_command() has written.
+[[nodiscard]] std::vector<BytesView> read_command(ByteReader& reader);
 
 /// The answer of the register function "redis".
 struct Answer {
   /// True if a command found no data that it could take, and would wait for some.
   bool must_wait = false;
+  /// True if a watched key has changed.
+  bool is_aborted = false;
   BytesView reply;  ///< for the client, as Reply has written it
+  /// The answer to each command that was executed. Together they are the end of `reply`.
+  SmallVector<BytesView, 1> replies;
+
+  /// Fills `replies`. Returns false if the sizes do not fit `reply`.
+  [[nodiscard]] bool cut_replies(std::span<const std::size_t> sizes);
 };
 
+[[nodiscard]] Bytes encode(const Answer& answer);
+/// The result points into `bytes`. Errors: internal.
 [[nodiscard]] Result<Answer> decode_answer(BytesView bytes);
 
 }  // namespace coterie::redis

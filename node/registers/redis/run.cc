@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/redis_limits.h"
 #include "node/registers/redis/command.h"
 #include "node/registers/redis/request.h"
 
@@ -32,29 +33,40 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
   Keyspace data(draft);
   Reply reply(request->version);
   Random random(request->seed);
-  bool must_wait = false;
-  if (!std::ranges::all_of(request->watched, [&data](const Request::Watched& each) {
-        return is_unchanged(data, each);
-      })) {
+  Answer answer;
+  answer.is_aborted = !std::ranges::all_of(
+      request->watched, [&data](const Request::Watched& each) { return is_unchanged(data, each); });
+  if (answer.is_aborted) {
     reply.null_array();
-  } else {
-    if (request->is_transaction) reply.array(request->commands.size());
-    for (const auto& words : request->commands) {
-      Invocation call{.data = data,
-                      .words = words,
-                      .reply = reply,
-                      .random = random,
-                      .is_whole_database = request->is_whole_database};
-      execute(*request, call);
-      must_wait = call.must_wait && !request->is_transaction;
-    }
+    answer.reply = reply.bytes();
+    return encode(answer);
   }
-  return Bytes(1, must_wait ? '\1' : '\0') + reply.bytes();
-}
-
-bool only_reads(BytesView arguments) {
-  const auto request = decode_request(arguments);
-  return !request || request->only_reads;
+  if (request->is_transaction) reply.array(request->commands.size());
+  SmallVector<std::size_t, 16> sizes;
+  for (const auto& words : request->commands) {
+    const std::size_t before = reply.bytes().size();
+    Invocation call{.data = data,
+                    .words = words,
+                    .reply = reply,
+                    .random = random,
+                    .is_whole_database = request->is_whole_database};
+    execute(*request, call);
+    sizes.push_back(reply.bytes().size() - before);
+    if (reply.bytes().size() > limits::redis_reply_bytes) {
+      return fail(ErrorCode::too_large, "the answer has more than " +
+                                            std::to_string(limits::redis_reply_bytes) +
+                                            " bytes; ask for the data in parts");
+    }
+    if (request->is_transaction) continue;
+    answer.must_wait = call.must_wait;
+    // A script that failed may have used all its time, so other clients get their turn now.
+    const bool has_script_failed =
+        reply.bytes()[before] == '-' && is_word(words[0].substr(0, 4), "eval");
+    if (has_script_failed || reply.bytes().size() >= limits::redis_batch_reply_bytes) break;
+  }
+  answer.reply = reply.bytes();
+  if (!answer.cut_replies(sizes)) return fail(ErrorCode::internal, "a command gave no answer");
+  return encode(answer);
 }
 
 }  // namespace coterie::redis

@@ -3,12 +3,12 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "node/registers/draft.h"
+#include "node/registers/redis/request.h"
 
 namespace coterie::redis {
 
 /// Executes the commands of a Request on a register. This is the register function "redis"
 /// (node/registers/functions.h).
 [[nodiscard]] Result<Bytes> run(registers::Draft& draft, BytesView arguments);
-[[nodiscard]] bool only_reads(BytesView arguments);
 
 }  // namespace coterie::redis

@@ -1,0 +1,79 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "node/redis/routing.h"
+
+namespace coterie::redis {
+
+/// Executes the commands on data that a client has sent in a row. The commands for one partition
+/// key form a lane: they run in their order, and as many as possible go in one request. Different
+/// lanes run at the same time. The answers come in the order of the commands.
+class Batch : public std::enable_shared_from_this<Batch> {
+ public:
+  /// `on_progress` is called in later events, whenever advance() has something to do.
+  Batch(Context& context, const Database& database, Version version,
+        std::move_only_function<void()> on_progress)
+      : context_(context),
+        database_(database),
+        version_(version),
+        on_progress_(std::move(on_progress)) {}
+
+  /// Copies a command. Call this only before the first advance().
+  void add(const Command& command, Words words);
+  /// Adds a command that is answered with this error.
+  void add_refused(BytesView error);
+  [[nodiscard]] bool is_full() const;
+
+  /// Appends the answers whose turn has come to `out`, and sends further requests. Returns true
+  /// once all commands are answered.
+  [[nodiscard]] bool advance(Bytes& out);
+  [[nodiscard]] std::size_t held_bytes() const;
+
+ private:
+  static constexpr std::size_t none = SIZE_MAX;
+
+  /// A command, or its share for one key if it was split.
+  struct Part {
+    std::size_t at = 0;  // its place in commands_
+    std::size_t size = 0;
+    std::size_t next = none;  // the next part of its lane
+    std::size_t shares = 1;   // the number of parts that the command has
+    Split split = Split::never;
+    bool only_reads = true;
+    Bytes reply = {};  // empty until the part is answered
+  };
+  struct Lane {
+    BytesView partition_key;
+    std::size_t first = none;  // the first part without an answer
+    std::size_t last = none;
+    std::size_t sent = 0;     // the number of parts in the current request
+    std::size_t most = none;  // the most parts that the next request may have
+  };
+
+  void add_part(BytesView key, Words words, Part part);
+  void make_ready(Lane& lane);
+  void send(Lane& lane);
+  void on_answer(Lane& lane, const Result<Answer>& answer);
+  void answer_first(Lane& lane, BytesView reply);
+  void end_request(Lane& lane);
+  static void merge(std::span<const Part> parts, Bytes& out);
+
+  Context& context_;
+  Database database_;
+  Version version_;
+  std::move_only_function<void()> on_progress_;
+  Bytes commands_;  // all parts, written by append_command()
+  std::vector<Part> parts_;
+  std::map<Bytes, Lane> lanes_;
+  std::vector<Lane*> ready_;  // a heap of the lanes that can send, the earliest part on top
+  std::size_t in_flight_ = 0;
+  std::size_t answered_ = 0;  // all parts before this one have an answer
+  std::size_t written_ = 0;   // advance() has handed out the answers before this one
+  std::size_t reply_bytes_ = 0;
+};
+
+}  // namespace coterie::redis

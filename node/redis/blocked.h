@@ -1,0 +1,67 @@
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "node/redis/routing.h"
+#include "node/redis/waits.h"
+
+namespace coterie::redis {
+
+/// One command that may wait for data, such as BLPOP. It tries its keys in their order. If none has
+/// data, it waits until one of their registers changes, and tries again. Waiting only reads, so a
+/// client that leaves meanwhile takes nothing with it.
+class Blocked : public std::enable_shared_from_this<Blocked> {
+ public:
+  Blocked(Context& context, Waits& waits, const Database& database, Version version)
+      : context_(context),
+        waits_(waits),
+        database_(database),
+        version_(version),
+        ticket_(waits.next_ticket()) {}
+
+  /// Calls `done` once, at once or later.
+  void start(const Command& command, Words words, Done done);
+  /// Stops waiting. Unless the current try finds data, the answer has no bytes.
+  void interrupt();
+  /// Like interrupt(), for a client that has gone. If the current try takes an element from a list,
+  /// the element is put back.
+  void abandon();
+  [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
+
+ private:
+  /// The command for the keys of one register.
+  struct Attempt {
+    Waits::Register where;
+    Bytes command = {};
+    std::uint64_t seen = 0;  // the revision at which the command found no data
+  };
+  /// The reasons to stop waiting. A later one overrides an earlier one.
+  enum class End : std::uint8_t { none, interrupted, timed_out, abandoned };
+
+  [[nodiscard]] Refusable<void> plan(Words words);
+  void add_attempt(BytesView key, Words words);
+  void attempt(std::size_t index);
+  void on_answer(std::size_t index, const Result<wire::ApplyReply>& reply);
+  void wait();
+  void stop_waiting();
+  void end(End why);
+  void finish(Bytes answer);
+  void put_back(BytesView reply);
+
+  Context& context_;
+  Waits& waits_;
+  Database database_;
+  Version version_;
+  std::uint64_t ticket_;
+  const Command* command_ = nullptr;
+  Done done_;
+  std::vector<Attempt> attempts_;
+  std::size_t bytes_ = 0;
+  Bytes timeout_reply_;
+  TimerId timer_;
+  End end_ = End::none;
+  bool is_waiting_ = false;
+};
+
+}  // namespace coterie::redis

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <span>
+
+#include "base/address.h"
+#include "base/env/clock.h"
+#include "base/env/timers.h"
+#include "base/env/transport.h"
+#include "base/random.h"
+#include "node/config.h"
+#include "node/redis/requests.h"
+#include "node/registers/redis/command.h"
+#include "node/ring_view.h"
+
+namespace coterie::redis {
+
+/// Takes the answer to a command, as Reply has written it.
+using Done = std::move_only_function<void(Bytes answer)>;
+
+/// A value, or the text of an error for the client, such as "ERR syntax error".
+template <class T>
+using Refusable = std::expected<T, Bytes>;
+
+/// The facts about a connection that its commands can read and change.
+struct Caller {
+  ConnectionId connection;  ///< never used again on this shard
+  std::uint64_t id = 0;     ///< unique on this node (CLIENT ID)
+  Address from;
+  Address to;  ///< the address of this node to which the client has connected
+  Instant since;
+  Version version = Version::resp2;
+  std::size_t database = 0;
+  /// The number of channels and patterns. While there are any, RESP2 allows only a few commands.
+  std::size_t subscriptions = 0;
+  Bytes name = {};
+  Bytes library = {};
+  Bytes library_version = {};
+};
+
+/// The bucket behind a database number.
+struct Database {
+  BucketId bucket;
+  bool is_linearizable = true;
+  bool is_atomic = false;
+
+  /// In an eventual bucket the partition key is the key itself, and the sort key is empty.
+  [[nodiscard]] Bytes partition_key(BytesView key) const;
+  /// Returns true if one command can work on both keys atomically.
+  [[nodiscard]] bool are_together(BytesView key, BytesView other) const;
+};
+
+/// One shard writes these numbers, and all shards may read them.
+struct alignas(64) Counters {
+  std::atomic<std::uint64_t> connected = 0;
+  std::atomic<std::uint64_t> blocked = 0;
+  std::atomic<std::uint64_t> accepted = 0;
+  std::atomic<std::uint64_t> cut_off = 0;  ///< connections that were closed at a limit
+  std::atomic<std::uint64_t> commands = 0;
+  std::atomic<std::uint64_t> bytes_in = 0;
+  std::atomic<std::uint64_t> bytes_out = 0;
+};
+
+/// The surroundings of the commands on one shard.
+struct Context {
+  const Clock& clock;
+  Timers& timers;
+  Requests& requests;
+  const Config& config;
+  NodeId self;
+  ShardIndex shard;
+  std::span<Counters> counters;  ///< one for each shard of the node
+  Random random;
+  /// The result is valid until the current event has been handled.
+  std::function<const RingView&()> view;
+  /// Sends a client bytes that answer no command. No connection ends within this call.
+  std::function<void(ConnectionId, BytesView)> push = {};
+
+  [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
+  /// If the bucket is missing or unfit, the error says what to do.
+  [[nodiscard]] Refusable<Database> database(std::size_t number) const;
+};
+
+/// These functions return an error as the client gets it.
+[[nodiscard]] Bytes error_reply(BytesView text);
+[[nodiscard]] Bytes error_reply(const Error& error);
+
+inline constexpr BytesView ok_reply = "+OK\r\n";
+inline constexpr BytesView cross_slot =
+    "CROSSSLOT Keys in request don't hash to the same slot. Give the keys one hash tag, as in "
+    "{user1}:cart and {user1}:name, or name the bucket in the setting redis.atomic";
+
+}  // namespace coterie::redis

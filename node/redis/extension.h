@@ -1,0 +1,44 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "node/redis/context.h"
+
+namespace coterie {
+class Mailbox;
+class Shard;
+}  // namespace coterie
+
+namespace coterie::redis {
+
+/// Serves a family of commands that do not work on single keys. Each shard has its own object.
+class Extension {
+ public:
+  virtual ~Extension() = default;
+
+  /// Gets the commands without a function (Command::run), with the right number of words. Returns
+  /// false if the command belongs to another family. Otherwise it calls `done` once, at once or
+  /// later. All earlier commands of the connection have ended, and later ones wait. `words` is
+  /// valid during the call, `caller` until forget(). `done` may outlive the connection.
+  virtual bool execute(const Command& command, Words words, Caller& caller, Done& done) = 0;
+
+  /// Gets each command whose name begins with "eval" before it is executed, and may replace its
+  /// words. The new words must stay valid until the next call.
+  virtual Refusable<void> rewrite(std::vector<BytesView>& /*words*/) { return {}; }
+
+  /// Called when a connection ends or sends RESET.
+  virtual void forget(Caller& /*caller*/) {}
+};
+
+using Extensions = std::vector<std::unique_ptr<Extension>>;
+
+/// Makes the extensions of one shard, on its thread. Other threads reach this thread through the
+/// mailbox. It runs no task after the extensions have been destroyed.
+using MakeExtensions = std::function<Extensions(Context&, Shard&, const std::shared_ptr<Mailbox>&)>;
+
+/// Call this once for a node. The result holds the state that its shards share.
+[[nodiscard]] MakeExtensions extensions_of_node();
+
+}  // namespace coterie::redis

@@ -1,0 +1,55 @@
+#include "node/redis/redis_port.h"
+
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "node/redis/server.h"
+#include "node/redis/service_requests.h"
+#include "node/shard.h"
+
+namespace coterie::redis {
+namespace {
+
+/// The state that the shards of a node share.
+struct PortState {
+  std::array<Counters, limits::shards_most> counters;
+  Config config;
+  MakeExtensions make_extensions = extensions_of_node();
+};
+
+/// Clients know both of these errors, and connect again later.
+Bytes refuse_connection(const Error& why) {
+  return error_reply(why.code == ErrorCode::overloaded ? "ERR max number of clients reached"
+                                                       : "LOADING " + why.message);
+}
+
+std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& parts) {
+  Shard& shard = parts.shard;
+  auto requests = std::make_unique<ServiceRequests>(parts);
+  Context context{.clock = shard.clock(),
+                  .timers = parts.timers,
+                  .requests = *requests,
+                  .config = state.config,
+                  .self = shard.options().node,
+                  .shard = shard.options().shard,
+                  .counters = std::span(state.counters).first(shard.options().shards),
+                  .random = Random(parts.seed),
+                  .view = [&shard]() -> const RingView& { return shard.view(); }};
+  return std::make_unique<Server>(
+      std::move(context), std::move(requests), parts.streams,
+      [&](Context& kept) { return state.make_extensions(kept, shard, parts.mailbox); });
+}
+
+}  // namespace
+
+Port make_port(const Config& config) {
+  const auto state = std::make_shared<PortState>();
+  state->config = config;
+  return {.setting = "redis.listen",
+          .address = *config.redis.listen,
+          .refusal = refuse_connection,
+          .make_server = [state](const Port::Parts& parts) { return make_server(*state, parts); }};
+}
+
+}  // namespace coterie::redis

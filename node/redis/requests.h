@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "base/error.h"
+#include "base/wire/messages_registers.h"
+
+namespace coterie::redis {
+
+/// Sends requests to the owners of the data, and repeats them after errors that may pass. An
+/// apply() is executed at most once. Each callback is called once, in a later event, unless the
+/// shard ends first. The views in an answer are valid during the callback.
+class Requests {
+ public:
+  template <class Answer>
+  using Then = std::move_only_function<void(const Result<Answer>&)>;
+
+  /// A call of a register function; see wire::Apply.
+  struct Call {
+    BucketId bucket;
+    Bytes partition_key;
+    Bytes arguments;
+    bool only_reads = false;
+    std::uint64_t until_revision = 0;
+    BytesView function = "redis";  ///< must be a constant
+  };
+
+  virtual ~Requests() = default;
+  virtual void apply(Call call, Then<wire::ApplyReply> then) = 0;
+  // These functions copy the request. put() gives it an id.
+  virtual void get(const wire::Get& get, Then<wire::GetReply> then) = 0;
+  virtual void put(const wire::Put& put, Then<wire::PutReply> then) = 0;
+  virtual void scan(const wire::Scan& scan, Then<wire::ScanReply> then) = 0;
+};
+
+}  // namespace coterie::redis

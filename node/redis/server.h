@@ -1,0 +1,67 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "node/alarm.h"
+#include "node/port.h"
+#include "node/redis/session.h"
+
+namespace coterie::redis {
+
+/// The Redis connections of one shard. It moves bytes between the sockets and the sessions, and
+/// limits the time and the memory that each client may take.
+class Server final : public PortServer {
+ public:
+  /// `context` must refer to `requests`.
+  Server(Context context, std::unique_ptr<Requests> requests, ByteStreams& streams,
+         const std::function<Extensions(Context&)>& make_extensions);
+
+  void on_open(ConnectionId id, const StreamEnds& ends) override;
+  void on_bytes(ConnectionId id, BytesView bytes) override;
+  void on_input_end(ConnectionId id) override;
+  void on_sent(ConnectionId id) override { serve(id); }
+  void on_closed(ConnectionId id) override;
+  void drain() override;
+  [[nodiscard]] bool is_drained() const override;
+
+  /// The bytes of commands and answers that all connections hold.
+  [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
+
+ private:
+  struct Connection {
+    std::shared_ptr<Session> session;  // null once the connection is being closed
+    std::size_t held_bytes = 0;
+    Duration silence = {};  // for how long the rest of a command has been missing
+    bool is_within_command = false;
+    bool is_due = false;  // true if the connection is in due_
+    bool has_lost_message = false;
+  };
+
+  [[nodiscard]] Connection* find(ConnectionId id);
+  void serve(ConnectionId id);
+  void serve_later(ConnectionId id);
+  void run_session(ConnectionId id, Connection& connection);
+  void flush(ConnectionId id, Session& session);
+  void push(ConnectionId id, BytesView bytes);
+  void end_session(Connection& connection);
+  void count_memory(ConnectionId id, Connection& connection);
+  void cut_off(ConnectionId id);
+  void close_silent();
+
+  Context context_;
+  std::unique_ptr<Requests> requests_;
+  ByteStreams& streams_;
+  Waits waits_;
+  Extensions extensions_;
+  Session::Parts session_parts_;
+  std::map<ConnectionId, Connection> connections_;
+  std::vector<ConnectionId> due_;
+  Alarm due_alarm_;
+  Alarm silence_alarm_;
+  std::size_t held_bytes_ = 0;
+  bool is_draining_ = false;
+};
+
+}  // namespace coterie::redis

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "node/alarm.h"
+#include "node/coordinator/slab.h"
+#include "node/port.h"
+#include "node/redis/change_numbers.h"
+#include "node/redis/requests.h"
+#include "node/service/client_protocol.h"
+
+namespace coterie::redis {
+
+/// Hands Requests to the Service of the shard. It does for all Redis connections what the SDK does
+/// for one program: it gives each change an id, and repeats requests when an owner fails.
+class ServiceRequests final : public Requests, public service::ClientProtocol {
+ public:
+  explicit ServiceRequests(const Port::Parts& parts);
+  ServiceRequests(const ServiceRequests&) = delete;
+  ServiceRequests& operator=(const ServiceRequests&) = delete;
+  ~ServiceRequests() override;
+
+  void apply(Call call, Then<wire::ApplyReply> then) override;
+  void get(const wire::Get& get, Then<wire::GetReply> then) override;
+  void put(const wire::Put& put, Then<wire::PutReply> then) override;
+  void scan(const wire::Scan& scan, Then<wire::ScanReply> then) override;
+
+  [[nodiscard]] Result<Bytes> encode(const wire::GetReply& answer) const override;
+  [[nodiscard]] Result<Bytes> encode(const wire::PutReply& answer) const override;
+  [[nodiscard]] Result<Bytes> encode(const wire::ScanReply& answer) const override;
+  [[nodiscard]] Result<Bytes> encode(const wire::ApplyReply& answer) const override;
+  [[nodiscard]] Bytes encode(const Error& error) const override;
+  [[nodiscard]] Bytes translate(const wire::FrameHeader& header, BytesView body) const override;
+  void send(ConnectionId connection, std::uint64_t request_id, Bytes answer) override;
+  [[nodiscard]] coordinator::Admission::Connection* load(ConnectionId connection) override;
+
+ private:
+  struct Pending {
+    wire::Kind kind = wire::Kind::apply;
+    Call call;             // for other kinds than apply, `arguments` holds the request's frame
+    Then<BytesView> then;  // takes the body of the answer's frame
+    Instant began;
+    std::uint64_t number = 0;  // from numbers_; 0 if the request has none
+    unsigned tries = 0;
+    bool may_have_run = false;
+    TimerId pause;
+    coordinator::Admission::Connection load;
+    void reset() { *this = {}; }
+  };
+  struct Arrived {
+    std::uint64_t id = 0;
+    Bytes frame;
+  };
+
+  template <class Answer>
+  void start(wire::Kind kind, Call call, Then<Answer> then);
+  void try_once(std::uint64_t id);
+  void serve(std::uint64_t id, const Pending& pending);
+  void deliver();
+  void on_error(std::uint64_t id, Error error);
+  void finish(std::uint64_t id, const Result<BytesView>& body);
+
+  Port::Parts parts_;
+  service::ProtocolId protocol_;
+  std::uint64_t client_;  // the name of this shard in request ids
+  std::uint64_t puts_ = 0;
+  ChangeNumbers numbers_;
+  coordinator::Slab<Pending> pending_;
+  // The coordinator must not get a new request while it answers one, so answers wait here for the
+  // next event.
+  std::vector<Arrived> arrived_;
+  std::size_t arrived_bytes_ = 0;
+  Alarm delivery_;
+};
+
+}  // namespace coterie::redis

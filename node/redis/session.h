@@ -1,0 +1,81 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "node/redis/batch.h"
+#include "node/redis/blocked.h"
+#include "node/redis/extension.h"
+#include "node/redis/reader.h"
+#include "node/redis/transaction.h"
+
+namespace coterie::redis {
+
+/// Executes the commands of one connection in their order. Commands on data that follow each other
+/// form a Batch. Every other command runs alone. The Server moves the bytes in and out.
+class Session : public std::enable_shared_from_this<Session> {
+ public:
+  /// All sessions of a shard share these.
+  struct Parts {
+    Context& context;
+    Waits& waits;
+    Extensions& extensions;
+    /// These functions ask for calls of step(): within the call, or in a later event.
+    std::function<void(ConnectionId)> resume;
+    std::function<void(ConnectionId)> resume_later;
+  };
+  enum class Step : std::uint8_t { advanced, needs_input, busy, blocked, ended };
+
+  Session(const Parts& parts, Caller caller) : parts_(parts), caller_(std::move(caller)) {}
+
+  [[nodiscard]] Reader& input() { return input_; }
+  /// Holds only whole answers, so the Server may append a message of a channel at any time.
+  [[nodiscard]] Bytes& output() { return output_; }
+  [[nodiscard]] std::size_t held_bytes() const;
+
+  /// Does the next piece of work, or says why there is none.
+  [[nodiscard]] Step step();
+  /// The client sends nothing more. Its complete commands still run, up to the first blocking one.
+  void end_input();
+  /// Ends the session after the commands that have begun.
+  void stop();
+  /// Call this when the connection has ended.
+  void close();
+
+ private:
+  [[nodiscard]] Step begin_next();
+  void dispatch(Words words);
+  void begin_batch(const Command& first, Words words);
+  void add_to_batch(const Command& command, Words words);
+  void block(const Command& command, Words words);
+  [[nodiscard]] bool run_without_keys(const Command& command, Words words);
+  /// Returns false if the command has nothing to do with a transaction.
+  [[nodiscard]] bool run_in_transaction(const Command& command, Words words);
+  void extend_transaction(const Command& command, Words words);
+  void continue_exec();
+  void reset();
+  /// Lets the extensions replace the words of EVALSHA and its family. Drops the option DB of COPY
+  /// if it names the selected database, because some clients always send it.
+  [[nodiscard]] Refusable<std::vector<BytesView>> rewritten(Words words);
+  [[nodiscard]] bool is_in(Transaction::Phase phase) const {
+    return transaction_ != nullptr && transaction_->phase() == phase;
+  }
+  void pop_command();
+  /// Pauses the session until the result is called.
+  [[nodiscard]] Done await();
+  void answer(Bytes bytes);
+
+  const Parts& parts_;
+  Caller caller_;
+  Reader input_;
+  Bytes output_;
+  std::shared_ptr<Batch> batch_;
+  std::shared_ptr<Blocked> blocked_;
+  std::shared_ptr<Transaction> transaction_;
+  bool is_awaiting_ = false;
+  bool has_input_ended_ = false;
+  bool is_stopping_ = false;
+};
+
+}  // namespace coterie::redis
