@@ -33,6 +33,7 @@ struct SimNode::Running {
                 .boot = "boot " + std::to_string(node.boot_),
                 .is_older = node.is_older_},
                node.random_.fork()),
+        random(node.random_.fork()),
         lifecycle({.clock = clock,
                    .timers = timers,
                    .mailbox = mailbox,
@@ -53,7 +54,7 @@ struct SimNode::Running {
                    .gossip = {},
                    .has_data = node.has_data(),
                    .witnesses = node.settings_.witnesses},
-                  node.random_.fork()),
+                  random),
         gossip_transport(node.network_, node.index_, lifecycle.control()) {}
   /// The shards call the lifecycle, so they must end before it is destroyed.
   ~Running() { shards.drop(); }
@@ -63,6 +64,8 @@ struct SimNode::Running {
   SimMailbox mailbox;
   SimWorker worker;
   SimShards shards;
+  // This is drawn before the lifecycle's arguments, which compilers evaluate in different orders.
+  Random random;
   Lifecycle lifecycle;
   SimTransport gossip_transport;
   std::unique_ptr<SimDatagrams> datagrams;
