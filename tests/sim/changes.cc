@@ -12,6 +12,8 @@ constexpr Duration idle_bound = 60s;
 constexpr Duration change_bound = 300s;
 constexpr Duration early = 300ms;
 constexpr int rounds_most = 16;
+/// Seeds from this one on have a linearizable bucket. Lower ones find the planted bugs.
+constexpr std::uint64_t first_with_registers = 10'000;
 
 }  // namespace
 
@@ -42,11 +44,15 @@ Changes::Changes(std::uint64_t seed)
   // others can check every write.
   settings.uses_interval = uses_interval_;
   workload_ = std::make_unique<Workload>(cluster_, history_, settings);
+  if (seed >= first_with_registers) {
+    registers_ = std::make_unique<RegisterClients>(cluster_, random_.fork());
+  }
 }
 
 Cluster::Settings Changes::draw_cluster() {
   Cluster::Settings settings;
   settings.has_cold_reads = seed_ % 3 == 0;
+  settings.has_registers = seed_ >= first_with_registers;
   settings.nodes = static_cast<std::size_t>(4 + random_.below(2));
   settings.shards =
       random_.chance(0.5) ? std::vector<std::uint16_t>{1} : std::vector<std::uint16_t>{2, 1, 3};
@@ -69,6 +75,7 @@ std::optional<Violation> Changes::run() {
   for (auto* node : members()) start(*node);
   become_alike();
   if (leaver_ != nullptr) leaver_id_ = leaver_->id();
+  if (registers_) registers_->start();
   write();
   if (!bad_ && random_.chance(0.8)) workload_->start();
   const bool is_dead = wish_ == Wish::remove || wish_ == Wish::replace_dead;
@@ -84,11 +91,19 @@ std::optional<Violation> Changes::run() {
   }
   if (!bad_ && !is_fulfilled()) bad_ = {"progress", "what people want is not done"};
   workload_->stop();
+  if (registers_) registers_->stop();
   if (!bad_) let_hints_go();
   refill();
   if (!bad_) come_back();
   if (!bad_) read_all();
+  if (!bad_ && registers_) judge_registers();
   return bad_;
+}
+
+void Changes::judge_registers() {
+  bad_ = registers_->use_all();
+  if (!bad_) bad_ = registers_->judge();
+  tally_["register calls judged"] = registers_->calls();
 }
 
 /// Chooses the node that joins and the node that leaves.

@@ -11,6 +11,7 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/epoch_watch.h"
 #include "tests/sim/oracles.h"
+#include "tests/sim/register_clients.h"
 #include "tests/sim/workload.h"
 
 namespace coterie::sim {
@@ -56,6 +57,7 @@ class Changes {
   void come_back();
   void refill();
   void read_all();
+  void judge_registers();
 
   // These functions are in changes_people.cc.
   void note_damage();
@@ -100,6 +102,7 @@ class Changes {
   EpochWatch watch_;
   History history_;
   std::unique_ptr<Workload> workload_;
+  std::unique_ptr<RegisterClients> registers_;  // null without a linearizable bucket
   std::map<KeyIndex, OperationIndex> last_;
 
   SimNode* leaver_ = nullptr;    // the node that the change takes out, or null

@@ -108,6 +108,8 @@ sim_changes = executable('sim_changes', 'changes_main.cc', override_options: 'un
 test('sim changes', sim_changes,
   args: ['--first', '201', '--seeds', '200', '--small', '8'], suite: 'sim', timeout: 600,
   priority: 80)
+test('sim changes registers', sim_changes,
+  args: ['--first', '10001', '--seeds', '60', '--small', '2'], suite: 'sim', timeout: 300)
 test('sim changes beside', sim_changes,
   args: ['--beside', '--first', '901', '--seeds', '100', '--small', '8'],
   suite: 'sim', timeout: 300)

@@ -1,5 +1,6 @@
 #include "tests/sim/register_clients.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -120,6 +121,21 @@ client::Condition RegisterClients::draw_condition(KeyNumber key, const Bytes& so
   }
 }
 
+/// Lets a batch that writes also put or remove large records, which the history does not show. They
+/// spread the other records over pages, and make the pages split, vanish and get stored apart.
+void RegisterClients::add_ballast(client::Batch& batch) {
+  const auto writes = [](const client::Change& step) {
+    return step.action != wire::Action::read && step.action != wire::Action::remove;
+  };
+  if (std::ranges::none_of(batch.steps, writes)) return;
+  for (const Bytes beside : sort_keys) {
+    const Bytes sort_key = beside + std::to_string(random_.below(8));
+    const Bytes value(random_.below(random_.chance(0.05) ? 40'000 : 1500), 'b');
+    batch.steps.push_back(random_.chance(0.4) ? client::Change::remove(sort_key)
+                                              : client::Change::put(sort_key, value));
+  }
+}
+
 Bytes RegisterClients::next_value() {
   return std::to_string(++values_) + ",";
 }
@@ -128,6 +144,7 @@ void RegisterClients::send(Host& host, KeyNumber key, client::Batch batch,
                            std::chrono::milliseconds deadline, Done done) {
   const std::size_t call = histories_[key].size();
   histories_[key].push_back({.batch = batch, .begin = cluster_.world().now(), .result = {}});
+  if (key != 1) add_ballast(batch);
   ++running_;
   host.core.apply(
       std::move(batch), {.deadline = deadline},
@@ -142,7 +159,7 @@ void RegisterClients::send(Host& host, KeyNumber key, client::Batch batch,
 void RegisterClients::take(KeyNumber key, std::size_t call, Result<client::Applied> result) {
   auto& entry = histories_[key][call];
   if (result) {
-    ++calls_;
+    result->records.resize(entry.batch.steps.size());
     entry.end = cluster_.world().now();
     entry.result = *std::move(result);
     for (std::size_t i = 0; i < entry.batch.steps.size(); ++i) {
@@ -181,13 +198,16 @@ std::optional<Violation> RegisterClients::use_all() {
   return std::nullopt;
 }
 
-std::optional<Violation> RegisterClients::judge() const {
+std::optional<Violation> RegisterClients::judge() {
   for (KeyNumber key = 0; key < histories_.size(); ++key) {
     std::vector<RegisterCall> calls = histories_[key];
     std::erase_if(calls, [](const RegisterCall& call) {
       return !call.result && (call.is_refused || client::only_reads(call.batch));
     });
     const auto judgement = judge_calls(calls);
+    if (judgement.verdict == Judgement::Verdict::linearizable) {
+      for (const RegisterCall& call : calls) calls_ += call.result ? 1U : 0U;
+    }
     // After many calls with an unknown outcome there are too many possible orders to try them all.
     // Such a history shows nothing. Most seeds have none.
     if (judgement.verdict != Judgement::Verdict::wrong) continue;

@@ -31,9 +31,9 @@ class RegisterClients {
 
   /// Reads and changes every partition key. All nodes must be healthy, so all calls must succeed.
   [[nodiscard]] std::optional<Violation> use_all();
-  [[nodiscard]] std::optional<Violation> judge() const;
+  [[nodiscard]] std::optional<Violation> judge();
 
-  /// The number of calls that had a result.
+  /// The number of calls with a result for which judge() has found an order.
   [[nodiscard]] std::uint64_t calls() const { return calls_; }
 
  private:
@@ -44,6 +44,7 @@ class RegisterClients {
   void step(std::size_t session);
   [[nodiscard]] client::Batch draw_batch(KeyNumber key);
   [[nodiscard]] client::Condition draw_condition(KeyNumber key, const Bytes& sort_key);
+  void add_ballast(client::Batch& batch);
   [[nodiscard]] Bytes next_value();
   using Done = std::move_only_function<void(bool has_result)>;
   void send(Host& host, KeyNumber key, client::Batch batch, std::chrono::milliseconds deadline,
