@@ -3,6 +3,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <ctime>
+#include <limits>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -114,8 +115,10 @@ class Acquisition {
         revision_ = found->revision;
         waiter_.on_seen(found->records[0], found->records[1], after);
         if (is_over(after) && waiter_.takes_at() > after) {
-          return fail(ErrorCode::condition_failed,
-                      "the lock is held by \"" + found->records[0].value + '"');
+          return fail(
+              ErrorCode::condition_failed,
+              "the lock is held by \"" + found->records[0].value +
+                  "\"; if this holder has died, wait longer than its time to live to take over");
         }
       }
     }
@@ -220,7 +223,11 @@ class Lock::Holder {
   /// released.
   bool waits_for_release(Instant until) {
     std::unique_lock lock(mutex_);
-    return released_.wait_for(lock, until - time_since_boot(), [this] { return is_released_; });
+    // wait_for() does not count the time for which the machine is suspended, so each wait is short.
+    while (!is_released_ && time_since_boot() < until) {
+      released_.wait_for(lock, std::min<Duration>(until - time_since_boot(), 1s));
+    }
+    return is_released_;
   }
 
   Result<void> renew(Instant now) {
@@ -261,6 +268,10 @@ Lock::~Lock() = default;
 Result<Lock> Lock::acquire(LockOptions options) {
   if (auto good = check_lock(options); !good) return std::unexpected(good.error());
   options.client.background_thread = false;
+  // A renewal has a third of the time to live. If one node is silent, there must be time left to
+  // ask the others.
+  auto& attempt = options.client.retry.read_attempt;
+  attempt = std::min(attempt, options.time_to_live / 10);
   auto client = Client::connect(options.client);
   if (!client) return std::unexpected(client.error());
   Acquisition acquisition(*client, options);
@@ -279,7 +290,9 @@ std::uint64_t Lock::token() const {
 }
 
 Change Lock::guard() const {
-  return Change::read({}).when(Condition::revision(token()));
+  // A lock that was moved away has the token 0, and that condition would hold for a free lock.
+  constexpr auto never = std::numeric_limits<std::uint64_t>::max();
+  return Change::read({}).when(Condition::revision(holder_ == nullptr ? never : token()));
 }
 
 Result<void> Lock::release() {

@@ -28,7 +28,8 @@ struct LockOptions {
   /// second and at most a day.
   std::chrono::milliseconds time_to_live{15'000};
   /// How long Lock::acquire() waits for the lock. If it is zero, acquire() tries only once. If it
-  /// is nullopt, acquire() waits for ever.
+  /// is nullopt, acquire() waits for ever. Only a waiter that waits longer than the time to live
+  /// can take over from a holder that has died.
   std::optional<std::chrono::milliseconds> wait{};
   /// The lock's thread calls this function at most once: when the lock has not been renewed for two
   /// thirds of its time to live, or when somebody else has taken it. Stop the work that the lock

@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "base/env/system.h"
@@ -48,7 +49,8 @@ class SignalEvents {
     is_at_terminal = isatty(STDIN_FILENO);
     for (std::size_t i = 0; i < signals.size(); ++i) {
       sigaction(signals[i], nullptr, &before_[i]);
-      if (before_[i].sa_handler == SIG_IGN) continue;
+      // If SIGCHLD stayed ignored, the end of the program would never be noticed.
+      if (before_[i].sa_handler == SIG_IGN && signals[i] != SIGCHLD) continue;
       struct sigaction action {};
       action.sa_sigaction = on_signal;
       action.sa_flags = SA_SIGINFO | SA_RESTART;
@@ -132,6 +134,20 @@ Outcome guard(GuardedProgram& program, const client::Lock& lock,
   }
 }
 
+/// Waits for the lock even while no node can be reached, which may be why the leadership was lost.
+Result<client::Lock> campaign_again(client::LockOptions options) {
+  const SystemClock clock;
+  for (;;) {
+    const Instant began = clock.now();
+    auto lock = client::Lock::acquire(options);
+    if (lock || !retryable(lock.error().code)) return lock;
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    if (!options.wait) continue;
+    *options.wait -= std::chrono::ceil<std::chrono::milliseconds>(clock.now() - began);
+    if (options.wait->count() <= 0) return lock;
+  }
+}
+
 }  // namespace
 
 Exit run_with_lock(const Arguments& arguments) {
@@ -139,8 +155,8 @@ Exit run_with_lock(const Arguments& arguments) {
     return complain(arguments, {.code = ErrorCode::io, .message = "cannot make a pipe"});
   }
   const client::LockOptions options = lock_options(arguments);
-  for (;;) {
-    auto lock = client::Lock::acquire(options);
+  for (bool has_led = false;; has_led = true) {
+    auto lock = has_led ? campaign_again(options) : client::Lock::acquire(options);
     if (!lock) return complain(arguments, lock.error());
     setenv("COTERIE_TOKEN", std::to_string(lock->token()).c_str(), 1);
     const SignalEvents signals;

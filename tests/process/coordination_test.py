@@ -125,6 +125,12 @@ class Coordination(unittest.TestCase):
         self.ends(128 + signal.SIGKILL, "lock", "codes", "--", "sh", "-c", "kill -9 $$")
         self.ends(NOT_FOUND, "get", "codes")
 
+    def test_a_lock_ends_with_its_program_although_the_caller_ignores_sigchld(self):
+        done = subprocess.run(["env", "--ignore-signal=CHLD", COTERIE, "lock", "--bucket", "locks",
+                               "ignored", "--", "sh", "-c", "exit 7"],
+                              env=self.env, check=False, timeout=20, stdin=subprocess.DEVNULL)
+        self.assertEqual(done.returncode, 7)
+
     def test_only_one_holds_a_lock(self):
         first = self.hold("one")
         token = self.token_of(first)
