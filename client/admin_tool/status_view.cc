@@ -162,6 +162,22 @@ std::string background_lines(const Json& status) {
   return out;
 }
 
+/// Returns an empty string if no linearizable bucket has been used.
+std::string contention_line(const Json& status) {
+  std::uint64_t applies = 0;
+  std::uint64_t lost = 0;
+  for (const auto& node : status.at("nodes")) {
+    const auto& report = node.at("report");
+    // Older builds do not send this field.
+    if (!report.contains("applies")) continue;
+    applies += report.at("applies").get<std::uint64_t>();
+    lost += report.at("votes_lost").get<std::uint64_t>();
+  }
+  if (applies == 0) return "";
+  return "linearizable calls since the nodes started: " + with_commas(applies) +
+         "; rounds of votes lost to contention or silence: " + with_commas(lost) + "\n";
+}
+
 Cell state_cell(const Json& node) {
   const auto state = node.at("state").get<std::string>();
   return {state == "left" ? "stopped" : state, color_of_state(state)};
@@ -287,7 +303,8 @@ Result<Rendered> status_view(const std::string& document, bool use_color) {
     const Json status = Json::parse(document);
     Rendered out{.is_well = status.at("verdict").at("level") == "ok"};
     out.text = headline(status, use_color) + "\n" + cluster_lines(status) +
-               background_lines(status) + "\n" + node_table(status, use_color);
+               background_lines(status) + contention_line(status) + "\n" +
+               node_table(status, use_color);
     const std::string silent = silent_doors(status);
     if (!silent.empty()) out.text += "\n" + silent;
     return out;

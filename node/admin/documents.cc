@@ -101,7 +101,11 @@ Json scrub_report(const NodeStatus& status) {
 Json report_of(const NodeStatus& status, WallTime now) {
   const Totals totals = totals_of(status.shards);
   Json shards = Json::array();
+  std::uint64_t applies = 0;
+  std::uint64_t votes_lost = 0;
   for (const auto& shard : status.shards) {
+    applies += shard.coordinator.applies;
+    votes_lost += shard.coordinator.rounds_lost;
     shards.push_back({{"shard", shard.shard.value},
                       {"state", name(shard.store.state)},
                       {"reason", shard.store.reason},
@@ -125,6 +129,8 @@ Json report_of(const NodeStatus& status, WallTime now) {
           {"puts", latency_of(totals.put_latency)},
           {"failed", totals.failed},
           {"refused", totals.refused},
+          {"applies", applies},
+          {"votes_lost", votes_lost},
           {"hints_left", totals.hints_left},
           {"hints_waiting", totals.hints_waiting},
           {"read_repairs", totals.repairs},

@@ -305,6 +305,15 @@ std::string explain_document(const NodeStatus& status, const Question& question,
     }
     of_owners.push_back(std::move(owner));
   }
+  if (question.bucket->is_linearizable()) {
+    const auto pending = pending_revision(question.key, owners);
+    out["pending_revision"] = pending ? Json(*pending) : Json();
+    if (pending) {
+      text +=
+          "\nrevision " + std::to_string(*pending) +
+          " may be pending: too few owners are known to hold it; the next read or change decides";
+    }
+  }
   out["text"] = std::move(text);
   out["owners"] = std::move(of_owners);
   return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";

@@ -109,4 +109,20 @@ std::vector<std::optional<std::string>> lacking_revisions(BytesView key,
   return out;
 }
 
+std::optional<std::uint64_t> pending_revision(BytesView key, std::span<const Inspection> owners) {
+  Ballot newest;
+  std::uint64_t revision = 0;
+  std::size_t holders = 0;
+  for (const auto& owner : owners) {
+    if (!owner.found || owner.found->record.empty()) continue;
+    const auto copy = decode_register(key, owner.found->record);
+    if (!copy || copy->accepted < newest) continue;
+    holders = copy->accepted == newest ? holders + 1 : 1;
+    newest = copy->accepted;
+    revision = copy->revision;
+  }
+  if (newest.is_none() || holders > owners.size() / 2) return std::nullopt;
+  return revision;
+}
+
 }  // namespace coterie::admin

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -21,5 +22,10 @@ namespace coterie::admin {
 /// lacks nothing or the owner did not answer.
 [[nodiscard]] std::vector<std::optional<std::string>> lacking_revisions(
     BytesView key, std::span<const Inspection> owners);
+
+/// Returns the newest revision of a partition key in a linearizable bucket, unless most owners are
+/// known to have accepted it. Such a change may not be decided yet.
+[[nodiscard]] std::optional<std::uint64_t> pending_revision(BytesView key,
+                                                            std::span<const Inspection> owners);
 
 }  // namespace coterie::admin

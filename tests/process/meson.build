@@ -27,6 +27,7 @@ test('process completions', find_program('python3'),
 foreach name, suites : {
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],
+    'election_faults': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}
   test('process ' + name, find_program('python3'),
     args: ['-B', meson.current_source_dir() / name + '_test.py'],
