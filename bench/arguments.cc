@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "bench/arguments_more.h"
 #include "bench/exit_codes.h"
+#include "bench/protocol.h"
 #include "client/tool/command_line.h"
 #include "client/tool/seed_list.h"
 
@@ -104,6 +105,19 @@ Result<void> interpret_mix(const Raw& raw, Settings& out) {
   return {};
 }
 
+Result<void> check_protocol(const Settings& settings) {
+  if (settings.protocol == "coterie") return {};
+  if (settings.is_adding || settings.mix.read_modify_write > 0) {
+    return wrong("--add and workload f need --protocol coterie");
+  }
+  if (settings.protocol == "etcd" &&
+      settings.values.most * settings.pipeline > etcd_grpc_window_bytes) {
+    return wrong("with --protocol etcd, --value-size times --pipeline may be at most " +
+                 std::to_string(etcd_grpc_window_bytes));
+  }
+  return {};
+}
+
 Result<void> interpret(const Raw& raw, Settings& out) {
   if (auto done = interpret_seeds(raw, out); !done) return done;
   if (auto done = interpret_mix(raw, out); !done) return done;
@@ -137,7 +151,7 @@ Result<void> interpret(const Raw& raw, Settings& out) {
     return wrong("--backlog is too large: each client takes at most half of " +
                  std::to_string(limits::client_calls) + " operations");
   }
-  return {};
+  return check_protocol(out);
 }
 
 void add_cluster_options(CLI::App& app, Settings& out, Raw& raw) {
@@ -147,6 +161,11 @@ void add_cluster_options(CLI::App& app, Settings& out, Raw& raw) {
          "in the environment variable COTERIE_SEEDS, separated by commas, or else 127.0.0.1:7400")
       ->delimiter(',')
       ->allow_extra_args(false);
+  app.add_option("--protocol", out.protocol,
+                 "what the seeds speak: coterie, redis (GET and SET), redis-wait (WAIT 1 after "
+                 "each SET) or etcd (gRPC)")
+      ->check(CLI::IsMember({"coterie", "redis", "redis-wait", "etcd"}))
+      ->capture_default_str();
   app.add_option("-b,--bucket", out.bucket, "bucket to read and write")->capture_default_str();
   app.add_option("--r", raw.r,
                  "owners that must answer a read: 1 to 7, quorum or all [the bucket's R]");
@@ -180,6 +199,8 @@ void add_work_options(CLI::App& app, Settings& out, Raw& raw) {
         return text.size() <= limits::key_bytes / 2 ? std::string() : "it is too long";
       })
       ->capture_default_str();
+  app.add_flag("--add", out.is_adding,
+               "add 1 to a record instead of putting a value; the bucket must be linearizable");
   app.add_flag("--load", out.is_loading,
                "write all records before the run, as fast as the cluster takes them");
   app.add_flag(

@@ -16,6 +16,7 @@ class CoterieSession final : public Session {
         space_(space),
         r_(target.r),
         w_(target.w),
+        is_adding_(target.is_adding),
         // The client's random numbers must not depend on --random-seed. Otherwise two runs with the
         // same seed would use the same request ids, and nodes would take the puts of the second run
         // for retries.
@@ -27,7 +28,9 @@ class CoterieSession final : public Session {
   ~CoterieSession() override { core_.close(); }
 
   void when_ready(std::function<void(const Result<void>&)> done) override {
-    core_.when_ready([done = std::move(done)](const auto& ring) {
+    core_.when_ready([this, done = std::move(done)](const auto& ring) {
+      const Bucket* bucket = ring ? (*ring)->bucket(space_.key(0).bucket) : nullptr;
+      is_linearizable_ = bucket != nullptr && bucket->is_linearizable();
       done(ring ? Result<void>() : std::unexpected(ring.error()));
     });
   }
@@ -48,10 +51,26 @@ class CoterieSession final : public Session {
   }
 
   void write(const Flight& flight, const client::Context& context) {
-    core_.write(
-        client::Write::put(space_.key(flight.operation.record), listener_.next_value(), context),
-        {.w = w_},
-        [this, flight](const Result<client::PutResult>& result) { on_written(flight, result); });
+    if (is_adding_) return add(flight);
+    // In a linearizable bucket a context is a condition, so concurrent puts would fail.
+    core_.write(client::Write::put(space_.key(flight.operation.record), listener_.next_value(),
+                                   is_linearizable_ ? client::Context{} : context),
+                {.w = w_}, [this, flight](const Result<client::PutResult>& result) {
+                  on_written(flight, result);
+                });
+  }
+
+  void add(const Flight& flight) {
+    client::Key key = space_.key(flight.operation.record);
+    core_.apply({.bucket = std::move(key.bucket),
+                 .partition_key = std::move(key.partition_key),
+                 .steps = {client::Change::add({}, 1)}},
+                {}, [this, flight](const Result<client::Applied>& result) {
+                  if (flight.operation.kind == Kind::insert)
+                    space_.on_inserted(flight.operation.record);
+                  if (!result) return listener_.on_failed(flight, result.error());
+                  listener_.on_answered(flight, false);
+                });
   }
 
   void on_read(const Flight& flight, Result<client::GetResult> result) {
@@ -84,6 +103,8 @@ class CoterieSession final : public Session {
   KeySpace& space_;
   client::Quorum r_;
   client::Quorum w_;
+  bool is_adding_;
+  bool is_linearizable_ = false;
   client::ClientCore core_;
   UvTransport transport_;
 };

@@ -14,11 +14,13 @@ struct CoterieTarget {
   client::Options client;
   client::Quorum r;
   client::Quorum w;
+  bool is_adding = false;  ///< see Settings::is_adding
 };
 
 /// Makes sessions that use the SDK on the driver's thread. Each put uses the newest context that is
 /// known for its key. If a key has several concurrent values after a put, the session reads the key
-/// again, so that the next put replaces them all. `space` must outlive the sessions.
+/// again, so that the next put replaces them all. In a linearizable bucket, puts have no context.
+/// `space` must outlive the sessions.
 [[nodiscard]] MakeSession coterie_sessions(CoterieTarget target, KeySpace& space);
 
 }  // namespace coterie::bench

@@ -50,6 +50,7 @@ void PhaseTally::add(const PhaseTally& other) {
   last_answer = std::max(last_answer, other.last_answer);
   longest_call = std::max(longest_call, other.longest_call);
   longest_turn = std::max(longest_turn, other.longest_turn);
+  longest_pause = std::max(longest_pause, other.longest_pause);
   bench::add(counters, other.counters);
   cpu_seconds += other.cpu_seconds;
 }
@@ -196,6 +197,8 @@ void Driver::on_answered(const Flight& flight, bool is_missing) {
   const Duration latency = now - flight.begun;
   if (flight.begun >= phase_.measure_from) {
     tally_.tally.add_answer(kind, latency, is_missing);
+    const Instant before = std::max(tally_.last_answer, phase_.measure_from);
+    tally_.longest_pause = std::max(tally_.longest_pause, now - before);
     tally_.last_answer = now;
   }
   if (now >= phase_.measure_from && now <= phase_.end && kind != Kind::resolve) {

@@ -54,6 +54,8 @@ struct PhaseTally {
   /// only when the turn ends. So an operation may seem to take longer than it did, by up to this
   /// time.
   Duration longest_turn{};
+  /// The longest time between two counted answers of one driver.
+  Duration longest_pause{};
   /// When the last counted operation was answered.
   Instant last_answer;
   client::Counters counters;

@@ -7,20 +7,23 @@ built_commit = vcs_tag(input: 'built_commit.cc.in', output: 'built_commit.cc', f
   command: ['git', 'describe', '--always', '--dirty', '--abbrev=10', '--exclude=*'])
 # `coterie-bench compare` speaks to Redis with this library.
 hiredis = dependency('hiredis', include_type: 'system')
+# etcd's gRPC is carried by HTTP/2.
+nghttp2 = dependency('libnghttp2', include_type: 'system')
 bench_lib = static_library('coterie_bench',
   'arguments.cc', 'arguments_more.cc', 'arrival_timer.cc', 'arrivals.cc', 'compare.cc',
   'compare_html.cc', 'compare_json.cc', 'compare_summary.cc', 'compare_text.cc',
   'coterie_session.cc', 'driver.cc', 'key_space.cc', 'loopback.cc', 'machine.cc',
   'machine_load.cc', 'page.cc', 'plot.cc', 'plot_results.cc', 'probe_echo.cc', 'probe_quorum.cc',
   'probe_sync.cc', 'process_usage.cc',
-  'protocol_etcd.cc', 'protocol_memcache.cc', 'protocol_resp.cc', 'report.cc', 'report_json.cc',
+  'protocol_etcd.cc', 'protocol_etcd_grpc.cc',
+  'protocol_memcache.cc', 'protocol_resp.cc', 'report.cc', 'report_json.cc',
   'run.cc', 'server_process.cc', 'socket_pairs.cc', 'subject.cc', 'sweep.cc', 'sweep_report.cc', 'systems.cc', 'systems_coterie.cc',
   'systems_others.cc', 'tally.cc', 'wire_channel.cc', 'wire_session.cc', 'workload.cc',
   'zipfian.cc', built_commit,
   cpp_args: bench_args,
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, env, ring, client, command_line, cli11, hiredis, json_library, libuv,
-                 spdlog, threads])
+                 nghttp2, spdlog, threads])
 bench = declare_dependency(link_with: bench_lib, include_directories: root,
                            dependencies: [base, wire, env, ring, client, threads])
 

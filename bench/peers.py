@@ -1,19 +1,22 @@
 """Starts, watches and stops peers on this machine, for the scripts in this directory."""
 
+import argparse
 import json
 import os
+import runpy
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Callable, Sequence
+from typing import Any, Self
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path.append(os.path.join(ROOT, "tests", "process"))
-from ports import free_ports  # noqa: E402 - found by the line above
+free_ports: Callable[[int], list[int]] = runpy.run_path(
+    os.path.join(ROOT, "tests", "process", "ports.py"))["free_ports"]
 
 DOORS = ("client", "peer", "gossip", "admin")
 NAMES = ("one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven",
@@ -27,7 +30,10 @@ class Failed(Exception):
 
 
 class Peer:
-    def __init__(self, directory, name, ports, members, shards, replicas=3):
+    process: subprocess.Popen[bytes]  # set by start()
+
+    def __init__(self, directory: str, name: str, ports: dict[str, int], members: list[str],
+                 shards: int, replicas: int = 3, extra: str = "") -> None:
         self.name = name
         self.ports = ports
         self.log = os.path.join(directory, name + ".log")
@@ -41,17 +47,19 @@ class Peer:
                       '[cluster]\nname = "bench"\n')
             if members:  # without members, a peer waits to be joined
                 out.write(f"initial_members = {json.dumps(members)}\nreplicas = {replicas}\n"
-                          f"{buckets}")
-        self.process = None
+                          f"{buckets}{extra}")
+        self.was_started = False
 
-    def start(self, node, before=(), environment=None):
+    def start(self, node: str, before: Sequence[str] = (),
+              environment: dict[str, str] | None = None) -> None:
         """`before` are words that stand before the command, such as taskset and its options."""
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen([*before, node, "--config", self.config], stdout=log,
                                             stderr=log, stdin=subprocess.DEVNULL,
                                             env={**os.environ, **(environment or {})})
+        self.was_started = True
 
-    def is_ready(self):
+    def is_ready(self) -> bool:
         if self.process.poll() is not None:
             with open(self.log, encoding="utf-8", errors="replace") as log:
                 raise Failed(f"{self.name} ended by itself; the end of its log:\n"
@@ -63,20 +71,20 @@ class Peer:
         except (urllib.error.URLError, OSError):
             return False
 
-    def get_text(self, path):
+    def get_text(self, path: str) -> str | None:
         """Returns what the peer's admin door answers, or None if it does not answer."""
         try:
             with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['admin']}{path}",
                                         timeout=5) as answer:
-                return answer.read().decode()
+                return str(answer.read(), "utf-8")
         except (urllib.error.URLError, OSError):
             return None
 
-    def get(self, path):
+    def get(self, path: str) -> Any:
         text = self.get_text(path)
         return None if text is None else json.loads(text)
 
-    def metric(self, name):
+    def metric(self, name: str) -> float | None:
         """Returns the sum of a metric over all its labels, or None if the peer does not report
         it."""
         values = [float(line.rsplit(" ", 1)[1])
@@ -84,22 +92,22 @@ class Peer:
                   if line.startswith((name + "{", name + " "))]
         return sum(values) if values else None
 
-    def resident_bytes(self):
+    def resident_bytes(self) -> int:
         with open(f"/proc/{self.process.pid}/statm", encoding="ascii") as numbers:
             return int(numbers.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
-    def kill(self):
+    def kill(self) -> None:
         self.process.kill()
         self.process.wait()
 
-    def end(self):
+    def end(self) -> None:
         """Asks the peer to end, but does not wait. stop() waits for the end."""
-        if self.process is not None and self.process.poll() is None:
+        if self.was_started and self.process.poll() is None:
             self.process.send_signal(signal.SIGCONT)
             self.process.send_signal(signal.SIGTERM)
 
-    def stop(self):
-        if self.process is None:
+    def stop(self) -> None:
+        if not self.was_started:
             return
         try:
             self.process.wait(timeout=20)
@@ -109,17 +117,21 @@ class Peer:
 
 
 class Cluster:
-    """A cluster of `count` peers that keep their data in a temporary directory."""
+    """A cluster of `count` peers that keep their data in a temporary directory. `extra` returns
+    more settings for the peer with the given name."""
 
-    def __init__(self, options, before=(), environment=None, count=3):
+    def __init__(self, options: argparse.Namespace, before: Sequence[str] = (),
+                 environment: Callable[[str], dict[str, str]] | None = None, count: int = 3,
+                 extra: Callable[[str], str] = lambda name: "") -> None:
+        self.extra = extra
         self.options = options
         self.count = count
         self.before = before
         self.environment = environment or (lambda name: {})
-        self.directory = None
-        self.peers = []
+        self.directory = ""
+        self.peers: list[Peer] = []
 
-    def __enter__(self):
+    def __enter__(self) -> Self:
         try:
             self.start()
         except BaseException:
@@ -127,14 +139,14 @@ class Cluster:
             raise
         return self
 
-    def start(self):
+    def start(self) -> None:
         self.directory = tempfile.mkdtemp(prefix="coterie-bench-", dir=self.options.directory)
         ports = free_ports(self.count * len(DOORS))
         doors = [dict(zip(DOORS, ports[len(DOORS) * i:])) for i in range(self.count)]
         members = [f"127.0.0.1:{each['gossip']}" for each in doors]
         for name, each in zip(NAMES, doors):
             self.peers.append(Peer(self.directory, name, each, members, self.options.shards,
-                                   min(3, self.count)))
+                                   min(3, self.count), self.extra(name)))
             self.peers[-1].start(self.options.node, self.before, self.environment(name))
         deadline = time.monotonic() + PATIENCE
         while not all(peer.is_ready() for peer in self.peers):
@@ -142,7 +154,7 @@ class Cluster:
                 raise Failed(f"the peers were not ready within {PATIENCE} s")
             time.sleep(0.1)
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         for peer in self.peers:
             peer.end()
         for peer in self.peers:
@@ -150,7 +162,7 @@ class Cluster:
         if self.directory:
             shutil.rmtree(self.directory, ignore_errors=True)
 
-    def add(self, name):
+    def add(self, name: str) -> Peer:
         """Starts one more peer, which waits to be joined."""
         doors = dict(zip(DOORS, free_ports(len(DOORS))))
         peer = Peer(self.directory, name, doors, [], self.options.shards)
@@ -158,14 +170,14 @@ class Cluster:
         peer.start(self.options.node)
         return peer
 
-    def seeds(self):
+    def seeds(self) -> str:
         return ",".join(f"127.0.0.1:{peer.ports['client']}" for peer in self.peers)
 
-    def pids(self):
+    def pids(self) -> str:
         return ",".join(str(peer.process.pid) for peer in self.peers)
 
 
-def call(arguments):
+def call(arguments: list[str]) -> Any:
     """Runs coterie-bench and returns its JSON. Raises Failed if any operation failed."""
     done = subprocess.run(arguments, stdout=subprocess.PIPE, check=False)
     if done.returncode != 0:

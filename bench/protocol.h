@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -41,10 +42,16 @@ using MakeProtocol = std::function<std::unique_ptr<Protocol>()>;
 
 /// The protocol of Redis: GET and SET. hiredis writes and parses it.
 [[nodiscard]] std::unique_ptr<Protocol> resp_protocol();
+/// The same, but WAIT follows each SET. So a write is answered when one replica has it.
+[[nodiscard]] std::unique_ptr<Protocol> waiting_resp_protocol();
 /// The protocol of memcached: its meta commands mg and ms.
 [[nodiscard]] std::unique_ptr<Protocol> memcache_protocol();
 /// The HTTP gateway of etcd: JSON over one connection that stays open.
 [[nodiscard]] std::unique_ptr<Protocol> etcd_protocol();
+/// The protocol of etcd's own clients: gRPC. nghttp2 writes and parses its frames. The values that
+/// are under way on one connection must fit into etcd_grpc_window_bytes.
+[[nodiscard]] std::unique_ptr<Protocol> etcd_grpc_protocol();
+inline constexpr std::size_t etcd_grpc_window_bytes = 16U << 10;
 
 /// Returns the slot of a key in a Redis cluster: its CRC16 modulo 16384.
 [[nodiscard]] std::uint16_t redis_slot(std::string_view key);

@@ -2,6 +2,8 @@
 
 #include <array>
 #include <cstddef>
+#include <deque>
+#include <utility>
 
 #include "bench/protocol.h"
 
@@ -54,7 +56,43 @@ class RespProtocol final : public Protocol {
                                                                redisReaderFree};
 };
 
+class WaitingRespProtocol final : public Protocol {
+ public:
+  void read(std::string_view key, std::string& out) override {
+    plain_.read(key, out);
+    replies_due_.push_back(1);
+  }
+
+  void write(std::string_view key, std::string_view value, std::string& out) override {
+    plain_.write(key, value, out);
+    say(std::array{"WAIT"sv, "1"sv, "0"sv}, out);
+    replies_due_.push_back(2);
+  }
+
+  void feed(std::string_view bytes) override { plain_.feed(bytes); }
+
+  [[nodiscard]] Result<std::optional<Answer>> next() override {
+    for (;;) {
+      auto reply = plain_.next();
+      if (!reply || !*reply || replies_due_.empty()) return reply;
+      if (!answer_.refusal) answer_ = std::move(**reply);
+      if (--replies_due_.front() > 0) continue;
+      replies_due_.pop_front();
+      return std::exchange(answer_, {});
+    }
+  }
+
+ private:
+  RespProtocol plain_;
+  std::deque<int> replies_due_;  // one entry for each request without an answer
+  Answer answer_;
+};
+
 }  // namespace
+
+std::unique_ptr<Protocol> waiting_resp_protocol() {
+  return std::make_unique<WaitingRespProtocol>();
+}
 
 std::unique_ptr<Protocol> resp_protocol() {
   return std::make_unique<RespProtocol>();

@@ -28,6 +28,8 @@ Json json_of(const Settings& settings) {
   Json seeds = Json::array();
   for (const auto& seed : settings.seeds) seeds.push_back(seed.text());
   return {{"seeds", seeds},
+          {"protocol", settings.protocol},
+          {"add", settings.is_adding},
           {"bucket", settings.bucket},
           {"key_prefix", settings.key_prefix},
           {"r", settings.r.count},
@@ -152,6 +154,7 @@ Json json_of(const PhaseReport& phase, std::size_t threads) {
           {"errors", errors},
           {"unsent", phase.total.unsent},
           {"longest_call_us", microseconds(phase.total.longest_call)},
+          {"longest_pause_us", microseconds(phase.total.longest_pause)},
           {"backlog_most", phase.total.backlog_most},
           {"client", json_of(phase.total.counters)},
           {"bench",

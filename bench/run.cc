@@ -11,6 +11,7 @@
 #include "base/env/system.h"
 #include "bench/coterie_session.h"
 #include "bench/machine_load.h"
+#include "bench/wire_session.h"
 
 namespace coterie::bench {
 namespace {
@@ -33,6 +34,18 @@ struct Sample {
   Instant at;
 };
 
+MakeSession sessions_at_seeds(const Settings& settings, KeySpace& space) {
+  if (settings.protocol == "coterie") return coterie_target(settings, space);
+  MakeProtocol make = resp_protocol;
+  if (settings.protocol == "redis-wait") make = waiting_resp_protocol;
+  if (settings.protocol == "etcd") make = etcd_grpc_protocol;
+  return wire_sessions({.servers = settings.seeds,
+                        .make_protocol = make,
+                        .route = {},
+                        .deadline = settings.deadline},
+                       space);
+}
+
 class Bench {
  public:
   Bench(const Settings& settings, const RunEvents& events, const std::atomic<bool>& interrupted,
@@ -45,7 +58,7 @@ class Bench {
                             : std::make_shared<KeySpace>(settings.bucket, settings.key_prefix,
                                                          settings.records)) {
     const MakeSession make_session =
-        target.make_session ? target.make_session : coterie_target(settings, *space_);
+        target.make_session ? target.make_session : sessions_at_seeds(settings, *space_);
     std::size_t first = 0;
     for (std::size_t i = 0; i < settings_.threads; ++i) {
       const std::size_t connections = connections_of(settings_, i);
@@ -279,8 +292,12 @@ MakeSession coterie_target(const Settings& settings, KeySpace& space) {
       .deadline = settings.deadline,
       .in_flight = settings.in_flight > 0 ? settings.in_flight
                                           : 2 * std::max(settings.pipeline, settings.backlog)};
-  return coterie_sessions(
-      {.seeds = settings.seeds, .client = options, .r = settings.r, .w = settings.w}, space);
+  return coterie_sessions({.seeds = settings.seeds,
+                           .client = options,
+                           .r = settings.r,
+                           .w = settings.w,
+                           .is_adding = settings.is_adding},
+                          space);
 }
 
 Result<Report> run(const Settings& settings, const RunEvents& events,

@@ -25,12 +25,15 @@ inline constexpr std::chrono::hours count_run_most{1};
 /// The settings of a run. The defaults are those of the command line.
 struct Settings {
   std::vector<Address> seeds = {{.host = "127.0.0.1", .port = 7400}};
+  std::string protocol = "coterie";  // or "redis", "redis-wait" or "etcd"
   std::string bucket = "default";
   std::string key_prefix = "bench";
   std::uint64_t records = 100'000;
   ValueSizes values;
   Mix mix = {.read = 0.5, .update = 0.5};
   std::string workload;  // the letter of a YCSB workload, or empty
+  /// True if each write adds 1 to its record instead of putting a value.
+  bool is_adding = false;
 
   std::size_t connections = 50;
   std::size_t pipeline = 1;

@@ -175,5 +175,26 @@ class Ends(unittest.TestCase):
                 self.assertEqual(len(json.load(text)["rows"]), len(out["rows"]))
 
 
+class SideBySide(unittest.TestCase):
+    def rows(self, script, *words):
+        """Runs a script briefly. Returns the cells of each row of its tables, by the first cell."""
+        with tempfile.TemporaryDirectory() as directory:
+            done = run(["python3", "-B", os.path.join(ROOT, "bench", script), "--build", BUILD,
+                        "--directory", directory, "--rounds", "1", "--records", "100", *words])
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual(os.listdir(directory), [])
+        rows = [line.strip("| ").split(" | ") for line in done.stdout.splitlines()]
+        return {cells[0]: [cell.replace(",", "") for cell in cells[1:]] for cells in rows}
+
+    def test_coordination_measures_both_systems(self):
+        rows = self.rows("coordination", "--duration", "0.3", "--parts", "requests", "elections",
+                         "--elections", "3", "--times-to-live", "2")
+        ours, theirs, ratio = map(float, rows["changes, 50 clients: a second"])
+        self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
+        self.assertGreater(float(rows["adds to one key: at least 20,000 a second"][0]), 0)
+        for seconds in rows["time to live 2 s: median, s"][:2]:
+            self.assertTrue(0.5 < float(seconds) < 10, seconds)
+
+
 if __name__ == "__main__":
     unittest.main()
