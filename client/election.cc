@@ -1,9 +1,11 @@
 #include "client/election.h"
 
 #include <algorithm>
+#include <thread>
 
 #include "base/env/system.h"
 #include "base/limits.h"
+#include "client/lock_rules.h"
 
 namespace coterie::client {
 namespace {
@@ -51,7 +53,13 @@ Result<std::optional<Leader>> Election::next_leader(Client& client, std::uint64_
     const auto found =
         client.apply(reading(options_, revision),
                      {.deadline = std::chrono::ceil<std::chrono::milliseconds>(time)});
-    if (!found) return std::unexpected(found.error());
+    if (!found) {
+      if (!may_pass(found.error()) || clock.now() - began >= at_most) {
+        return std::unexpected(found.error());
+      }
+      std::this_thread::sleep_for(100ms);
+      continue;
+    }
     auto leader = leader_of(found->records[0]);
     if (leader && leader->token != known) return leader;
     if (clock.now() - began >= at_most) return std::nullopt;

@@ -46,13 +46,6 @@ Result<void> check_lock(const LockOptions& options) {
   return {};
 }
 
-/// Returns true if another try may succeed later. `unknown_bucket` is final: before it reports this
-/// error, the client has already waited for nodes that may not know a new bucket yet.
-bool may_pass(const Error& error) {
-  if (error.code == ErrorCode::unknown_bucket) return false;
-  return retryable(error.code) || error.code == ErrorCode::unknown_outcome;
-}
-
 /// Returns the Batch that takes the lock. It is applied only if the lock's records have not changed
 /// since the waiter saw them.
 Batch taking(const LockOptions& options, const Waiter& waiter, const Lease& lease) {

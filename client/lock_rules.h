@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/error.h"
 #include "base/instant.h"
 #include "client/changes.h"
 
@@ -21,6 +22,14 @@ namespace coterie::client {
 inline constexpr BytesView lease_sort_key = "lease";
 inline constexpr std::chrono::milliseconds lock_time_to_live_least = std::chrono::seconds(1);
 inline constexpr std::chrono::milliseconds lock_time_to_live_most = std::chrono::hours(24);
+
+/// Returns true if another try may succeed later. `unknown_bucket` is final: before it reports this
+/// error, the client has already waited for nodes that may not know a new bucket yet.
+[[nodiscard]] inline bool may_pass(const Error& error) {
+  if (error.code == ErrorCode::unknown_bucket) return false;
+  return retryable(error.code) || error.code == ErrorCode::unknown_outcome ||
+         error.code == ErrorCode::expired;
+}
 
 /// The value of the lease record. Its text is "TIME_TO_LIVE_MS ID".
 struct Lease {

@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "client/lock_rules.h"
 #include "client/tool/commands.h"
 #include "client/tool/json.h"
 #include "client/tool/utf8.h"
@@ -89,7 +90,7 @@ Exit run_watch(const Arguments& arguments, client::Client& client) {
   for (;;) {
     const auto read = client.apply(batch, {.deadline = longest_wait});
     if (!read) {
-      if (!retryable(read.error().code)) return complain(arguments, read.error());
+      if (!client::may_pass(read.error())) return complain(arguments, read.error());
       std::fprintf(stderr, "coterie: %s; trying again\n", read.error().message.c_str());
       std::this_thread::sleep_for(1s);
       continue;

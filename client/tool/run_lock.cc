@@ -16,6 +16,7 @@
 
 #include "base/env/system.h"
 #include "client/lock.h"
+#include "client/lock_rules.h"
 #include "client/tool/commands.h"
 #include "client/tool/guarded_program.h"
 
@@ -140,7 +141,7 @@ Result<client::Lock> campaign_again(client::LockOptions options) {
   for (;;) {
     const Instant began = clock.now();
     auto lock = client::Lock::acquire(options);
-    if (lock || !retryable(lock.error().code)) return lock;
+    if (lock || !client::may_pass(lock.error())) return lock;
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
     if (!options.wait) continue;
     *options.wait -= std::chrono::ceil<std::chrono::milliseconds>(clock.now() - began);

@@ -36,6 +36,7 @@ class Elections(unittest.TestCase):
         process = Running([*before, *self.tool, "elect", "--time-to-live", time_to_live, "leader",
                            "--", "sh", "-c", program],
                           self.cluster.path(f"candidate{time.monotonic_ns()}"), None)
+        self.addCleanup(lambda: print(process.text(), end=""))
         self.addCleanup(process.end)
         return process
 
@@ -83,6 +84,17 @@ class Elections(unittest.TestCase):
         time.sleep(0.5)
         self.assertIsNone(leader.poll(), leader.text())
         self.after_next_leader(self.cluster.start)
+
+    def test_a_candidate_goes_on_waiting_while_no_peer_answers(self):
+        leader = self.after_next_leader(lambda: self.campaign("2s"))
+        waiter = self.campaign("2s")
+        time.sleep(0.5)
+        for peer in self.owners:
+            peer.signal(signal.SIGSTOP)
+        leader.kill()
+        time.sleep(2.5)
+        self.assertIsNone(waiter.poll())
+        self.after_next_leader(lambda: [peer.signal(signal.SIGCONT) for peer in self.owners])
 
     def test_operators_see_a_change_that_got_too_few_votes(self):
         first = self.owners[0]
