@@ -151,12 +151,14 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
   call->run = run;
   call->epoch = epoch.number();
   call->asked.push_back(call->target.node);
+  // This gives a change its number, on which is_bound() depends.
+  Bytes frame = frame_of(*call, *bucket, try_id, now);
   call->next_step = call->is_bound() || call->is_watch()
                         ? call->deadline
                         : std::min(call->deadline, now + options_.retry.read_attempt);
   arm(*call, call->next_step, now);
   ++counters_.tries;
-  return frame_of(*call, *bucket, try_id, now);
+  return frame;
 }
 
 Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Instant now) {
@@ -165,7 +167,11 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
   if (!bucket.is_linearizable()) {
     return encode(call.request, bucket.id, envelope);
   }
-  if (!call.is_write()) return encode_apply(call.request, bucket.id, {}, envelope);
+  const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
+  if (!call.is_write()) {
+    return encode_apply(call.request, bucket.id, {.id = {}, .follows_silence = follows_silence},
+                        envelope);
+  }
   if (call.change == 0) {
     call.change = changes_.begin();
     call.first_sent = now;
@@ -176,7 +182,8 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
       call.request, bucket.id,
       {.id = changes_.id(call.change),
        .answered_through = changes_.answered_through(),
-       .age_ms = is_first ? 0 : static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1))},
+       .age_ms = is_first ? 0 : static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1)),
+       .follows_silence = follows_silence},
       envelope);
 }
 

@@ -334,7 +334,8 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
                     .key = {.bucket = bucket, .partition_key = {}, .sort_key = {}},
                     .function = "batch",
                     .answered_through = name.answered_through,
-                    .age_ms = name.age_ms};
+                    .age_ms = name.age_ms,
+                    .forwarded = name.follows_silence};
   if (const auto* scan = std::get_if<ScanCall>(&request)) {
     apply.key.partition_key = scan->range.partition_key;
     apply.function = "range";

@@ -31,6 +31,9 @@ struct ChangeName {
   /// them again.
   std::uint64_t answered_through = 0;
   std::uint32_t age_ms = 0;  ///< the time since the first try of the request; 0 in the first try
+  /// True if the node that was asked before has not answered. The next owner must then coordinate
+  /// the request itself, and not pass it on to that node.
+  bool follows_silence = false;
 };
 /// Encodes a request for a linearizable bucket. A scan must name a partition key.
 [[nodiscard]] Bytes encode_apply(const Call::Request& request, BucketId bucket,

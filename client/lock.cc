@@ -264,7 +264,7 @@ Result<Lock> Lock::acquire(LockOptions options) {
   // A renewal has a third of the time to live. If one node is silent, there must be time left to
   // ask the others.
   auto& attempt = options.client.retry.read_attempt;
-  attempt = std::min(attempt, options.time_to_live / 10);
+  attempt = std::min(attempt, options.time_to_live / 15);
   auto client = Client::connect(options.client);
   if (!client) return std::unexpected(client.error());
   Acquisition acquisition(*client, options);
