@@ -43,12 +43,6 @@ void ClientCore::route(Call& call) {
   // The bucket may be so new that this client's ring does not contain it yet. Another try may
   // succeed with a newer ring.
   if (bucket == nullptr) return on_failure(call, unknown_bucket(name, epoch), false);
-  const auto* scan = std::get_if<ScanCall>(&call.request);
-  if (bucket->is_linearizable() && scan != nullptr && scan->range.partition_key.empty()) {
-    return finish(call, {.code = ErrorCode::invalid_argument,
-                         .message = "bucket \"" + name +
-                                    "\" is linearizable: scan one partition key at a time"});
-  }
   const PartitionId partition = partition_of(call.request, epoch, bucket->id);
   if (partition.value >= epoch.partitions()) {
     return finish(call, {.code = ErrorCode::invalid_argument,
@@ -164,7 +158,8 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
 Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Instant now) {
   const wire::Envelope envelope{.request_id = try_id.value,
                                 .deadline_ms = wire_deadline_ms(call.deadline - now)};
-  if (!bucket.is_linearizable()) {
+  const auto* scan = std::get_if<ScanCall>(&call.request);
+  if (!bucket.is_linearizable() || (scan != nullptr && scan->range.partition_key.empty())) {
     return encode(call.request, bucket.id, envelope);
   }
   const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;

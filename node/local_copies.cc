@@ -207,7 +207,16 @@ Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, BytesView from,
   std::size_t bytes = 0;
   std::optional<Error> bad;
   Bytes bad_key;
+  std::optional<Bytes> next = Bytes(from);
   const auto visit = [&](BytesView key, BytesView value) {
+    // A register may have millions of pages, which no scan needs. Continue after the last one.
+    if (const Bucket* bucket = bucket_of(held_.epoch(), key);
+        bucket != nullptr && bucket->is_linearizable()) {
+      if (const auto parts = decode_key(key); parts && !parts->sort_key.empty()) {
+        next = range_of(parts->token, parts->bucket, parts->partition_key).to;
+        return false;
+      }
+    }
     const bool is_full =
         out.entries.size() >= most ||
         (!out.entries.empty() && bytes + key.size() + value.size() > limits::scan_page_bytes);
@@ -224,8 +233,11 @@ Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, BytesView from,
     out.entries.push_back({.key = Bytes(key), .record = Bytes(value)});
     return true;
   };
-  if (auto scanned = store_.scan(Space::records, from, to, visit); !scanned) {
-    return std::unexpected(scanned.error());
+  while (next) {
+    const Bytes begin = *std::exchange(next, std::nullopt);
+    if (auto scanned = store_.scan(Space::records, begin, to, visit); !scanned) {
+      return std::unexpected(scanned.error());
+    }
   }
   if (bad) return held_.damaged(copy, bad_key, *bad);
   return out;

@@ -7,30 +7,45 @@ namespace coterie::tool {
 void BucketReader::start() {
   while (!failure_ && !is_stopped_ && active_ < options_.in_flight && next_ < parts()) {
     ++active_;
-    ask(PartitionId{next_++}, {}, 0);
+    client::Range range = options_.range;
+    if (range.partition_key.empty()) range.partition = PartitionId{next_};
+    ++next_;
+    ask({Place{.range = std::move(range)}}, 0);
   }
 }
 
-void BucketReader::ask(PartitionId partition, const client::Cursor& cursor,
-                       std::uint32_t failures) {
-  client::Range range = options_.range;
-  if (range.partition_key.empty()) range.partition = partition;
-  // The callback has a copy of the cursor. If the request fails, it can ask for the same page
-  // again.
-  scan_(std::move(range), cursor,
-        [this, partition, cursor, failures](Result<client::ScanPage> page) {
+void BucketReader::ask(std::vector<Place> places, std::uint32_t failures) {
+  // The callback keeps the place. If the request fails, it can ask for the same page again.
+  Place place = places.back();
+  scan_(std::move(place.range), std::move(place.cursor),
+        [this, left = std::move(places), failures](Result<client::ScanPage> page) mutable {
           if (page) {
-            for (auto& record : page->records) take_(std::move(record));
-            if (!page->is_last && !is_stopped_) return ask(partition, page->next, 0);
+            on_page(left, *std::move(page));
+            if (!left.empty() && !is_stopped_) return ask(std::move(left), 0);
           } else if (const bool may_pass =
                          retryable(page.error().code) || page.error().code == ErrorCode::expired;
                      may_pass && !failure_ && !is_stopped_ && failures + 1 < options_.tries) {
-            return ask(partition, cursor, failures + 1);
+            return ask(std::move(left), failures + 1);
           } else if (!failure_) {
             failure_ = page.error();
           }
           --active_;
         });
+}
+
+void BucketReader::on_page(std::vector<Place>& places, client::ScanPage page) {
+  const bool is_partition = places.back().range.partition_key.empty();
+  places.back().cursor = std::move(page.next);
+  if (page.is_last) places.pop_back();
+  for (auto& record : page.records) {
+    if (is_partition && record.siblings.empty()) {
+      // This partition key of a linearizable bucket must be read by itself (see Client::scan).
+      places.push_back({.range = {.bucket = options_.range.bucket,
+                                  .partition_key = std::move(record.partition_key)}});
+    } else {
+      take_(std::move(record));
+    }
+  }
 }
 
 }  // namespace coterie::tool

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "base/error.h"
 #include "base/instant.h"
@@ -49,7 +50,14 @@ class BucketReader {
   [[nodiscard]] std::uint32_t parts() const {
     return options_.range.partition_key.empty() ? options_.partitions : 1;
   }
-  void ask(PartitionId partition, const client::Cursor& cursor, std::uint32_t failures);
+  /// A range, and how far it has been read.
+  struct Place {
+    client::Range range;
+    client::Cursor cursor;
+  };
+  /// Reads what is left of one partition. It begins with the last place.
+  void ask(std::vector<Place> places, std::uint32_t failures);
+  void on_page(std::vector<Place>& places, client::ScanPage page);
 
   Options options_;
   Scan scan_;

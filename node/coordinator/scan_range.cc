@@ -1,5 +1,7 @@
 #include "node/coordinator/scan_range.h"
 
+#include <bit>
+
 #include "base/codec.h"
 #include "base/hash.h"
 #include "base/limits.h"
@@ -77,6 +79,18 @@ Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor) {
   Bytes next(last);
   next.push_back('\0');
   return next;
+}
+
+Bytes cursor_at(const KeyRange& range, Token token) {
+  Bytes prefix;  // a stored key begins with its token, big-endian
+  ByteWriter(prefix).u64(std::byteswap(token.value));
+  return encode_cursor(range, prefix);
+}
+
+Token token_at(BytesView cursor) {
+  ByteReader reader(cursor);
+  (void)reader.raw(sizeof cursor_format + sizeof(std::uint64_t));
+  return Token{std::byteswap(reader.u64())};
 }
 
 }  // namespace coterie::coordinator

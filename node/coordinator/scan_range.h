@@ -25,4 +25,9 @@ namespace coterie::coordinator {
 /// cursor of this range), unsupported_version.
 [[nodiscard]] Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor);
 
+/// Returns a cursor with which the scan of a partition begins at this token.
+[[nodiscard]] Bytes cursor_at(const KeyRange& range, Token token);
+/// Returns the token of the last key before a cursor.
+[[nodiscard]] Token token_at(BytesView cursor);
+
 }  // namespace coterie::coordinator

@@ -66,7 +66,10 @@ void Scans::start(const Start& start, const Now& now) {
     return refuse({.code = ErrorCode::not_owner,
                    .message = "this node does not own the partition; fetch the ring again"});
   }
-  const Result<std::uint32_t> r = resolve(start.scan.r, start.bucket.r, owners.replicas);
+  // A register that only a minority shows may never be decided.
+  const wire::Quorum asked =
+      start.bucket.is_linearizable() ? wire::Quorum{wire::Quorum::quorum} : start.scan.r;
+  const Result<std::uint32_t> r = resolve(asked, start.bucket.r, owners.replicas);
   if (!r) return refuse(r.error());
   const Result<Bytes> from = decode_cursor(start.range, start.scan.cursor);
   if (!from) return refuse(from.error());
@@ -95,6 +98,7 @@ void Scans::start(const Start& start, const Now& now) {
   operation.r = static_cast<std::uint8_t>(*r);
   operation.is_sloppy = start.placement.is_sloppy;
   operation.resolver = start.bucket.resolver;
+  operation.is_linearizable = start.bucket.is_linearizable();
   operation.is_weak = *r < start.bucket.r;
   if (operation.is_weak) ++parts_.counters.weak;
   advance(*id, operation, now);

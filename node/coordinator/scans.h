@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,9 @@ namespace coterie::coordinator {
 /// The scans that this shard coordinates; see Coordinator. Each page is merged from the pages of R
 /// owners. If some of these were cut short, the merged page ends where the first of them ends.
 /// Scans repair nothing.
+///
+/// In a linearizable bucket, a page has all records of each small register on which the owners
+/// agree. Any other register appears as one entry without a value, and must be read with `apply`.
 class Scans {
  public:
   explicit Scans(Parts& parts) : parts_(parts) {}
@@ -64,6 +68,7 @@ class Scans {
     KeyRange range;
     Bytes from;
     std::uint32_t limit_records = 0;
+    bool is_linearizable = false;
   };
 
   struct Operation : Asked, ReadPlan {
@@ -83,7 +88,7 @@ class Scans {
   /// The page that the client gets. The contexts of `entries` point into `contexts`.
   struct Merged {
     std::vector<wire::ScanEntry> entries;
-    std::vector<Bytes> contexts;
+    std::deque<Bytes> contexts;
     std::size_t bytes = 0;
     BytesView last;  // the last key that the page covers
     bool has_more = false;
@@ -104,6 +109,10 @@ class Scans {
   [[nodiscard]] bool merge(Operation& operation, Merged& merged, const Now& now);
   static void pass(Operation& operation, BytesView key);
   [[nodiscard]] bool merge_key(Operation& operation, BytesView key, Record& record);
+  [[nodiscard]] bool add_record(Operation& operation, const KeyParts& parts, Merged& merged,
+                                const Now& now);
+  [[nodiscard]] bool add_register(Operation& operation, const KeyParts& parts, Merged& merged,
+                                  const Now& now);
   void answer(std::uint64_t id, Operation& operation, const Now& now);
   void fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why);
   void drop(Operation& operation, std::uint8_t owner, const Error& error);

@@ -1,11 +1,14 @@
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
 
+#include "base/codec.h"
 #include "base/limits.h"
 #include "node/coordinator/scans.h"
 #include "node/coordinator/visible.h"
 #include "storage/key.h"
+#include "storage/register.h"
 #include "storage/versions.h"
 
 namespace coterie::coordinator {
@@ -55,6 +58,66 @@ bool Scans::merge_key(Operation& operation, BytesView key, Record& record) {
   return true;
 }
 
+/// Adds the record of the key `merged.last`. Returns false if an owner's record was damaged.
+bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merged,
+                       const Now& now) {
+  Record record;
+  if (!merge_key(operation, merged.last, record)) return false;
+  wire::ScanEntry entry{.partition_key = parts.partition_key,
+                        .sort_key = parts.sort_key,
+                        .siblings = visible(record, operation.resolver, now.wall)};
+  if (entry.siblings.empty()) return true;
+  entry.context = merged.contexts.emplace_back(context_of(merged.last, record));
+  merged.entries.push_back(std::move(entry));
+  return true;
+}
+
+/// Like add_record(), for a register.
+bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& merged,
+                         const Now& now) {
+  std::optional<Register> shown;
+  bool do_all_agree = true;
+  bool has_records = false;
+  for (std::uint8_t owner = 0; owner < operation.owners.total; ++owner) {
+    Page& page = operation.pages[owner];
+    if (page.read != Read::answered) continue;
+    Result<Register> theirs;
+    if (page.next < page.entries.size() && page.entries[page.next].key == merged.last) {
+      theirs = decode_register(merged.last, page.entries[page.next++].record);
+    }
+    if (!theirs) {
+      drop(operation, owner, theirs.error());
+      return false;
+    }
+    has_records = has_records || records_in(*theirs) > 0;
+    do_all_agree = do_all_agree && (!shown || shown->accepted == theirs->accepted);
+    shown = *std::move(theirs);
+  }
+  if (!has_records) return true;
+  const auto now_ms = static_cast<std::uint64_t>(now.wall.time_since_epoch().count());
+  const auto fits = [&](const RegisterEntry& entry) {
+    return parts.partition_key.size() + entry.sort_key.size() <= limits::key_bytes &&
+           entry.value.size() <= limits::scan_page_bytes &&
+           (entry.expires_ms == 0 || entry.expires_ms > now_ms);
+  };
+  // Votes count only in the configuration of their ballot.
+  const bool is_decided = do_all_agree && shown->accepted.configuration == operation.configuration;
+  if (!is_decided || shown->height > 0 || shown->entries.size() > operation.limit_records ||
+      !std::ranges::all_of(shown->entries, fits)) {
+    merged.entries.push_back({.partition_key = parts.partition_key});
+    return true;
+  }
+  for (const RegisterEntry& entry : shown->entries) {
+    ByteWriter(merged.contexts.emplace_back()).u64(entry.revision);
+    merged.entries.push_back({.partition_key = parts.partition_key,
+                              .sort_key = entry.sort_key,
+                              .context = merged.contexts.back()});
+    merged.entries.back().siblings.push_back(
+        {.value = entry.value, .expires_ms = entry.expires_ms});
+  }
+  return true;
+}
+
 /// Moves each page past `key`, whose record belongs to another bucket. Buckets of another kind have
 /// records of another format, so the record must not be decoded.
 void Scans::pass(Operation& operation, BytesView key) {
@@ -77,7 +140,6 @@ bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
     reach = reach ? std::min(*reach, last) : last;
   }
   merged.entries.reserve(operation.limit_records);
-  merged.contexts.reserve(operation.limit_records);
   for (;;) {
     std::optional<BytesView> key;
     for (const Page& page : operation.pages) {
@@ -92,26 +154,27 @@ bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
     }
     const BytesView before = std::exchange(merged.last, *key);
     const Result<KeyParts> parts = decode_key(*key);
-    if (!parts || parts->bucket != operation.bucket) {
+    if (!parts || parts->bucket != operation.bucket ||
+        (operation.is_linearizable && !parts->sort_key.empty())) {
       pass(operation, *key);
       continue;
     }
-    Record record;
-    if (!merge_key(operation, *key, record)) return false;
-    wire::ScanEntry entry{.partition_key = parts->partition_key,
-                          .sort_key = parts->sort_key,
-                          .siblings = visible(record, operation.resolver, now.wall)};
-    if (entry.siblings.empty()) continue;
-    merged.contexts.push_back(context_of(*key, record));
-    entry.context = merged.contexts.back();
-    merged.bytes += bytes_of(entry);
+    const std::size_t known = merged.entries.size();
+    const bool is_sound = operation.is_linearizable ? add_register(operation, *parts, merged, now)
+                                                    : add_record(operation, *parts, merged, now);
+    if (!is_sound) return false;
+    for (const auto& entry : std::span(merged.entries).subspan(known)) {
+      merged.bytes += bytes_of(entry);
+    }
+    const bool is_over =
+        merged.bytes > limits::scan_page_bytes || merged.entries.size() > operation.limit_records;
     // An entry that is larger than a page is sent alone.
-    if (merged.bytes > limits::scan_page_bytes && !merged.entries.empty()) {
+    if (is_over && known > 0 && merged.entries.size() > known) {
+      merged.entries.resize(known);
       merged.last = before;
       merged.has_more = true;
       return true;
     }
-    merged.entries.push_back(std::move(entry));
   }
   merged.has_more = reach.has_value();
   if (reach) merged.last = *reach;

@@ -148,8 +148,10 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
 }
 
 void Service::execute(const Incoming& in, const wire::Scan& scan) {
+  // A whole partition can be scanned in a bucket of any kind.
+  const Bucket* bucket = scan.partition_key.empty() ? view_->epoch->bucket(scan.bucket) : nullptr;
   auto place = find({.bucket = scan.bucket, .partition_key = scan.partition_key, .sort_key = {}},
-                    scan.sloppy);
+                    scan.sloppy, bucket != nullptr ? bucket->kind : BucketKind::eventual);
   if (!place) return refuse(in, place.error());
   const std::uint32_t partitions = view_->epoch->partitions();
   if (scan.partition_key.empty()) place->asked.partition = scan.partition;

@@ -377,7 +377,8 @@ TEST_CASE("a bucket is read partition by partition, in spite of what passes") {
             return done(fail(ErrorCode::unavailable, "said by the test"));
           }
           client::ScanPage page{.next = {"second"}, .is_last = !cursor.bytes.empty()};
-          page.records.push_back({.partition_key = std::to_string(partition) + cursor.bytes});
+          page.records.push_back({.partition_key = std::to_string(partition) + cursor.bytes,
+                                  .siblings = {{.value = "v"}}});
           done(std::move(page));
         });
         most = std::max(most, calls.size());

@@ -250,3 +250,30 @@ TEST_CASE("cursors belong to their scan and are checked") {
   newer[0] = 2;
   CHECK(coordinator::decode_cursor(range, newer).error().code == ErrorCode::unsupported_version);
 }
+
+TEST_CASE("a scan shows the records of a register only if its owners agree") {
+  Cluster cluster(3, 2, 2);
+  cluster.bucket.kind = BucketKind::linearizable;
+  const auto change = [&](wire::Action action, std::uint64_t number) {
+    wire::Batch batch;
+    for (const char* sort_key : {"a", "b"})
+      batch.steps.push_back({.sort_key = sort_key, .action = action});
+    (void)cluster.apply(0, "k", batch, {.id = {.high = 1, .low = number}});
+    cluster.deliver_all();
+  };
+  change(wire::Action::put, 1);
+  wire::Scan scan = scan_of("");
+  CHECK(sort_keys(scan_all(cluster, 1, scan)) == std::vector<Bytes>{"a", "b"});
+  SUBCASE("an owner has missed the change") {
+    cluster.nodes[1]->records.clear();
+  }
+  SUBCASE("the records do not fit on a page") {
+    scan.limit_records = 1;
+  }
+  const auto rows = scan_all(cluster, 1, scan);
+  REQUIRE(rows.size() == 1);
+  CHECK(rows[0].partition_key == "k");
+  CHECK(rows[0].values.empty());
+  change(wire::Action::remove, 2);
+  CHECK(scan_all(cluster, 1, scan).empty());
+}
