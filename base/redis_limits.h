@@ -62,5 +62,34 @@ inline constexpr std::size_t redis_pattern_steps = 4096;
 inline constexpr std::size_t redis_pattern_steps_a_byte = 64;
 
 // Scripts, channels and commands on a whole database.
+/// The text of a script, the memory of its interpreter, and its answer.
+inline constexpr std::size_t redis_script_bytes = 256U << 10;
+inline constexpr std::size_t redis_script_memory_bytes = 64U << 20;
+inline constexpr std::size_t redis_script_answer_bytes = 16U << 20;
+/// The work of the scripts of one request (node/registers/redis/lua/sandbox.h).
+inline constexpr std::size_t redis_script_steps = 20'000'000;
+/// How deeply the answer of a script, a table for cjson.encode, or a Lua pattern may be nested.
+inline constexpr std::size_t redis_script_depth = 200;
+/// The scripts that a shard keeps for EVALSHA.
+inline constexpr std::size_t redis_known_scripts = 10'000;
+inline constexpr std::size_t redis_known_script_bytes = 8U << 20;
+/// A message with its channel. Also all names in an answer of PUBSUB.
+inline constexpr std::size_t redis_message_bytes = 4U << 20;
+/// All messages of one script or transaction.
+inline constexpr std::size_t redis_published_bytes = 1U << 20;
+/// The memory for subscriptions. Patterns get less, because each message is compared with all.
+inline constexpr std::size_t redis_channel_bytes_a_shard = 64U << 20;
+inline constexpr std::size_t redis_pattern_bytes_a_shard = 2U << 20;
+/// The messages that wait for the answers of other shards and nodes, and how long they wait.
+inline constexpr std::size_t redis_broadcasts_a_shard = 4096;
+inline constexpr std::size_t redis_broadcast_bytes_a_shard = 32U << 20;
+inline constexpr auto redis_broadcast_patience = std::chrono::seconds(2);
+/// The largest answer of KEYS.
+inline constexpr std::size_t redis_keys = 100'000;
+inline constexpr std::size_t redis_keys_bytes = 8U << 20;
+/// The partitions that one command on a whole database reads at the same time.
+inline constexpr std::size_t redis_walks = 32;
+/// The names in one COMMAND INFO or COMMAND DOCS.
+inline constexpr std::size_t redis_described_commands = 1000;
 
 }  // namespace coterie::limits

@@ -198,6 +198,11 @@ void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, B
     native_.on_frame(connection, header, body);
   } else if (PeerRequests::takes(header.kind)) {
     peer_requests_.on_frame(connection, header, body);
+  } else if (header.kind == wire::Kind::broadcast && on_broadcast_ &&
+             connections_.peer(connection) != nullptr) {
+    on_broadcast_(header.request_id, body, [this, connection](Bytes frame) {
+      connections_.send(connection, std::move(frame));
+    });
   } else if (header.kind == wire::Kind::go_away) {
     links_.on_go_away(connection);
   } else if (const auto peer = links_.on_heard(connection)) {

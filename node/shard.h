@@ -118,6 +118,11 @@ class Shard final : public TransportHandler {
   [[nodiscard]] const RingView& view() const { return *view_; }
   [[nodiscard]] const Clock& clock() const { return clock_; }
   [[nodiscard]] const Options& options() const { return options_; }
+  [[nodiscard]] PeerCalls& calls() { return calls_; }
+  /// Gets each wire::Broadcast of another node, and a function that sends the answering frame.
+  using BroadcastHandler = std::function<void(std::uint64_t request_id, BytesView body,
+                                              std::move_only_function<void(Bytes)> answer)>;
+  void set_broadcast_handler(BroadcastHandler handler) { on_broadcast_ = std::move(handler); }
   /// Call this at the end of each event. It reports lost links to the other parts and sets the next
   /// wake-up.
   void settle();
@@ -168,6 +173,7 @@ class Shard final : public TransportHandler {
   Alarm wakeup_;
   StoreState reported_state_ = StoreState::healthy;
   std::uint64_t frames_undecodable_ = 0;
+  BroadcastHandler on_broadcast_;
   std::vector<std::unique_ptr<PortServer>> servers_;
 };
 

@@ -118,6 +118,7 @@ void Batch::send(Lane& lane) {
 }
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
+  if (answer && !answer->published.empty()) context_.publish(answer->published);
   if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
     for (const BytesView reply : answer->replies) answer_first(lane, reply);
     lane.most = 2 * answer->replies.size();

@@ -78,6 +78,8 @@ struct Context {
   std::function<const RingView&()> view;
   /// Sends a client bytes that answer no command. No connection ends within this call.
   std::function<void(ConnectionId, BytesView)> push = {};
+  /// Sends the messages in Answer::published.
+  std::function<void(BytesView)> publish = [](BytesView) {};
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
   /// If the bucket is missing or unfit, the error says what to do.

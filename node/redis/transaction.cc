@@ -116,6 +116,7 @@ void Transaction::execute(const Database& database, Version version, Done done) 
 }
 
 void Transaction::on_executed(const Result<Answer>& answer) {
+  if (answer && !answer->published.empty()) context_.publish(answer->published);
   if (!answer) {
     failure_ = error_reply(answer.error());
   } else if (answer->is_aborted) {

@@ -1,3 +1,11 @@
+# The C++ build of Lua raises errors as exceptions. The pkg-config files of its modules would add the C build.
+lua = [cpp.find_library('lua5.1-cjson'), cpp.find_library('lua5.1-bitop'),
+  dependency('lua5.1-c++', include_type: 'system')]
+lua_lib = static_library('coterie_lua',
+  'redis/lua/library.cc', 'redis/lua/pattern_steps.cc', 'redis/lua/sandbox.cc', 'redis/lua/script.cc',
+  'redis/lua/values.cc',
+  include_directories: root, implicit_include_directories: false,
+  dependencies: [base, wire, storage, lua, dependency('nettle', include_type: 'system')])
 registers_lib = static_library('coterie_registers',
   'calls.cc', 'draft.cc', 'functions.cc', 'outcomes.cc', 'page_traffic.cc', 'page_tree.cc', 'pages.cc',
   'proposer.cc',
@@ -10,5 +18,5 @@ registers_lib = static_library('coterie_registers',
   'redis/partition_key.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, ring, storage])
-registers = declare_dependency(link_with: registers_lib, include_directories: root,
+registers = declare_dependency(link_with: [registers_lib, lua_lib], include_directories: root,
   dependencies: [base, wire, ring, storage])

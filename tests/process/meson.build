@@ -26,6 +26,7 @@ test('process completions', find_program('python3'),
 # runs the suite `tsan` under the thread sanitizer. Nothing else runs beside the suite `alone`.
 foreach name, suites : {
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
+    'redis_server': ['process', 'tsan'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],
     'election_faults': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}

@@ -90,6 +90,7 @@ Bytes encode(const Answer& answer) {
   writer.varint(answer.replies.size());
   for (const BytesView reply : answer.replies) writer.varint(reply.size());
   writer.sized(answer.reply);
+  writer.sized(answer.published);
   return out;
 }
 
@@ -104,6 +105,7 @@ Result<Answer> decode_answer(BytesView bytes) {
   out.must_wait = (bits & must_wait_bit) != 0;
   out.is_aborted = (bits & aborted_bit) != 0;
   out.reply = reader.sized();
+  out.published = reader.sized();
   if (!reader.finished() || !out.cut_replies(sizes)) {
     return fail(ErrorCode::internal, "the owner's answer is malformed");
   }

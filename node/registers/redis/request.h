@@ -55,6 +55,8 @@ struct Answer {
   BytesView reply;  ///< for the client, as Reply has written it
   /// The answer to each command that was executed. Together they are the end of `reply`.
   SmallVector<BytesView, 1> replies;
+  /// Channels and messages in turn, each with its size. The caller must publish them.
+  BytesView published = {};
 
   /// Fills `replies`. Returns false if the sizes do not fit `reply`.
   [[nodiscard]] bool cut_replies(std::span<const std::size_t> sizes);

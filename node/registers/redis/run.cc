@@ -42,6 +42,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
     return encode(answer);
   }
   if (request->is_transaction) reply.array(request->commands.size());
+  Effects effects;
   SmallVector<std::size_t, 16> sizes;
   for (const auto& words : request->commands) {
     const std::size_t before = reply.bytes().size();
@@ -49,8 +50,12 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
                     .words = words,
                     .reply = reply,
                     .random = random,
-                    .is_whole_database = request->is_whole_database};
+                    .is_whole_database = request->is_whole_database,
+                    .effects = &effects};
     execute(*request, call);
+    if (!effects.abort_reason.empty()) {
+      return fail(ErrorCode::too_large, std::string(effects.abort_reason));
+    }
     sizes.push_back(reply.bytes().size() - before);
     if (reply.bytes().size() > limits::redis_reply_bytes) {
       return fail(ErrorCode::too_large, "the answer has more than " +
@@ -59,12 +64,12 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
     }
     if (request->is_transaction) continue;
     answer.must_wait = call.must_wait;
-    // A script that failed may have used all its time, so other clients get their turn now.
-    const bool has_script_failed =
-        reply.bytes()[before] == '-' && is_word(words[0].substr(0, 4), "eval");
-    if (has_script_failed || reply.bytes().size() >= limits::redis_batch_reply_bytes) break;
+    // After long scripts, other clients get their turn.
+    const bool has_run_long = effects.script_steps > limits::redis_script_steps / 16;
+    if (has_run_long || reply.bytes().size() >= limits::redis_batch_reply_bytes) break;
   }
   answer.reply = reply.bytes();
+  answer.published = effects.published;
   if (!answer.cut_replies(sizes)) return fail(ErrorCode::internal, "a command gave no answer");
   return encode(answer);
 }

@@ -1,0 +1,29 @@
+#pragma once
+
+#include "node/redis/extension.h"
+
+namespace coterie::redis {
+
+/// The commands that describe the node, the cluster and the commands. All answer at once.
+class Facts final : public Extension {
+ public:
+  explicit Facts(Context& context) : context_(context), started_(context.clock.now()) {}
+
+  bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
+
+ private:
+  void info(Words sections, const Caller& caller, Reply& reply) const;
+  void config(const Command& command, Words words, Reply& reply) const;
+  void wait(Words words, const Caller& caller, Reply& reply) const;
+
+  Context& context_;
+  Instant started_;
+};
+
+/// Answers COMMAND (command_facts.cc).
+void describe_commands(const Command& command, Words words, Reply& reply);
+/// Answers CLUSTER (cluster_facts.cc).
+void describe_cluster(const Command& command, Words words, const Context& context,
+                      const Caller& caller, Reply& reply);
+
+}  // namespace coterie::redis

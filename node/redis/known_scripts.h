@@ -1,0 +1,41 @@
+#pragma once
+
+#include <list>
+#include <map>
+#include <memory>
+
+#include "node/redis/broadcasts.h"
+#include "node/redis/extension.h"
+
+namespace coterie::redis {
+
+/// Serves SCRIPT, and turns EVALSHA into EVAL. Each shard keeps the scripts in memory, and tells
+/// all others of a new one. If they take too much room, it forgets those that were used longest
+/// ago.
+class KnownScripts final : public Extension {
+ public:
+  explicit KnownScripts(std::shared_ptr<Broadcasts> broadcasts);
+
+  bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
+  Refusable<void> rewrite(std::vector<BytesView>& words) override;
+
+ private:
+  struct Known {
+    Bytes hash;
+    Bytes text;
+  };
+
+  void serve(std::string_view subcommand, Words words, Done& done);
+  void tell_all(Broadcasts::Message message, Bytes reply, Done& done);
+  void hear(const Broadcasts::Message& message);
+  /// Returns the script's text, or null if it is unknown.
+  const Bytes* use(BytesView hash);
+
+  std::shared_ptr<Broadcasts> broadcasts_;
+  std::list<Known> by_use_;  // the last one was used last
+  std::map<BytesView, std::list<Known>::iterator> by_hash_;
+  std::size_t bytes_ = 0;
+  Bytes rewritten_;
+};
+
+}  // namespace coterie::redis

@@ -1,0 +1,95 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "node/redis/context.h"
+#include "node/registers/redis/server.h"
+
+namespace coterie::redis {
+
+/// A cursor of SCAN names a place on the ring, so it works at any node. It consists of a *stretch*,
+/// which is the upper half of a token, and the cursor within the registers of that stretch. These
+/// are 53 bits, so JavaScript can keep a cursor in a number.
+inline constexpr unsigned stretch_bits = 32;
+inline constexpr unsigned cursor_bits = stretch_bits + register_cursor_bits;
+
+[[nodiscard]] constexpr Token token_of_cursor(std::uint64_t cursor) {
+  return Token{cursor >> register_cursor_bits << (64 - stretch_bits)};
+}
+
+/// Visits the keys that a database has in one partition, or all keys of an atomic database. It has
+/// one request under way at a time, and stops when it is destroyed.
+class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
+ public:
+  enum class Purpose : std::uint8_t {
+    page,  ///< lists keys until it has seen about `search.count`
+    list,
+    count,
+    erase
+  };
+  struct Task {
+    Purpose purpose{};
+    Database database = {};
+    KeySearch search = {};
+  };
+  struct Outcome {
+    std::vector<Bytes> keys;
+    std::size_t bytes = 0;  ///< of `keys`
+    /// The number of keys, also of those that do not match. For a page it is only an estimate.
+    std::size_t seen = 0;
+    std::uint64_t next = 0;  ///< the cursor at which a page has stopped; 0 at the partition's end
+    Bytes failure;           ///< an error as the client gets it
+
+    [[nodiscard]] bool is_too_large() const;
+  };
+
+  /// `task` must outlive the walk. `ended` is called once, in a later event than start().
+  PartitionWalk(Context& context, const Task& task, PartitionId partition,
+                std::function<void()> ended)
+      : context_(context), task_(task), partition_(partition), ended_(std::move(ended)) {}
+
+  void start();
+  [[nodiscard]] Outcome& outcome() { return outcome_; }
+
+ private:
+  /// One thing that a scan has shown.
+  struct Sight {
+    enum class Kind : std::uint8_t { key, unread_register, end_of_page };
+    Kind kind{};
+    std::uint64_t stretch = 0;
+    Bytes partition_key = {};
+    Bytes key = {};
+    Type type = Type::string;
+    Bytes context = {};
+  };
+
+  void go_on();
+  [[nodiscard]] bool stops_before(std::uint64_t stretch) const;
+  void read_page();
+  void on_page(const wire::ScanReply& page);
+  void visit();
+  void list_register(std::uint64_t cursor);
+  void call_register(std::vector<BytesView> words);
+  void on_register(const wire::ApplyReply& applied);
+  void on_erased(const wire::PutReply& /*reply*/) { go_on(); }
+  void keep(BytesView key);
+  void end(Bytes failure = {});
+  template <class Answer>
+  [[nodiscard]] Requests::Then<Answer> then(void (PartitionWalk::*next)(const Answer&));
+
+  Context& context_;
+  const Task& task_;
+  PartitionId partition_;
+  std::function<void()> ended_;
+  std::optional<Bytes> page_cursor_;  // nullopt after the last page
+  std::size_t page_records_ = 0;
+  std::deque<Sight> ahead_;
+  Sight current_;
+  Outcome outcome_;
+};
+
+}  // namespace coterie::redis

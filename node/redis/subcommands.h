@@ -1,0 +1,20 @@
+#pragma once
+
+#include <initializer_list>
+#include <string_view>
+
+#include "node/redis/context.h"
+
+namespace coterie::redis {
+
+struct Subcommand {
+  std::string_view name;  ///< in lower case
+  int arity = 0;          ///< as in Command; it counts all words
+};
+
+/// Returns the name of the subcommand in the second word. If there is nothing to execute, the error
+/// is the whole answer: a refusal, or the list for HELP.
+[[nodiscard]] std::expected<std::string_view, Bytes> choose_subcommand(
+    const Command& command, Words words, std::initializer_list<Subcommand> known);
+
+}  // namespace coterie::redis

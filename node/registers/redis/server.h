@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+
+#include "node/registers/redis/command.h"
+
+/// The commands on a whole database work on one register here. node/redis joins the answers of all
+/// registers. This file has what both need.
+namespace coterie::redis {
+
+/// The cursor within a register is this many of the highest bits of the next key's hash.
+inline constexpr unsigned register_cursor_bits = 21;
+
+inline constexpr BytesView too_many_keys = "ERR there are too many keys for one answer; use SCAN";
+
+/// The arguments of SCAN.
+struct KeySearch {
+  std::uint64_t cursor = 0;
+  std::size_t count = 10;
+  Bytes pattern = "*";
+  std::optional<Bytes> type = {};
+
+  /// The error is a text for the client.
+  [[nodiscard]] static std::expected<KeySearch, BytesView> read(Words words);
+  [[nodiscard]] bool wants(BytesView key, Type held) const;
+};
+
+/// Returns true if FLUSHDB or FLUSHALL take these words.
+[[nodiscard]] bool is_valid_flush(Words words);
+/// Writes the answer of TIME.
+void write_time(Reply& reply, std::uint64_t now_ms);
+
+}  // namespace coterie::redis

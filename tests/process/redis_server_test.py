@@ -1,0 +1,191 @@
+"""Scripts, channels, and the commands on a whole database or cluster, through redis-py."""
+
+import binascii
+import itertools
+import unittest
+
+import redis
+
+from cluster import COTERIE, PATIENCE, run, wait_until
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
+
+
+class Served(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(RedisCluster(shards=2))
+        cls.cluster.start()
+        for port in cls.cluster.redis_ports:
+            with redis.Redis("127.0.0.1", port) as client:
+                wait_until(lambda: len(client.execute_command("CLUSTER NODES")) == 3, "all nodes")
+
+    def client(self, node=0, db=PLAIN):
+        client = redis.Redis("127.0.0.1", self.cluster.redis_ports[node], db,
+                             decode_responses=True, socket_timeout=PATIENCE)
+        self.addCleanup(client.connection_pool.disconnect)
+        return client
+
+    def listener(self, node, name):
+        listener = self.client(node).pubsub()
+        (listener.psubscribe if "*" in name else listener.subscribe)(name)
+        self.assertEqual(self.heard(listener), 1)
+        self.addCleanup(listener.close)
+        return listener
+
+    def heard(self, listener):
+        return listener.get_message(timeout=PATIENCE)["data"]
+
+    def pages(self, db, **options):
+        """Asks another node for each page."""
+        cursor = 0
+        for client in itertools.cycle([self.client(node, db) for node in range(3)]):
+            cursor, keys = client.scan(cursor, **options)
+            self.assertLess(cursor, 2 ** 53)
+            yield keys
+            if cursor == 0:
+                return
+
+
+class Healthy(Served):
+    def setUp(self):
+        self.client().flushall()
+
+    def test_every_node_knows_a_loaded_script(self):
+        name = self.client().script_load("return redis.call('incr', KEYS[1])")
+        self.assertEqual([self.client(i // 2).evalsha(name, 1, "n") for i in range(6)],
+                         [1, 2, 3, 4, 5, 6])
+        self.assertEqual(self.client().pipeline().evalsha(name, 1, "n").get("n").execute(),
+                         [7, "7"])
+        self.assertRaisesRegex(redis.ResponseError, "read-only",
+                               self.client().evalsha_ro, name, 1, "n")
+        self.client(1).script_flush()
+        self.assertRaises(redis.exceptions.NoScriptError, self.client().evalsha, name, 1, "n")
+
+    def test_the_oldest_scripts_are_forgotten(self):
+        client = self.client()
+        names = [client.script_load(f"return {i}".ljust(256 << 10)) for i in range(33)]
+        self.assertEqual(client.script_exists(*names), [False] + [True] * 32)
+
+    def test_a_lock_has_one_holder(self):
+        first, second = (self.client(node).lock("lock", timeout=600) for node in (0, 1))
+        with first:
+            self.assertTrue(first.extend(600))
+            self.assertFalse(second.acquire(blocking=False))
+        self.assertTrue(second.acquire(blocking=False))
+
+    def test_an_endless_script_changes_nothing(self):
+        pipeline = self.client(db=ATOMIC).pipeline(transaction=False).set("a", "before")
+        pipeline.eval("redis.call('set', 'a', 'within') while true do end", 0).get("a")
+        _, error, value = pipeline.execute(raise_on_error=False)
+        self.assertIn("too long", str(error))
+        self.assertEqual(value, "before")
+
+    def test_all_keys_are_listed_counted_and_erased(self):
+        names = sorted([f"key{i}" for i in range(150)] + ["{small}a", "{small}b"]
+                       + [f"{{large}}{i}" for i in range(300)])
+        for db in (PLAIN, ATOMIC, EVENTUAL):
+            self.client(db=db).mset(dict.fromkeys(names + ["gone"], "x" * 200))
+            self.client(db=db).delete("gone")
+        for db in (PLAIN, ATOMIC, EVENTUAL):
+            with self.subTest(db=db):
+                client = self.client(1, db)
+                pages = list(self.pages(db, count=5))
+                self.assertEqual(sorted(set(sum(pages, []))), names)
+                self.assertLess(max(map(len, pages)), 30)
+                self.assertEqual(sorted(client.keys()), names)
+                self.assertEqual(sorted(client.keys("*}[0a]")), ["{large}0", "{small}a"])
+                self.assertEqual(client.dbsize(), len(names))
+                self.assertIn(client.randomkey(), names)
+                client.flushdb()
+                self.assertEqual((client.dbsize(), client.randomkey()), (0, None))
+
+    def test_scan_returns_the_keys_that_stay(self):
+        client = self.client()
+        names = {f"{tag}stays{i}" for i in range(60) for tag in ("", "{t}")}
+        client.mset(dict.fromkeys(names, 1))
+        client.rpush("stays as a list", 1)
+        seen = set()
+        for i, page in enumerate(self.pages(PLAIN, match="*stays*", _type="string")):
+            seen.update(page)
+            client.delete("none", *page)
+            client.mset({f"new{i}": 1, f"{{t}}new{i}": 1})
+        self.assertEqual(seen, names)
+
+    def test_keys_is_bounded(self):
+        client = self.client(db=ATOMIC)
+        for i in range(90):
+            client.set(str(i).ljust(100_000), 1)
+        self.assertRaisesRegex(redis.ResponseError, "use SCAN", client.keys)
+        self.assertEqual(len(set(client.scan_iter(count=1000))), 90)
+
+    def test_export_reads_small_and_large_registers(self):
+        self.client().mset({f"{{large}}{i}": "x" * 100 for i in range(1200)})
+        self.client().mset({"a": 1, "b": 2})
+        _, out, errors = run([COTERIE, "export", "--json", "--bucket", "redis",
+                              *self.cluster.seeds()])
+        self.assertEqual(len(set(out.splitlines())), 1202, errors)
+
+    def test_messages_reach_all_shards_of_all_nodes_in_order(self):
+        listeners = [self.listener(i // 2, "news") for i in range(6)] + [self.listener(1, "n*")]
+        client = self.client()
+        self.assertEqual(client.pubsub_channels("n*"), ["news"])
+        self.assertEqual(client.pubsub_numsub("news", "no"), [("news", 6), ("no", 0)])
+        self.assertEqual(client.pubsub_numpat(), 1)
+        self.assertEqual([client.publish("news", i) for i in range(20)], [7] * 20)
+        client.eval("redis.call('publish', 'news', 20)", 0)
+        client.pipeline().set("a", 1).publish("news", 21).execute()
+        for listener in listeners:
+            self.assertEqual([int(self.heard(listener)) for _ in range(22)], list(range(22)))
+        listeners[0].unsubscribe()
+        listeners[-1].punsubscribe("n*")
+        listeners[3].close()
+        wait_until(lambda: client.publish("news", "") == 4, "three subscriptions to end")
+
+    def test_channels_are_bounded(self):
+        client = self.client()
+        self.assertRaisesRegex(redis.ResponseError, "too large",
+                               client.publish, "c", "x" * (4 << 20))
+        self.assertRaisesRegex(redis.ResponseError, "too many subscriptions",
+                               client.execute_command, "PSUBSCRIBE", *range(10_000))
+        listener = self.listener(1, "c")
+        self.assertEqual(client.publish("c", "x" * ((4 << 20) - 1)), 1)
+        self.assertEqual(len(self.heard(listener)), (4 << 20) - 1)
+
+    def test_a_node_describes_itself(self):
+        client = self.client()
+        self.assertEqual(client.info()["process_id"], self.cluster.peers[0].process.pid)
+        self.assertEqual(client.info("cluster"), {"cluster_enabled": 1})
+        self.assertEqual(client.config_get("data*"), {"databases": "3"})
+        self.assertEqual(client.wait(1, 0), 1)
+        self.assertEqual(len(client.command()), client.command_count())
+        self.assertEqual(client.command()["mset"]["step_count"], 2)
+        self.assertEqual(client.command_getkeys("eval", "", 1, "a", "b"), ["a"])
+        self.assertEqual(client.cluster("KEYSLOT", "{a}b"), binascii.crc_hqx(b"a", 0) % 16384)
+        self.assertRaisesRegex(redis.ResponseError, "unknown subcommand", client.cluster, "MEET")
+
+
+class OneNodeDies(Served):
+    def test_the_others_take_over_and_scans_miss_nothing(self):
+        client, ports = self.client(), self.cluster.redis_ports
+
+        def write_as_cluster_client(names, masters):
+            with redis.RedisCluster("127.0.0.1", ports[0]) as spread:
+                self.assertCountEqual([node.port for node in spread.get_primaries()], masters)
+                for name in names:
+                    self.assertEqual(spread.incr(name), 1)
+
+        write_as_cluster_client(map(str, range(20)), ports)
+        listener = self.listener(1, "news")
+        self.cluster.peers[2].kill()
+        self.assertEqual(client.publish("news", "still"), 1)
+        self.assertEqual(self.heard(listener), "still")
+        wait_until(lambda: len(client.execute_command("CLUSTER NODES")) == 2, "the death noticed")
+        write_as_cluster_client(map(str, range(20, 40)), ports[:2])
+        client.delete(*range(10))
+        self.cluster.peers[2].start()
+        self.cluster.wait_ready()
+        self.assertCountEqual(map(int, self.client(2).keys()), range(10, 40))
+
+
+if __name__ == "__main__":
+    unittest.main()
