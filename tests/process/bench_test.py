@@ -195,6 +195,14 @@ class SideBySide(unittest.TestCase):
         for seconds in rows["time to live 2 s: median, s"][:2]:
             self.assertTrue(0.5 < float(seconds) < 10, seconds)
 
+    def test_redis_measures_all_systems(self):
+        rows = self.rows("redis", "--duration", "0.2", "--tests", "LPOP", "LRANGE_100")
+        for name in ("LPOP", "LRANGE_100", "SET; beside a replica and `WAIT 1`",
+                     "GET, pipeline 16; beside native"):
+            ours, theirs, ratio = map(float, rows[name][:3])
+            self.assertGreater(ours, 0, name)
+            self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
+
 
 if __name__ == "__main__":
     unittest.main()
