@@ -95,6 +95,7 @@ void Batch::send(Lane& lane) {
     ByteReader reader(text_of(lane.first));
     return run_eventual(context_, database_.bucket, version_, read_command(reader),
                         [self = shared_from_this(), &lane](const Bytes& reply) {
+                          if (reply.starts_with("-CLUSTERDOWN")) self->has_given_up_ = true;
                           self->answer_first(lane, reply);
                           self->end_request(lane);
                         });
@@ -128,6 +129,7 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   } else {
     const Bytes error =
         error_reply(answer ? Error{.message = "the owner's answer is malformed"} : answer.error());
+    if (!answer && retryable(answer.error().code)) has_given_up_ = true;
     for (std::size_t i = 0; i < lane.sent; ++i) answer_first(lane, error);
   }
 }
@@ -142,7 +144,18 @@ void Batch::answer_first(Lane& lane, BytesView reply) {
 void Batch::end_request(Lane& lane) {
   --in_flight_;
   if (lane.first != none) make_ready(lane);
+  if (has_given_up_) refuse_ready_lanes();
   on_progress_();
+}
+
+/// Without this, a long pipeline would wait for absent owners many times in a row.
+void Batch::refuse_ready_lanes() {
+  const Bytes error = error_reply(
+      "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "
+      "owners");
+  for (Lane* lane : std::exchange(ready_, {})) {
+    while (lane->first != none) answer_first(*lane, error);
+  }
 }
 
 /// Writes the answer to a command, given the answers to its parts.

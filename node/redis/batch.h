@@ -57,6 +57,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   void add_part(BytesView key, Words words, Part part);
   void make_ready(Lane& lane);
   void send(Lane& lane);
+  void refuse_ready_lanes();
   void on_answer(Lane& lane, const Result<Answer>& answer);
   void answer_first(Lane& lane, BytesView reply);
   void end_request(Lane& lane);
@@ -74,6 +75,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   std::size_t answered_ = 0;  // all parts before this one have an answer
   std::size_t written_ = 0;   // advance() has handed out the answers before this one
   std::size_t reply_bytes_ = 0;
+  bool has_given_up_ = false;  // true once a request has used all its time in vain
 };
 
 }  // namespace coterie::redis

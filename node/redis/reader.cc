@@ -77,17 +77,16 @@ void Reader::feed(BytesView bytes) {
 
 std::expected<std::span<const BytesView>, Bytes> Reader::peek() {
   words_.clear();
-  while (!is_complete_) {
-    Progress progress = false;
-    if (waiting_bytes() > 0) progress = buffer_[begin_] == '*' ? read_array() : read_inline();
-    if (!progress) return std::unexpected(progress.error());
-    if (!*progress) {
+  while (progress_.has_value() && !*progress_) {
+    if (waiting_bytes() > 0) progress_ = buffer_[begin_] == '*' ? read_array() : read_inline();
+    if (!progress_.has_value()) break;
+    if (!*progress_) {
       release_memory();
       return {};
     }
-    is_complete_ = true;
     if (places_.empty()) pop();
   }
+  if (!progress_.has_value()) return std::unexpected(progress_.error());
   for (const Place& place : places_) {
     words_.emplace_back(buffer_.data() + begin_ + place.at, place.size);
   }
@@ -96,7 +95,7 @@ std::expected<std::span<const BytesView>, Bytes> Reader::peek() {
 
 void Reader::pop() {
   begin_ += std::exchange(read_, 0);
-  is_complete_ = false;
+  progress_ = false;
   places_.clear();
 }
 

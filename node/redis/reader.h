@@ -17,7 +17,7 @@ class Reader {
  public:
   void feed(BytesView bytes);
   /// Returns the words of the next command, or none if it is incomplete. They are valid until the
-  /// next feed() or peek(). After an error the connection must be closed.
+  /// next feed() or peek(). After an error, all further calls return that error.
   [[nodiscard]] std::expected<std::span<const BytesView>, Bytes> peek();
   /// Removes the command that peek() has returned.
   void pop();
@@ -45,7 +45,7 @@ class Reader {
   std::size_t begin_ = 0;  // where the next command begins in buffer_
   std::size_t read_ = 0;   // how many bytes of this command have been read
   std::size_t count_ = 0;  // the number of words that the command has announced
-  bool is_complete_ = false;
+  Progress progress_ = false;
   std::vector<Place> places_;
   std::vector<BytesView> words_;
 };

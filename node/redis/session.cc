@@ -228,7 +228,7 @@ void Session::answer(Bytes bytes) {
 
 void Session::end_input() {
   has_input_ended_ = true;
-  if (blocked_ == nullptr) return;
+  if (blocked_ == nullptr || !is_awaiting_) return;
   is_stopping_ = true;
   blocked_->abandon();
 }

@@ -15,6 +15,7 @@ fuzz_targets = [
   ['key', [storage]],
   ['log_batch', [storage]],
   ['record', [storage]],
+  ['redis', [redis]],
   ['wire_header', [wire]],
   ['wire_message', [wire_reencode]],
 ]

@@ -25,6 +25,7 @@ test('process completions', find_program('python3'),
 # Tests in their own network namespaces need no free ports, so they run beside another test. ./check also
 # runs the suite `tsan` under the thread sanitizer. Nothing else runs beside the suite `alone`.
 foreach name, suites : {
+    'redis_port': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'redis_server': ['process', 'tsan'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],

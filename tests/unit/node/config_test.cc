@@ -266,3 +266,19 @@ TEST_CASE("every setting is shown with unit and meaning") {
     CHECK_FALSE(setting.value.empty());
   }
 }
+
+TEST_CASE("the Redis port is off unless it is set, and is checked like a door") {
+  CHECK(coterie::announced(*parse_config(sound, "one.toml")).redis.port == 0);
+  const std::string redis = sound + "[redis]\n";
+  CHECK(contains(complaint(redis + "listen = \"192.0.2.1:6379\""),
+                 "one.toml:6: redis.listen: 192.0.2.1:6379 is not a loopback address"));
+  CHECK(contains(complaint(redis + "listen = \"127.0.0.1:7400\""), "same port as doors.client"));
+  CHECK(contains(complaint(redis + "databases = [\"a\", \"a\"]"), "different bucket names"));
+  CHECK(contains(complaint(redis + "atomic = [\"a\"]"), "is not in redis.databases"));
+  const auto open = parse_config(
+      redis +
+          "listen = \"0.0.0.0:6379\"\n[doors]\ninsecure = true\n[advertise]\nredis = \"db1:6380\"",
+      "one.toml");
+  REQUIRE(open);
+  CHECK(coterie::announced(*open).redis.text() == "db1:6380");
+}
