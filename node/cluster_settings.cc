@@ -30,7 +30,7 @@ void add_ignored(const Bucket& wanted, const Config& config, const Epoch& epoch,
     out.push_back("the cluster has no bucket \"" + wanted.name +
                   "\" although the configuration contains it; to create it, run: cluster-admin "
                   "bucket create " +
-                  wanted.name);
+                  wanted.name + (wanted.is_linearizable() ? " --kind linearizable" : ""));
     return;
   }
   for (const auto& setting : bucket_settings()) {

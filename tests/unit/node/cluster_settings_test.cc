@@ -27,12 +27,13 @@ w = 3
 durability = "interval"
 [[bucket]]
 name = "pages"
+kind = "linearizable"
 )"),
                                       *sample_epoch());
   const std::string ignored = " in the configuration is ignored, because the cluster uses ";
   const std::string no_bucket =
       "the cluster has no bucket \"pages\" although the configuration contains it; to create it, "
-      "run: cluster-admin bucket create pages";
+      "run: cluster-admin bucket create pages --kind linearizable";
   const std::vector<std::string> expected{
       "cluster.replicas = 5" + ignored + "3; it cannot be changed after the cluster was made",
       "bucket.commit.r = 3" + ignored +
