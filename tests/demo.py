@@ -19,7 +19,8 @@ COTERIE = os.path.join(ROOT, "build/coterie")
 ADMIN = os.path.join(ROOT, "build/cluster-admin")
 PEERS = ["one", "two", "three"]
 CLIENT_PORT = {"one": 7400, "two": 7410, "three": 7420}
-PORTS = sorted(port + door for port in CLIENT_PORT.values() for door in range(4))
+REDIS_DOOR = 4  # follows the other doors here, because a Redis server may have port 6379
+PORTS = sorted(port + door for port in CLIENT_PORT.values() for door in range(REDIS_DOOR + 1))
 KILL_AT = 40_000
 PATIENCE = 60  # seconds, for anything that must happen
 
@@ -95,6 +96,7 @@ class Cluster:
         with open(os.path.join(ROOT, "configs", name + ".toml"), encoding="utf-8") as file:
             text = re.sub(r"(?<=127\.0\.0\.1:)\d+",
                           lambda port: str(int(port.group()) + self.ports_above), file.read())
+        text = re.sub(r'(?<=listen = "127\.0\.0\.1:)\d+', str(CLIENT_PORT[name] + REDIS_DOOR), text)
         with open(config, "w", encoding="utf-8") as file:
             file.write(text)
         # A peer ends with this process, however that ends.
@@ -325,6 +327,19 @@ def take_free_ports():
     return above
 
 
+def ask_redis(name: str, command: str, expected: str) -> None:
+    """Sends a command to the peer's Redis port. The answer must end with `expected`."""
+    address = ("127.0.0.1", CLIENT_PORT[name] + REDIS_DOOR)
+    with socket.create_connection(address, timeout=PATIENCE) as connection:
+        connection.sendall(f"{command}\r\n".encode())
+        connection.shutdown(socket.SHUT_WR)
+        with connection.makefile(encoding="utf-8") as lines:
+            answer = lines.read().strip()
+    if not answer.endswith(expected):
+        raise Failed(f"peer {name} answered the Redis command {command} with: {answer}")
+    say(f"  Redis protocol, peer {name}: {command} -> {expected}")
+
+
 def run(cluster):
     files = prepare(cluster.directory)
     wordnet, synsets = files["wordnet"]
@@ -361,6 +376,8 @@ def run(cluster):
                                    Bar("still writing, until it is seen dead", count))
         records, write_seconds = records + done, write_seconds + seconds
     cluster.show_status("while peer three is dead")
+    ask_redis("one", "SET greeting hello", "OK")
+    ask_redis("two", "GET greeting", "hello")
     say("\nUnicode's characters, with two of three peers:")
     done, seconds = import_all(unicode, "unicode", living, Bar("import, W=2 of 3", characters))
     records, write_seconds = records + done, write_seconds + seconds

@@ -65,6 +65,16 @@ class FirstSession(unittest.TestCase):
         self.assertEqual(self.shell("./peers reset")[0], 0)
         self.assertEqual(os.listdir(self.directory + "/data"), [])
 
+    def test_the_peers_start_although_another_program_has_the_redis_port(self):
+        with socket.create_server(("127.0.0.1", 6379)):
+            code, shown = self.shell("./peers start")
+        self.assertEqual(code, 0, shown)
+        self.assertIn("peer one serves no Redis clients", shown)
+        self.assertEqual(self.shell("redis-cli -p 6380 set a b; redis-cli -p 6381 get a")[1],
+                         "OK\nb\n")
+        self.assertIn("peer one has stopped", self.shell("./peers reset")[1])
+        self.assertEqual(os.listdir(self.directory + "/data"), [])
+
     def test_a_port_that_is_taken_is_named(self):
         with socket.create_server(("127.0.0.1", 7400)):
             code, shown = self.shell("./peers start")
