@@ -1,0 +1,190 @@
+"""Sends the same generated commands to Coterie and to redis-server 7.0, and compares the answers.
+
+COTERIE_SEED chooses other commands, and COTERIE_ROUNDS multiplies their number.
+"""
+
+import os
+import socket
+import subprocess
+import sys
+import unittest
+
+from generated_commands import ALL_FORMS, KEYS, Generator
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
+from cluster import PATIENCE, wait_until  # noqa: E402
+from ports import free_ports  # noqa: E402
+from redis_cluster import ATOMIC, PLAIN, RedisCluster, answers_ping  # noqa: E402
+
+SEED = int(os.environ.get("COTERIE_SEED", "1"))
+ROUNDS = int(os.environ.get("COTERIE_ROUNDS", "1"))
+READ_ALL = {"string": "GET", "none": "GET", "hash": "HGETALL", "set": "SMEMBERS",
+            "list": "LRANGE 0 -1", "zset": "ZRANGE 0 -1 WITHSCORES"}
+# For answers without an order: how many neighbouring items belong together.
+UNORDERED = {"HGETALL": 2, "HKEYS": 1, "HVALS": 1, "SMEMBERS": 1, "SUNION": 1, "SINTER": 1,
+             "SDIFF": 1, "HSCAN": 2, "SSCAN": 1, "ZSCAN": 2}
+# For answers that depend on the clock: their units in a second.
+TIMED = {"TTL": 1, "EXPIRETIME": 1, "PTTL": 1000, "PEXPIRETIME": 1000}
+
+
+class Client:
+    """Returns an answer as (type, contents). Client libraries hide the types."""
+
+    def __init__(self, port):
+        with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE) as connection:
+            self.file = connection.makefile("rwb")
+
+    def __call__(self, *words):
+        text = f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
+        self.file.write(text.encode("latin-1"))
+        self.file.flush()
+        return self.read()
+
+    def read(self):
+        line = self.file.readline().decode("latin-1")
+        kind, rest = line[0], line[1:-2]
+        if kind not in "$*~%":
+            return kind, rest
+        if rest == "-1":
+            return kind, None
+        if kind == "$":
+            return kind, self.file.read(int(rest) + 2)[:-2].decode("latin-1")
+        return kind, [self.read() for _ in range(int(rest) * (2 if kind == "%" else 1))]
+
+
+def mapped(answer, change):
+    kind, contents = answer
+    if isinstance(contents, list):
+        return kind, [mapped(item, change) for item in contents]
+    return kind, contents if contents is None or kind == "-" else change(contents)
+
+
+def texts(answer):
+    found = []
+    mapped(answer, found.append)
+    return found
+
+
+def groups(items, size):
+    return list(zip(*[iter(items)] * size))
+
+
+def ask(client, words):
+    """Returns the answer, without what docs/redis.md allows to differ. A scan runs to its end."""
+    name = words[0]
+    answer = client(*words)
+    if answer[0] == "-":
+        return answer
+    if name.endswith("SCAN"):
+        (_, cursor), answer = answer[1]
+        while cursor != "0":
+            (_, cursor), (_, more) = client(*words[:2], cursor, *words[3:])[1]
+            answer[1].extend(more)
+    if name.startswith(("Z", "BZ")):
+        answer = mapped(answer, lambda text: "0" if text == "-0" else text)
+    if name in UNORDERED:
+        return answer[0], sorted(groups(answer[1], UNORDERED[name]))
+    return mapped(answer, bool) if name in ("OBJECT", "MEMORY") else answer
+
+
+class Comparison(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(RedisCluster())
+        cls.cluster.start()
+        cls.port, = free_ports(1)
+        server = cls.enterClassContext(subprocess.Popen(
+            ["redis-server", "--bind", "127.0.0.1", "--port", str(cls.port), "--save", "",
+             "--hz", "500", "--zset-max-listpack-entries", "0"],
+            cwd=cls.cluster.directory, stdout=subprocess.DEVNULL,
+            env={**os.environ, "LC_ALL": "C"}))
+        cls.addClassCleanup(server.kill)
+        wait_until(lambda: answers_ping(cls.port), "redis-server ready")
+
+    def setUp(self):
+        self.ours, self.theirs = Client(self.cluster.redis_ports[0]), Client(self.port)
+        self.addCleanup(self.ours.file.close)
+        self.addCleanup(self.theirs.file.close)
+
+    def same(self, words, ours, theirs):
+        if ours != theirs:
+            self.fail(f"seed {SEED}: {words[:20]}\nCoterie: {ours!s:.600}\nRedis: {theirs!s:.600}")
+
+    def read_all(self, key):
+        """Returns the command that reads all of the key."""
+        name, *rest = READ_ALL[self.theirs("TYPE", key)[1]].split()
+        return [name, key, *rest]
+
+    def compare(self, words):
+        name = words[0]
+        if len(words) > 1 and ("RAND" in name or name == "SPOP"):
+            return self.compare_random(words)
+        if len(words) > 1 and (name == "ZLEXCOUNT" or any("BYLEX" in word for word in words)):
+            if len(set(texts(self.theirs("ZRANGE", words[1], "0", "-1", "WITHSCORES"))[1::2])) > 1:
+                return None  # a range of names is not defined if scores differ
+        ours, theirs = ask(self.ours, words), ask(self.theirs, words)
+        if name in TIMED and ours[0] == theirs[0] == ":" and int(theirs[1]) > 0:
+            if abs(int(ours[1]) - int(theirs[1])) < PATIENCE * TIMED[name]:
+                return None
+        return self.same(words, ours, theirs)
+
+    def compare_random(self, words):
+        """The answers must have one shape, and ours must be a possible choice."""
+        name, key, *rest = words
+        self.theirs("COPY", key, "scratch")
+        ours, theirs = ask(self.ours, words), self.theirs(name, "scratch", *rest)
+        self.theirs("DEL", "scratch")
+        self.same(words, mapped(ours, type), mapped(theirs, type))
+        width = max(len(rest), 1)
+        chosen = groups(texts(ours), width)
+        if not chosen or ours[0] == "_":
+            return
+        stored = texts(self.theirs(*self.read_all(key)))
+        if name == "ZRANDMEMBER":
+            stored = ["0" if text == "-0" else text for text in stored]
+        possible = {each[:width] for each in groups(stored, 1 if name[0] == "S" else 2)}
+        self.same(words, set(chosen) - possible, set())
+        if rest and int(rest[0]) > 0:
+            self.same(words, len(set(chosen)), len(chosen))
+        if name == "SPOP":
+            self.theirs("SREM", key, *texts(ours))
+
+    def renew(self, generator, key):
+        """Compares what earlier commands have left in the key, and fills it again."""
+        for words in (self.read_all(key), ["PEXPIRETIME", key], *generator.refill(key)):
+            self.compare(words)
+
+    def run_commands(self, version, database, count, size, wrong_share):
+        for client in (self.ours, self.theirs):
+            self.assertNotEqual(client("HELLO", str(version))[0], "-")
+            self.assertEqual(client("SELECT", str(database)), ("+", "OK"))
+        generator = Generator(SEED * 10 + version, size)
+        for key in KEYS:
+            self.renew(generator, key)
+        for number in range(count * ROUNDS):
+            self.compare(generator.command(wrong_share))
+            if number % 10 == 0:
+                self.renew(generator, KEYS[number // 10 % len(KEYS)])
+        for key in KEYS:
+            self.compare(self.read_all(key))
+
+    # A wrong word can become a key without the tag, so these two need the atomic database.
+    def test_resp2(self):
+        self.run_commands(version=2, database=ATOMIC, count=2500, size=6, wrong_share=0.3)
+
+    def test_resp3(self):
+        self.run_commands(version=3, database=ATOMIC, count=2500, size=6, wrong_share=0.3)
+
+    def test_collections_of_many_pages(self):
+        self.run_commands(version=2, database=PLAIN, count=400, size=1500, wrong_share=0)
+
+    def test_arity_and_keys_in_the_table(self):
+        for name in sorted({form.split()[0] for form in ALL_FORMS} - {"OBJECT", "MEMORY"}):
+            ours, theirs = (client("COMMAND", "INFO", name)[1][0][1]
+                            for client in (self.ours, self.theirs))
+            self.same([name], ours[:2] + ours[3:6], theirs[:2] + theirs[3:6])
+            self.same([name], set(texts(ours[2])), set(texts(theirs[2])) - {"denyoom"})
+
+
+if __name__ == "__main__":
+    unittest.main()

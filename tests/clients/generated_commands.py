@@ -1,0 +1,178 @@
+"""Makes Redis commands from a seed: right ones, and ones with a word missing, added or replaced."""
+
+import random
+import re
+
+# A word in lower case is a placeholder, a|b is a choice, and words in brackets are optional.
+FORMS = """
+DEL|UNLINK|EXISTS|TOUCH key [key]
+TYPE|TTL|PTTL|EXPIRETIME|PEXPIRETIME|PERSIST key
+EXPIRE|PEXPIRE|EXPIREAT|PEXPIREAT key time [NX|XX|GT|LT] [XX|GT|LT]
+RENAME|RENAMENX key key
+COPY key key [REPLACE]
+SORT|SORT_RO list|set|zset [LIMIT index index] [ASC|DESC] [ALPHA] [STORE list]
+OBJECT ENCODING|REFCOUNT|IDLETIME|FREQ key
+MEMORY USAGE key [SAMPLES count]
+SET string value [NX|XX] [GET] [EX|PX|EXAT|PXAT time]
+SET string value [KEEPTTL]
+SETNX|GETSET|APPEND string value
+SETEX|PSETEX string time value
+GET|GETDEL|STRLEN|INCR|DECR string
+GETEX string [EX|PX|EXAT|PXAT time] [PERSIST]
+MGET key [string] [string]
+MSET|MSETNX string value [string value]
+INCRBY|DECRBY string integer
+INCRBYFLOAT string score
+SETRANGE string count value
+GETRANGE|SUBSTR string index index
+LCS string string [LEN|IDX] [IDX] [MINMATCHLEN count] [WITHMATCHLEN]
+GETBIT string offset
+SETBIT string offset 0|1
+BITCOUNT string [index index] [BIT|BYTE]
+BITPOS string 0|1 [index] [index] [index BIT|BYTE]
+BITOP AND|OR|XOR|NOT string string [string]
+BITFIELD string [OVERFLOW WRAP|SAT|FAIL] SET|INCRBY width offset operand [GET width offset]
+BITFIELD|BITFIELD_RO string [GET width offset] [OVERFLOW SAT|FAIL] [INCRBY width offset operand]
+HSET|HMSET hash member value [member value] [member value]
+HSETNX hash member value
+HGET|HEXISTS|HSTRLEN hash member
+HMGET|HDEL hash member [member]
+HGETALL|HKEYS|HVALS|HLEN hash
+HINCRBY hash member integer
+HINCRBYFLOAT hash member score
+HRANDFIELD hash [index] [WITHVALUES]
+HSCAN hash 0 [MATCH pattern] [COUNT count]
+LPUSH|RPUSH|LPUSHX|RPUSHX list member [member] [member member member]
+LPOP|RPOP list [count]
+BLPOP|BRPOP list [list] 0.002
+LMPOP 2 list list LEFT|RIGHT [COUNT count]
+BLMPOP 0.002 2 list list LEFT|RIGHT [COUNT count]
+LMOVE list list LEFT|RIGHT LEFT|RIGHT
+BLMOVE list list LEFT|RIGHT LEFT|RIGHT 0.002
+RPOPLPUSH list list
+BRPOPLPUSH list list 0.002
+LLEN list
+LINDEX list index
+LSET|LREM list index member
+LRANGE|LTRIM list index index
+LINSERT list BEFORE|AFTER member member
+LPOS list member [RANK -2|-1|1|2] [COUNT count] [MAXLEN count]
+SADD|SREM|SMISMEMBER set member [member] [member]
+SCARD|SMEMBERS set
+SISMEMBER set member
+SPOP|SRANDMEMBER set [index]
+SMOVE set set member
+SSCAN set 0 [MATCH pattern] [COUNT count]
+SUNION|SINTER|SDIFF|SUNIONSTORE|SINTERSTORE|SDIFFSTORE set set [set]
+SINTERCARD 2 set set [LIMIT count]
+ZADD zset [NX|XX] [GT|LT] [CH] [INCR] score member
+ZADD zset [NX|XX|GT|LT] [CH] score member score member
+ZINCRBY zset score member
+ZREM|ZMSCORE zset member [member]
+ZCARD zset
+ZSCORE|ZRANK|ZREVRANK zset member
+ZCOUNT|ZREMRANGEBYSCORE zset bound bound
+ZLEXCOUNT|ZREMRANGEBYLEX names edge edge
+ZREMRANGEBYRANK zset index index
+ZRANGE|ZREVRANGE zset index index [REV] [WITHSCORES]
+ZRANGE zset bound bound BYSCORE [REV] [LIMIT count index] [WITHSCORES]
+ZRANGE names edge edge BYLEX [REV] [LIMIT count index]
+ZRANGESTORE zset zset index index [BYSCORE] [REV] [LIMIT count index]
+ZRANGEBYSCORE|ZREVRANGEBYSCORE zset bound bound [WITHSCORES] [LIMIT count index]
+ZRANGEBYLEX|ZREVRANGEBYLEX names edge edge [LIMIT count index]
+ZPOPMIN|ZPOPMAX zset [count]
+BZPOPMIN|BZPOPMAX zset [zset] 0.002
+ZMPOP 2 zset zset MIN|MAX [COUNT count]
+BZMPOP 0.002 2 zset zset MIN|MAX [COUNT count]
+ZRANDMEMBER zset [index] [WITHSCORES]
+ZSCAN zset 0 [MATCH pattern] [COUNT count]
+ZUNION|ZINTER 2 zset zset|set [WEIGHTS score score] [AGGREGATE SUM|MIN|MAX] [WITHSCORES]
+ZUNIONSTORE|ZINTERSTORE zset 3 zset zset set [WEIGHTS score score score] [AGGREGATE SUM|MIN|MAX]
+ZDIFF 2 zset|set zset|set [WITHSCORES]
+ZDIFFSTORE zset 2 zset zset|set
+ZINTERCARD 2 zset zset|set [LIMIT count]
+"""
+ALL_FORMS = [f"{name} {line.split(' ', 1)[1]}" for line in FORMS.strip().splitlines()
+             for name in line.split()[0].split("|")]
+KINDS = ("string", "hash", "list", "set", "zset", "names")  # all scores in `names` are equal
+KEYS = [f"{{t}}{kind}{number}" for kind in KINDS for number in (0, 1)]
+LEAST, MOST = str(-2**63), str(2**63 - 1)
+ODD_WORDS = ("", "x", "0", "1", "-1", "01", "+1", " 1", "1.5", "nan", "inf", "1e999", "(", "a\r\nb",
+             LEAST, MOST, str(2**64), "nx", "withscores", "limit", "count")
+SHORT_MEMBERS = ("a", "ab", "b", "1", "-2", "10", "2.5", "a*", "\xff\r\n")
+
+
+class Generator:
+    """Collections get about `size` elements."""
+
+    def __init__(self, seed: int, size: int) -> None:
+        self.random = random.Random(seed)
+        self.size = size
+
+    def member(self) -> str:
+        number = self.random.randrange(2 * self.size)
+        if number < len(SHORT_MEMBERS):
+            return SHORT_MEMBERS[number]
+        return f"{number}." + "0" * (number % 97)
+
+    def word(self, name: str) -> str:
+        choice, between = self.random.choice, self.random.randint
+        name = choice(name.split("|"))
+        if name == "key" or (name in KINDS and self.random.random() < 0.05):
+            return choice(KEYS)
+        if name in KINDS:
+            return f"{{t}}{name}{between(0, 1)}"
+        makers = {
+            "member": self.member,
+            "value": lambda: self.word("member|integer|score|\0\0\1|\xff\xff|"),
+            "integer": lambda: self.word(f"index|index|index|{LEAST}|{MOST}"),
+            "operand": lambda: str(choice((-1, 1)) * 2**between(0, 61) + between(-1, 1)),
+            "index": lambda: str(between(-self.size - 3, self.size + 3)),
+            "count": lambda: str(between(-1, self.size)),
+            "score": lambda: self.word("index|" * 8 + "0.1|-2.5|1e17|3e-9|0x10|-0|+inf|-inf"),
+            "bound": lambda: choice(("", "(")) + self.word("score|score|score|-inf|inf"),
+            "edge": lambda: choice(("-", "+", "[" + self.member(), "(" + self.member())),
+            "time": lambda: str(choice((-1, 5, 6, 7, 8)) * 10**12 + between(0, 10**5) * 10**6),
+            "offset": lambda: choice(("", "", "#")) + str(between(0, 20)),
+            "width": lambda: choice("iu") + str(choice((1, 2, 7, 8, 33, 63, 64))),
+            "pattern": lambda: "".join(self.random.choices("****?ab1[]^-\\", k=between(1, 4))),
+        }
+        return makers[name]() if name in makers else name
+
+    def expand(self, form: str) -> list[str]:
+        form = re.sub(r"\[(.*?)\]", lambda part: self.random.choice((part[1], "")), form)
+        return [self.word(name) for name in form.split()]
+
+    def refill(self, key: str) -> list[list[str]]:
+        """Returns commands that give the key new contents of its own kind."""
+        name, form = {"string": ("SET", "value"), "hash": ("HSET", "member value"),
+                      "list": ("RPUSH", "member"), "set": ("SADD", "member"),
+                      "zset": ("ZADD", "score member"), "names": ("ZADD", "3 member")}[key[3:-1]]
+        repeats = 1 if name == "SET" else self.size
+        return [["DEL", key], [name, key, *self.expand(f"{form} " * repeats)]]
+
+    def command(self, wrong_share: float) -> list[str]:
+        while True:
+            words = self.expand(self.random.choice(ALL_FORMS))
+            while self.random.random() < wrong_share:
+                at = self.random.randint(1, len(words))
+                odd = self.random.choice(self.random.choice((ODD_WORDS, ODD_WORDS, words)))
+                words[at:at + self.random.randint(0, 1)] = self.random.choice(([], [odd], [odd]))
+            if is_comparable(words):
+                return words
+
+
+def is_comparable(words: list[str]) -> bool:
+    """Returns False if the command waits long, or its effect depends on timing or on a limit."""
+    name = words[0]
+    if name.startswith(("BL", "BR", "BZ")) and len(words) > 1:
+        timeout = words[1 if name.endswith("MPOP") else -1]
+        return timeout in ("0.002", "", "x", "-1", "nan", *KEYS)
+    if name.endswith(("EXPIRE", "SETEX")) or {"EX", "PX"} & set(words):
+        return not any(re.fullmatch(r"[1-9]\d{0,6}", word) for word in words)
+    if name.endswith("SCAN") and len(words) > 2:
+        return words[2] in ("0", "", "x", " 1", "1.5", str(2**64))
+    if name.startswith("BITFIELD") and any(re.fullmatch(r"\d{8,10}", word) for word in words):
+        return False  # as an offset, this makes a string beyond our limit
+    # The arithmetic of these commands overflows in Redis.
+    return name not in ("LPOS", "LREM", "BITFIELD") or not {LEAST, MOST} & set(words)
