@@ -178,6 +178,11 @@ class Comparison(unittest.TestCase):
     def test_collections_of_many_pages(self):
         self.run_commands(version=2, database=PLAIN, count=400, size=1500, wrong_share=0)
 
+    def test_sort_stores_only_under_its_own_tag(self):
+        self.ours("RPUSH", "source", "1")
+        self.assertIn("CROSSSLOT", self.ours("SORT", "source", "STORE", "other")[1])
+        self.assertEqual(self.ours("SORT", "source", "STORE", "{source}2"), (":", "1"))
+
     def test_arity_and_keys_in_the_table(self):
         for name in sorted({form.split()[0] for form in ALL_FORMS} - {"OBJECT", "MEMORY"}):
             ours, theirs = (client("COMMAND", "INFO", name)[1][0][1]

@@ -9,6 +9,7 @@
 #include "node/registers/redis/list.h"
 #include "node/registers/redis/members.h"
 #include "node/registers/redis/numbers.h"
+#include "node/registers/redis/partition_key.h"
 #include "node/registers/redis/sorted_set.h"
 
 namespace coterie::redis {
@@ -73,6 +74,11 @@ std::vector<Scored> elements_to_sort(Invocation& call) {
 
 void sort_elements(Invocation& call) {
   const SortOptions options = read_sort_options(call);
+  // The command is routed by its first key, and nobody would find another tag in this register.
+  if (options.destination && !call.is_whole_database &&
+      tag_of(*options.destination) != tag_of(call.words[1])) {
+    return call.fail("CROSSSLOT Keys in request don't hash to the same slot");
+  }
   std::vector<Scored> all = elements_to_sort(call);
   if (call.has_failed) return;
   if (options.sorts && !options.is_alphabetic) {
