@@ -202,7 +202,7 @@ constexpr std::array commands = {
     data_row("copy", -3, write, copy, "Copies a key with its expiry.", two_keys),
     data_row("sort", -2, write | movablekeys, sort_elements,
              "Returns or stores the elements of a collection in order."),
-    data_row("sort_ro", -2, readonly, sort_elements,
+    data_row("sort_ro", -2, readonly | movablekeys, sort_elements,
              "Returns the elements of a collection in order."),
     data_row("object", -2, readonly, object, "Describes a key in the terms of Redis.",
              {.first = 2, .last = 2}),
