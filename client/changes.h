@@ -50,6 +50,8 @@ struct Change {
   [[nodiscard]] static Change remove(Bytes sort_key) {
     return {.sort_key = std::move(sort_key), .action = wire::Action::remove};
   }
+  /// Removes all records of the partition key, however many there are.
+  [[nodiscard]] static Change clear() { return {.action = wire::Action::clear}; }
   /// Adds `amount` to the record's value, which must be a whole number in decimal digits. An absent
   /// record counts as 0.
   [[nodiscard]] static Change add(Bytes sort_key, std::int64_t amount) {

@@ -47,7 +47,7 @@ std::unexpected<Error> malformed(std::string_view what) {
 }
 
 Result<void> check_step(const Step& step) {
-  if (step.condition > Condition::value || step.action > Action::expire) {
+  if (step.condition > Condition::value || step.action > Action::clear) {
     return fail(ErrorCode::unsupported_version, "this build does not know a part of the batch");
   }
   if (step.sort_key.size() > limits::key_bytes) {

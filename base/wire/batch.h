@@ -30,6 +30,7 @@ enum class Action : std::uint8_t {
   add = 3,
   append = 4,  ///< appends Step::value to the value. The time of expiry stays.
   expire = 5,  ///< changes only the time of expiry
+  clear = 6,   ///< removes all records of the partition key
 };
 
 struct Step {

@@ -38,10 +38,21 @@ Draft::Draft(Register base, const Options& options)
 }
 
 std::optional<RegisterEntry> Draft::get(BytesView sort_key) {
+  ++reads_;
   const auto entry = tree_.find(sort_key);
   if (!entry || entry->expires_ms == 0 || entry->expires_ms > now_ms()) return entry;
   expire(*entry);
   return std::nullopt;
+}
+
+RegisterEntry Draft::at(std::size_t index) {
+  ++reads_;
+  return tree_.at(index);
+}
+
+std::size_t Draft::position(BytesView sort_key) {
+  ++reads_;
+  return tree_.position(sort_key);
 }
 
 void Draft::put(BytesView sort_key, BytesView value, std::uint64_t expires_ms, BytesView owns) {
@@ -69,6 +80,13 @@ bool Draft::remove(BytesView sort_key) {
 void Draft::remove_range(BytesView from, BytesView to) {
   const std::size_t first = position(from);
   if (first < position(to)) erase(from, to);
+}
+
+void Draft::clear() {
+  if (size() == 0) return;
+  tree_.clear();
+  has_written_ = true;
+  ++writes_;
 }
 
 void Draft::erase(BytesView from, BytesView to) {

@@ -42,9 +42,9 @@ class Draft {
   // These three functions number the records in the order of their sort keys. They still show
   // expired records that have not been removed yet.
   [[nodiscard]] std::size_t size() const { return tree_.size(); }
-  [[nodiscard]] RegisterEntry at(std::size_t index) { return tree_.at(index); }
+  [[nodiscard]] RegisterEntry at(std::size_t index);
   /// Returns the index of the first record whose sort key is not less than this one.
-  [[nodiscard]] std::size_t position(BytesView sort_key) { return tree_.position(sort_key); }
+  [[nodiscard]] std::size_t position(BytesView sort_key);
 
   /// If `owns` is given, all records whose sort keys begin with it expire with this record.
   void put(BytesView sort_key, BytesView value, std::uint64_t expires_ms, BytesView owns = {});
@@ -52,6 +52,10 @@ class Draft {
   bool remove(BytesView sort_key);
   /// Removes the records from `from` up to but not including `to`. This takes logarithmic time.
   void remove_range(BytesView from, BytesView to);
+  /// Removes all records. This reads no page, so it also works if pages are lost.
+  void clear();
+  /// Returns how often a record was looked up.
+  [[nodiscard]] std::uint64_t reads() const { return reads_; }
   /// Returns a number that grows with every write. Indexes stay valid while it is the same.
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
 
@@ -97,6 +101,7 @@ class Draft {
   Pages pages_;
   PageTree tree_;
   Outcomes outcomes_;
+  std::uint64_t reads_ = 0;
   std::uint64_t writes_ = 0;
   bool is_changed_ = false;
   bool has_written_ = false;  // whether anything was written since the last finish()

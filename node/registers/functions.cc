@@ -59,8 +59,15 @@ std::uint64_t expiry(const Draft& draft, std::uint64_t time_to_live_ms) {
   return draft.now_ms() + std::min(time_to_live_ms, ~draft.now_ms());  // the sum cannot overflow
 }
 
+/// A plain `clear` reads nothing, so that it also works if pages are lost.
+std::optional<RegisterEntry> record_of(Draft& draft, const wire::Step& step) {
+  const bool is_blind =
+      step.action == wire::Action::clear && step.condition == wire::Condition::none;
+  return is_blind ? std::nullopt : draft.get(step.sort_key);
+}
+
 Result<void> act(Draft& draft, const wire::Step& step) {
-  const auto entry = draft.get(step.sort_key);
+  const auto entry = record_of(draft, step);
   const std::uint64_t expires_ms =
       entry ? entry->expires_ms : expiry(draft, draft.default_time_to_live_ms());
   switch (step.action) {
@@ -87,6 +94,9 @@ Result<void> act(Draft& draft, const wire::Step& step) {
       draft.put(step.sort_key, value, expires_ms);
       return {};
     }
+    case wire::Action::clear:
+      draft.clear();
+      return {};
     case wire::Action::expire:
       if (entry) {
         draft.put(step.sort_key, entry->value, expiry(draft, step.time_to_live_ms));
@@ -110,7 +120,7 @@ Result<Bytes> run_batch(Draft& draft, BytesView arguments) {
   if (!batch) return std::unexpected(batch.error());
   wire::BatchReply reply{.is_applied = true};
   for (std::uint32_t i = 0; i < batch->steps.size(); ++i) {
-    const auto entry = draft.get(batch->steps[i].sort_key);
+    const auto entry = record_of(draft, batch->steps[i]);
     if (reply.is_applied && !holds(batch->steps[i], entry)) {
       reply.is_applied = false;
       reply.failed = i;

@@ -53,7 +53,9 @@ PageFetch::State PageFetch::state() const {
 
 Result<Bytes> PageFetch::find(const PageName& page) const {
   if (gone_.contains(page)) {
-    return fail(ErrorCode::corrupt, "some records of this partition key are lost on all owners");
+    return fail(ErrorCode::corrupt,
+                "some records of this partition key are lost on all owners; "
+                "docs/coordination.md, After a loss of data, says what to do");
   }
   const auto found = fetched_.find(page);
   return found == fetched_.end() ? Bytes() : found->second;

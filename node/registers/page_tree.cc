@@ -184,6 +184,14 @@ void PageTree::remove(Page& page, Bound from, Bound to) {
   if (from) remove_below(first - 1, from, {});
 }
 
+void PageTree::clear() {
+  last_leaf_ = nullptr;
+  Page& root = pages_.change(0);
+  if (root.height > 0) pages_.skip_numbers();
+  remove(root, {}, {});
+  root.height = 0;
+}
+
 void PageTree::undo() {
   last_leaf_ = nullptr;
   pages_.undo();

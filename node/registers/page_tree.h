@@ -29,6 +29,7 @@ class PageTree {
   /// Removes the records from `from` up to but not including `to`. Only the pages at the two ends
   /// of the range are read.
   void remove(BytesView from, BytesView to);
+  void clear();
   /// Takes back the current change.
   void undo();
 

@@ -49,6 +49,9 @@ class Pages {
   /// Returns a page that was read before, so that the caller can change it.
   [[nodiscard]] Page& change(std::uint64_t number);
   [[nodiscard]] PageName add(Page page);
+  /// Leaves a wide gap before the next page number. If the owners have lost changes of the
+  /// register, they may have pages with numbers that it does not know.
+  void skip_numbers() { last_number_ += 1U << 24; }
   /// Erases one page, but not the pages below it.
   void erase(std::uint64_t number) { change(number) = {}; }
   /// Notes that a page and all pages below it are unused. erase_dropped() erases them later.

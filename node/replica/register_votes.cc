@@ -116,7 +116,7 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
   const std::uint64_t our_digest = local ? digest_of_encoded(*local) : 0;
   merged.old_leaf_hash = leaf_hash(key, our_digest);
   if (theirs->accepted <= ours->accepted) {
-    if (source == Source::proposal && theirs->accepted < ours->accepted) {
+    if (source == Source::proposal && theirs->accepted < ours->accepted && !is_page(*theirs)) {
       return outbid(promised_by(*ours));
     }
     return Merged{.digest = our_digest,

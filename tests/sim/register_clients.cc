@@ -177,6 +177,17 @@ void RegisterClients::take(KeyNumber key, std::size_t call, Result<client::Appli
   cluster_.story().tell("client", register_name(key) + " " + text(entry) + why);
 }
 
+void RegisterClients::clear_all() {
+  for (KeyNumber key = 0; key < histories_.size(); ++key) {
+    ++running_;
+    hosts_[0]->core.apply({.bucket = register_bucket_name,
+                           .partition_key = register_name(key),
+                           .steps = {client::Change::clear()}},
+                          {}, [this](const Result<client::Applied>&) { --running_; });
+  }
+  cluster_.world().run_until([this] { return is_idle(); }, use_bound);
+}
+
 std::optional<Violation> RegisterClients::use_all() {
   for (KeyNumber key = 0; key < histories_.size(); ++key) {
     for (const auto& host : hosts_) {

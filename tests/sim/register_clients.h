@@ -31,6 +31,8 @@ class RegisterClients {
 
   /// Reads and changes every partition key. All nodes must be healthy, so all calls must succeed.
   [[nodiscard]] std::optional<Violation> use_all();
+  /// Removes all records, as an operator does after a loss of data. judge() cannot be used then.
+  void clear_all();
   [[nodiscard]] std::optional<Violation> judge();
 
   /// The number of calls with a result for which judge() has found an order.

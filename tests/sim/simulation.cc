@@ -60,7 +60,7 @@ class Simulation {
   RunReport run() {
     auto violation = play();
     if (!violation) violation = check_history(history_);
-    if (!violation && registers_) violation = check_registers();
+    if (!violation && registers_ && !may_registers_lose()) violation = registers_->judge();
     return report(std::move(violation));
   }
 
@@ -161,6 +161,7 @@ class Simulation {
                        "#" + std::to_string(index) + " got no answer from a healthy node"};
     }
     if (auto bad = after_healing()) return bad;
+    if (registers_ && may_registers_lose()) registers_->clear_all();
     return registers_ ? registers_->use_all() : std::nullopt;
   }
 
@@ -169,12 +170,9 @@ class Simulation {
   }
 
   /// A quorum has two of three owners, so a change may be lost if one of them silently forgets it.
-  [[nodiscard]] std::optional<Violation> check_registers() const {
+  [[nodiscard]] bool may_registers_lose() const {
     const auto is_silent = [](const Damage& damage) { return damage.is_silent; };
-    if (history_.is_loss_accepted || std::ranges::any_of(history_.damages, is_silent)) {
-      return std::nullopt;
-    }
-    return registers_->judge();
+    return history_.is_loss_accepted || std::ranges::any_of(history_.damages, is_silent);
   }
 
   [[nodiscard]] std::optional<Violation> after_healing() {
@@ -185,8 +183,8 @@ class Simulation {
     // That is harmless, but the copies would differ.
     pause_purges(true);
     // Half of the runs with damaged records let a scrub repair them. In the other half, reads must
-    // do it.
-    if (!history_.damages.empty() && options_.seed % 2 == 0) {
+    // do it. Those reads would not reach the pages of registers.
+    if (!history_.damages.empty() && (options_.seed % 2 == 0 || registers_)) {
       if (auto bad = scrub()) return bad;
     }
     // Comparisons do not find damage that the hash trees do not show. So this step is left out if a

@@ -215,7 +215,7 @@ bool Keyspace::remove(BytesView key) {
 }
 
 void Keyspace::clear() {
-  draft_.remove_range(Bytes(1, key_mark), Bytes(1, element_mark + 1));
+  draft_.clear();
 }
 
 void Keyspace::set_expiry(BytesView key, std::uint64_t expires_ms) {

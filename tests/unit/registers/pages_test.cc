@@ -160,6 +160,23 @@ TEST_CASE("a page of another version is missing") {
   });
 }
 
+TEST_CASE("a register whose pages are lost gives errors until it is cleared") {
+  Stored stored;
+  stored.fill(100);
+  const auto lost = [](const PageName&) -> Result<Bytes> { return fail(ErrorCode::corrupt, ""); };
+  Draft draft(stored.contents(),
+              {.stored_through = stored.contents().page_counter, .source = lost});
+  draft.put("r7", "new", 0);
+  CHECK(draft.check_change(0).error().code == ErrorCode::corrupt);
+  draft.undo();
+  draft.clear();
+  draft.put("r7", "new", 0);
+  draft.finish();
+  draft.pages().erase_dropped();
+  CHECK(draft.size() == 1);
+  CHECK(draft.close({}).dropped.empty());
+}
+
 TEST_CASE("a call that changes or writes too much is refused, and can be taken back") {
   const Bytes value(limits::register_bytes - 1, 'x');
   Draft draft({}, {});
