@@ -183,8 +183,10 @@ class Simulation {
     // That is harmless, but the copies would differ.
     pause_purges(true);
     // Half of the runs with damaged records let a scrub repair them. In the other half, reads must
-    // do it. Those reads would not reach the pages of registers.
-    if (!history_.damages.empty() && (options_.seed % 2 == 0 || registers_)) {
+    // do it. Those reads would not reach the pages of registers, so these need a scrub, unless
+    // the nodes scrub all the time.
+    const bool needs_scrub = options_.seed % 2 == 0 || (registers_ && options_.seed % 4 != 1);
+    if (!history_.damages.empty() && needs_scrub) {
       if (auto bad = scrub()) return bad;
     }
     // Comparisons do not find damage that the hash trees do not show. So this step is left out if a
