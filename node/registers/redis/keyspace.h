@@ -111,6 +111,8 @@ class Keyspace {
 
   /// Returns true if the command's result will be thrown away (Draft::is_stuck()).
   [[nodiscard]] bool is_stuck() const { return draft_.is_stuck(); }
+  /// Returns how often a record was looked up.
+  [[nodiscard]] std::uint64_t reads() const { return draft_.reads(); }
 
  private:
   [[nodiscard]] std::size_t keys_before(BytesView sort_key) const;

@@ -21,6 +21,7 @@ namespace {
 
 constexpr std::uint64_t steps_a_start = 1000;
 constexpr std::uint64_t steps_a_command = 200;
+constexpr std::uint64_t steps_a_record = 4;
 constexpr std::uint64_t steps_a_word = 20;
 constexpr std::size_t error_bytes = 4096;  // longer errors of a script are cut
 constexpr const char* chunk_name = "@user_script";
@@ -92,7 +93,9 @@ template <bool Raises>
 int call_command(lua_State* state) {
   Running& running = running_in(state);
   Reply reply(running.spoken);
+  const std::uint64_t reads = running.call.data.reads();
   execute_stack(state, running, reply);
+  Sandbox::of(state).spend(steps_a_record * (running.call.data.reads() - reads));
   BytesView written = reply.bytes();
   Sandbox::of(state).spend(steps_a_command + written.size() / Sandbox::bytes_a_step);
   push_answer(state, written);

@@ -72,6 +72,12 @@ TEST_CASE("a script that exceeds a limit fails as a whole") {
   CHECK(evaluated(Bytes(limits::redis_script_bytes + 1, ' ')).starts_with("-ERR Error compiling"));
 }
 
+TEST_CASE("the records that a script's commands search count as its steps") {
+  CHECK(evaluated("for i = 1, 1000 do redis.call('rpush', KEYS[1], i) end "
+                  "for i = 1, 10000 do redis.call('lpos', KEYS[1], 'absent') end")
+            .ends_with("nothing was changed"));
+}
+
 TEST_CASE("ordinary work fits into the limits of a script") {
   CHECK(evaluated("local n = 0 for i = 1, 1e6 do n = n + 1 end return n") == ":1000000\r\n");
   CHECK(evaluated("local t = {} for w in ('word,'):rep(1e4):gmatch('[^,]+') do table.insert(t, w) "
