@@ -106,8 +106,8 @@ AssignmentFlow::Arc AssignmentFlow::arc(Vertex vertex, std::uint32_t index) cons
 }
 
 /// Returns an arc that begins at a slot. It leads to a node of the slot's zone, or back to the
-/// partition if `index` is the last one. The nodes of a zone come in another order for each
-/// partition, so that the first nodes do not get all the first partitions.
+/// partition if `index` is the last one. The order of a zone's nodes depends on the partition.
+/// Otherwise the first nodes would get all the first partitions.
 AssignmentFlow::Arc AssignmentFlow::slot_arc(std::uint32_t slot, std::uint32_t index) const {
   const std::uint32_t partition = slot / shape_.zones();
   const std::uint32_t zone = slot % shape_.zones();
@@ -231,7 +231,7 @@ bool AssignmentFlow::find_levels() {
 }
 
 /// Sends one unit of flow from `vertex` to a node with room, along rising levels. A path visits
-/// each node at most once, so the recursion is at most three levels deep for each node.
+/// each node at most once, so the recursion depth is at most three times the number of nodes.
 bool AssignmentFlow::push(Vertex vertex) {
   if (has_room(vertex) && potentials_[vertex] == sink_distance_) {
     ++loads_[vertex - first_node_];

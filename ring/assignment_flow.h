@@ -31,8 +31,8 @@ struct FlowShape {
 /// The same calls give the same assignment on every machine.
 class AssignmentFlow {
  public:
-  /// If `keep` is set, a new owner costs 1, and an owner that was marked with mark_had() costs 0.
-  /// Otherwise all owners cost 0.
+  /// If `keep` is set, a new owner costs 1 and a previous owner (see mark_had()) costs 0. If it is
+  /// not set, all owners cost 0.
   AssignmentFlow(FlowShape shape, bool keep);
 
   void mark_had(std::uint32_t partition, std::uint32_t node);
@@ -61,10 +61,11 @@ class AssignmentFlow {
   void fix(std::uint32_t partition, std::uint32_t node);
   [[nodiscard]] bool is_fixed(std::uint32_t partition) const { return fixed_[partition] != 0; }
 
-  /// Adds owners until all vacancies are filled, or no further owner fits within each node's
-  /// `capacity`. It replaces owners where that helps, but lowers no node's load. Among all such
-  /// assignments the result has the least cost. Later calls may raise the capacities. Returns the
-  /// number of vacancies that are left.
+  /// Adds owners until all vacancies are filled or no more owners fit within the nodes' `capacity`.
+  /// Returns the number of vacancies that are left.
+  ///
+  /// It may replace owners, but lowers no node's load. Within these rules the result has the least
+  /// cost. It can be called again with higher capacities.
   std::uint64_t fill(std::span<const std::uint32_t> capacity);
 
  private:
@@ -120,7 +121,7 @@ class AssignmentFlow {
   std::vector<std::uint8_t> fixed_;        // for each partition: 1 if it is fixed
   std::vector<std::uint32_t> loads_;       // how many partitions each node owns
   std::vector<std::uint32_t> zone_of_;     // the zone of each node
-  std::vector<std::uint32_t> capacity_;    // the most partitions for each node, while fill() runs
+  std::vector<std::uint32_t> capacity_;    // for each node: the highest load that fill() allows
   // For each node: its partitions, from list_owned().
   std::vector<std::vector<std::uint32_t>> owned_;
   // The potential of each vertex. The potentials are chosen so that no open arc has a reduced cost

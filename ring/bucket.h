@@ -17,17 +17,18 @@ struct Bucket {
   BucketKind kind = BucketKind::eventual;
   std::uint32_t r = 2;
   std::uint32_t w = 2;
-  /// If too few owners can be reached, fallbacks answer in their place (true), or requests are
-  /// refused (false).
+  /// Says what happens if too few owners can be reached. If true, fallbacks answer in their place.
+  /// If false, requests are refused.
   bool sloppy = false;
   Durability durability = Durability::commit;
   Resolver resolver = Resolver::siblings;
   /// The time to live of a value if the put did not set one. 0 means that such values never expire.
   std::chrono::milliseconds default_ttl{0};
-  /// The lowest R and W that the bucket ever had. 0 if the current R and W are the lowest. Requests
-  /// of older epochs may still be under way, and old values may be on as few owners as the lowest
-  /// W. So changes of owners, and the checks of a new R or W, must use these numbers. A finished
-  /// change of all partitions resets the lowest R.
+  /// The lowest R and W that the bucket ever had, or 0 if the current ones are the lowest. The
+  /// lowest R is reset when a change that includes every partition finishes.
+  ///
+  /// Changes of owners and checks of a new R or W must use these numbers, for two reasons: requests
+  /// of older epochs may still be under way, and old values may be on only `least_w` owners.
   std::uint32_t least_r = 0;
   std::uint32_t least_w = 0;
 

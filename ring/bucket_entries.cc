@@ -50,8 +50,8 @@ Result<void> check_meeting(const Bucket& before, const Bucket& after, std::uint3
   return {};
 }
 
-/// Refuses an R or W below the smallest of all buckets while owners change, because the running
-/// changes rely on the smallest R and W.
+/// While owners change, refuses to lower the smallest R or W among all buckets. The changes under
+/// way rely on these two numbers.
 Result<void> check_beside_changes(const EpochContents& next, const Bucket& bucket) {
   if (next.changes.empty() || next.buckets.empty()) return {};
   const auto r = std::ranges::min(next.buckets, {}, &Bucket::lowest_r).lowest_r();

@@ -26,9 +26,9 @@ struct BucketSettings {
 };
 
 /// Changes the settings of a bucket. R and W can always be raised. They can be lowered only if the
-/// lowest R and the lowest W that the bucket ever had still add up to more than N. Once a change
-/// that transition::open_fence() opened has finished, an earlier lower R does not count any more.
-/// An earlier lower W always counts, because old values may still be on only that many owners.
+/// bucket's lowest R plus its lowest W stays above N. Former values count as follows:
+/// - A former R counts until a change opened by transition::open_fence() has finished.
+/// - A former W always counts, because old values may still be on only that many owners.
 ///
 /// If there is an error, `next` is unchanged. Errors: `unknown_bucket`; `invalid_argument` if a
 /// number is not valid; `refused` if a number is too low, or nothing would change.

@@ -32,7 +32,8 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
-/// The contents of an epoch as plain data, for code that makes epochs. All other code uses Epoch.
+/// The contents of an epoch as plain data, for code that makes epochs. All other code uses the
+/// class `Epoch`.
 struct EpochContents {
   EpochNumber number;           ///< lineage and number both begin at 1
   ClusterId cluster;            ///< not zero
@@ -89,8 +90,9 @@ class Epoch {
   [[nodiscard]] bool owns(NodeId node, PartitionId partition) const;
   [[nodiscard]] ConfigurationNumber configuration(PartitionId partition) const;
   [[nodiscard]] Stage stage(PartitionId partition) const;
-  /// The owners and the stage of the partition. From them, the functions in ring/transition compute
-  /// quorums, and when the next stage may begin. The result is valid as long as the epoch.
+  /// The owners and the stage of the partition. The functions in ring/transition use them to
+  /// compute quorums and to decide when the next stage may begin. The result is valid as long as
+  /// the epoch.
   [[nodiscard]] transition::Configuration at(PartitionId partition) const;
   [[nodiscard]] std::span<const Change> changes() const { return contents_.changes; }
   /// Returns the partition's change of owners, or null if the partition is stable.

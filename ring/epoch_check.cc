@@ -236,8 +236,8 @@ Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
     return fail(ErrorCode::invalid_argument, which + "r and w must be from 1 to the replicas (" +
                                                  std::to_string(replicas) + ")");
   }
-  // Every read must find all acknowledged writes, so R and W of a bucket must overlap. A single
-  // request may ask for less, and its reply is then marked weak.
+  // Every read must find all acknowledged writes, so a bucket's read and write quorums must
+  // overlap. Only a single request may use a smaller quorum; its reply is then marked weak.
   if (bucket.r + bucket.w <= replicas) {
     return fail(ErrorCode::invalid_argument,
                 which + "r + w must exceed the replicas (" + std::to_string(replicas) +

@@ -325,8 +325,8 @@ Result<Epoch> decode_epoch(BytesView bytes) {
     if (epoch.error().code == ErrorCode::invalid_argument) return corrupt(epoch.error().message);
     return epoch;
   }
-  // encode_epoch() cannot have written these bytes. Each epoch has exactly one encoding, so that
-  // its hash identifies its contents.
+  // Each epoch has exactly one encoding, so that its hash identifies its contents. If the hashes
+  // differ, these bytes are not that encoding.
   if (epoch->hash() != checksum) return corrupt("it is not in the canonical encoding");
   return epoch;
 }

@@ -12,14 +12,15 @@
 namespace coterie {
 namespace {
 
-/// Chooses the owner for one position in each partition's list, among the owners without an earlier
-/// position. This is a bipartite matching with augmenting paths.
+/// Chooses the owner for one position in each partition's list. The candidates are the owners that
+/// have no position yet. This is a bipartite matching with augmenting paths.
 ///
-/// Each node must be chosen as often as its fair share says, rounded down (its floor) or up (its
+/// Each node must get its fair share of this position, rounded down (its floor) or up (its
 /// ceiling). First all nodes are filled up to their floor, then up to their ceiling. An augmenting
-/// path lowers no node's count, so the floors still hold at the end. A solution always exists: the
-/// fractional one gives each candidate an equal part of each partition, and such a flow also has a
-/// solution in whole numbers.
+/// path lowers no node's count, so the floors still hold at the end.
+///
+/// A solution always exists. Giving each candidate an equal part of each partition is a solution in
+/// fractions, and a flow problem that has one also has a solution in whole numbers.
 class PositionChoice {
  public:
   PositionChoice(OwnerTable& table, std::uint32_t position, Random& random)
@@ -99,9 +100,9 @@ class PositionChoice {
     --room_[node];
   }
 
-  /// Finds an owner for `partition` if all its candidates have been chosen often enough. One of
-  /// them takes it, and gives one of its other partitions to another candidate, and so on, until a
-  /// node with room takes one. A breadth-first search finds the shortest such chain.
+  /// Finds an owner for `partition` when none of its candidates has room. One candidate takes it
+  /// anyway, and passes one of its other partitions on to another node. This repeats until a node
+  /// with room takes a partition. A breadth-first search finds the shortest such chain.
   void augment(std::uint32_t partition) {
     std::vector<std::optional<std::uint32_t>> reached_through(table_.nodes);
     std::vector<std::uint16_t> queue;

@@ -24,12 +24,12 @@ struct OwnerTable {
 inline constexpr std::uint16_t no_node = 0xffff;
 
 /// Orders the owners of each partition, so that every node is about equally often the first owner,
-/// the second, and so on. The first owner coordinates requests. If it fails, the second one takes
-/// over. A node's partitions have different second owners, so its work goes to many nodes. If
-/// possible, owners keep the position that they have in `previous`, which has the same shape as the
-/// table or is empty.
+/// the second, and so on. The order matters because the first owner coordinates requests, and the
+/// second takes over if it fails. A node's partitions have different second owners, so many nodes
+/// share the work of a failed one.
 ///
-/// The partitions in `fixed`, in ascending order, keep the order of `previous`. This can make the
+/// `previous` has the same shape as `table`, or is empty. Owners keep their position in it if
+/// possible. The partitions in the sorted list `fixed` always keep their order, which can make the
 /// positions less even.
 void spread_positions(OwnerTable& table, const std::vector<std::uint16_t>& previous,
                       std::span<const std::uint32_t> fixed, Random& random);

@@ -200,9 +200,9 @@ class Planner {
     return std::span(previous_).subspan(std::size_t{partition} * replicas_, replicas_);
   }
 
-  /// Keeps previous owners as far as zones and loads allow. If a node has more partitions than the
-  /// lower bound of its share, it gives up some that are drawn at random. If possible, no partition
-  /// loses two owners. Any such choice leads to the same number of moves.
+  /// Keeps previous owners as far as zones and loads allow. A node above the lower bound of its
+  /// share gives up random partitions; the number of moves does not depend on which ones. If
+  /// possible, no partition loses two owners.
   void keep_owners() {
     for (std::size_t i = 0; i < previous_.size(); ++i) {
       if (previous_[i] == no_node) continue;
@@ -218,8 +218,8 @@ class Planner {
     for (const std::uint32_t partition : order) take_surplus(partition, replicas_);
   }
 
-  /// Takes the partition from at most `most` of its owners, but only from nodes above the lower
-  /// bound of their share. The node that is furthest above it comes first.
+  /// Removes up to `most` owners from the partition, the one with the largest surplus first. A
+  /// node's surplus is its load above the lower bound of its share. Owners without a surplus stay.
   void take_surplus(std::uint32_t partition, std::uint32_t most) {
     if (flow_.is_fixed(partition)) return;
     const auto surplus = [&](std::uint16_t node) -> std::uint32_t {
@@ -256,7 +256,7 @@ class Planner {
   std::uint32_t partitions_;
   std::uint32_t replicas_;
   std::vector<PlacementNode> nodes_;
-  std::vector<std::uint16_t> previous_;  // previous owners, as numbers of nodes
+  std::vector<std::uint16_t> previous_;  // previous owners, each given by its node number
   std::vector<std::uint32_t> fixed_;
   Shares shares_;
   AssignmentFlow flow_;

@@ -39,8 +39,8 @@ class Pool {
     units_ -= units;
   }
 
-  /// Finds the nodes whose share exceeds their `most`, and marks them as full. The other nodes get
-  /// what exceeds it, so their shares only grow. So a full node stays full.
+  /// Marks the nodes whose share exceeds their `most` as full. The excess goes to the other nodes.
+  /// Shares therefore only grow, and a full node stays full.
   void settle() {
     for (bool again = true; again;) {
       again = false;
@@ -92,7 +92,7 @@ class Pool {
   std::span<const PlacementNode> nodes_;
   std::uint64_t units_;                  // copies that nodes below their `most` may still take
   std::span<const std::uint64_t> most_;  // for each node, the most copies that it may carry
-  std::uint64_t weight_ = 0;             // sum of the weights of the nodes below their `most`
+  std::uint64_t weight_ = 0;             // total weight of the nodes below their `most`
   std::vector<std::size_t> open_;
   std::vector<std::size_t> full_;
 };
@@ -145,9 +145,8 @@ void share_out(const Given& given, const std::vector<bool>& is_pinned, Shares& s
   for (const auto& [zone, places] : zones) {
     for (const std::size_t place : places) pool.add(place);
   }
-  // If a zone's share is above the zone's limit, the nodes of the zone divide the limit among
-  // themselves. The other zones get the rest, so their shares only grow. So a zone that has reached
-  // its limit stays there.
+  // If a zone's share exceeds its limit, the zone's nodes divide only the limit. The excess goes to
+  // the other zones. Shares therefore only grow, and a zone at its limit stays there.
   for (bool again = true; again;) {
     pool.settle();
     const auto over = std::ranges::find_if(zones, [&](const auto& zone) {

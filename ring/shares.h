@@ -26,18 +26,21 @@ struct LoadBounds {
 
 /// The number of copies that each node should carry.
 struct Shares {
-  /// The most owners of one partition in one zone. This is ceil(N / zones), or the next number that
-  /// suffices if some zones have too few nodes.
+  /// How many owners of a partition may be in the same zone. This is ceil(N / zones). If some zones
+  /// have too few nodes for that, it is the smallest number that works.
   std::uint32_t zone_most = 0;
   std::vector<LoadBounds> loads;  ///< for each node, in the order of the input
 };
 
-/// Divides all copies, which are partitions x replicas, among the nodes by weight. The result is
-/// exact, because it uses only integers. A node carries at most one copy of each partition, and a
-/// zone at most zone_most x partitions copies. Copies beyond these limits go to the other nodes by
-/// weight. place() can place any loads within the returned bounds that have the right sum and keep
-/// all zones within their limits. There must be at least as many nodes as replicas, at least one
-/// replica, and no weight of 0.
+/// Divides all copies (partitions x replicas) among the nodes by weight, in exact integer
+/// arithmetic. Copies beyond these two limits go to the other nodes by weight:
+/// - A node carries at most one copy of each partition.
+/// - A zone carries at most zone_most x partitions copies.
+///
+/// place() can reach any loads within the returned bounds, if they have the right sum and respect
+/// the zones' limits.
+///
+/// There must be at least one replica, at least as many nodes as replicas, and no weight of 0.
 [[nodiscard]] Shares shares_of(std::span<const PlacementNode> nodes, std::uint32_t partitions,
                                std::uint32_t replicas);
 

@@ -51,10 +51,12 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
   return {};
 }
 
-/// Checks the R and W of buckets. Changes under way rely on the smallest R and W of all buckets,
-/// so these may not fall. Epochs must also keep the lowest R and W that each bucket ever had. Only
-/// a finished change of all partitions resets the lowest R. Epoch::make verifies that every read
-/// quorum shares an owner with every write quorum.
+/// Checks two rules for the R and W of buckets:
+/// - The smallest R and W of all buckets may not fall while changes under way rely on them.
+/// - Each bucket keeps a record of its lowest R and W. The lowest R is reset only when a change
+///   that includes every partition finishes.
+///
+/// Epoch::make checks that read and write quorums overlap.
 Result<void> check_quorums(const Epoch& base, const Epoch& next) {
   const auto before = smallest_quorums(base);
   const auto after = smallest_quorums(next);

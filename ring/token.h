@@ -12,18 +12,18 @@ namespace coterie {
 /// matter. This function can never change, because keys on disk begin with the token.
 [[nodiscard]] Token token_of(BucketId bucket, BytesView partition_key, std::uint64_t cluster_seed);
 
-/// Returns the slot that Redis Cluster gives to a key: CRC-16 (XMODEM) of the key, or of the part
-/// between the first "{" and the next "}" if that is not empty, modulo 16,384.
+/// Returns the slot that Redis Cluster gives to a key: its CRC-16 (XMODEM) modulo 16,384. If there
+/// is text between the first "{" and the next "}", only this text is hashed.
 [[nodiscard]] std::uint16_t slot_of(BytesView partition_key);
 
-/// Returns the place of a partition key of a linearizable bucket: 14 bits of slot_of(), followed by
-/// the first 50 bits of token_of(). So the keys of one slot have the same owners, and clients of
-/// Redis Cluster can find them. This function can never change either.
+/// Returns a partition key's token in a linearizable bucket: 14 bits from slot_of(), followed by
+/// the first 50 bits from token_of(). So all keys in a Redis slot have the same owners, and Redis
+/// Cluster clients can find them. Like token_of(), this function can never change.
 [[nodiscard]] Token slotted_token_of(BucketId bucket, BytesView partition_key,
                                      std::uint64_t cluster_seed);
 
-/// Returns the partition that holds `token`, which is given by the token's top bits. `partitions`
-/// must be a power of two within limits. This is check()ed, and Epoch::make has verified it.
+/// Returns the partition that holds `token`; the token's top bits decide it. `partitions` must be a
+/// power of two within limits, or check() fails. The number from an `Epoch` is always valid.
 [[nodiscard]] PartitionId partition_of(Token token, std::uint32_t partitions);
 
 /// A range of tokens. Both ends are included, because the last token of the ring has no successor.

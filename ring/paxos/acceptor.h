@@ -6,9 +6,9 @@
 
 namespace coterie::paxos {
 
-/// The state that an acceptor must never forget. It concerns only the open slot, which is the epoch
-/// after the newest one that the acceptor knows. Once a slot is decided, the promises for it do not
-/// matter any more.
+/// The state that an acceptor must never forget. It concerns only the open slot: the epoch after
+/// the newest one that the acceptor knows. Earlier slots are decided, so their promises no longer
+/// matter.
 struct AcceptorState {
   EpochNumber slot;
   Ballot promised;
@@ -50,9 +50,9 @@ class Acceptor {
   [[nodiscard]] const Value& newest() const { return newest_; }
 
  private:
-  /// Checks whether this node can vote on the slot. If it can, the result is a vote with the
-  /// verdict `granted`, and the caller must still compare the ballots. Otherwise the result is the
-  /// vote or the error with which to answer.
+  /// Checks whether this node can vote on the slot. If it can, returns the verdict `granted`, but
+  /// the caller must still compare the ballots. If it cannot, returns the vote or error to send
+  /// back.
   [[nodiscard]] Result<Vote> judge(const Slot& slot) const;
 
   NodeId self_;

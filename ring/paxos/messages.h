@@ -12,7 +12,7 @@ namespace coterie::paxos {
 /// An epoch that is proposed or decided. Null if there is none.
 using Value = std::shared_ptr<const Epoch>;
 
-/// Names the epoch that is to be decided. It follows an epoch that both sides know.
+/// Names the epoch that is to be decided. Proposer and acceptor must both know the epoch before it.
 struct Slot {
   EpochNumber number;
   std::uint64_t base_hash = 0;  ///< Epoch::hash() of the epoch before this one
@@ -48,7 +48,7 @@ enum class Verdict : std::uint8_t {
   behind = 4,   ///< the acceptor lacks the epoch before the slot, and fetches it
 };
 
-/// The answer of an acceptor to Prepare and Accept.
+/// An acceptor's answer to a `Prepare` or `Accept` message.
 struct Vote {
   Verdict verdict = Verdict::granted;
   Ballot promised;  ///< the highest promised ballot, after this request was handled

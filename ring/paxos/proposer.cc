@@ -101,8 +101,8 @@ void Proposer::grant(NodeId from) {
   add(granted_, from);
 }
 
-/// Counts the voter's refusal. Ignores it if the voter has granted the request before, because it
-/// may be an old or duplicate answer.
+/// Counts the voter's refusal, unless the voter has already granted the request. In that case the
+/// refusal may be an old or duplicate answer.
 void Proposer::refuse(NodeId from) {
   if (has_granted(from)) return;
   add(refused_, from);

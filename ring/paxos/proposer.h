@@ -10,16 +10,19 @@
 
 namespace coterie::paxos {
 
-/// The attempt of one node to have the epoch after `base` decided (L. Lamport, Paxos Made Simple,
-/// 2001). It does no I/O, and messages may be lost, duplicated or delayed.
+/// One node's attempt to get the epoch after `base` decided (L. Lamport, Paxos Made Simple, 2001).
+/// It does no I/O, and messages may be lost, duplicated or delayed.
 ///
-/// Each round has three steps. begin() returns a Prepare for all voters. Once most have promised,
-/// on_promise() returns an Accept for all. Once most have accepted, the value is decided. If a
-/// round is lost or gets too few answers in time, the caller waits and calls begin() again. The
-/// pause must be random and grow, or two proposers could outbid each other for ever.
+/// Each round has three steps:
+/// 1. begin() returns a `Prepare` for all voters.
+/// 2. Once a majority has promised, on_promise() returns an `Accept` for all voters.
+/// 3. Once a majority has accepted, the value is decided.
 ///
-/// The decided value may be that of another proposer. If voters have already accepted a value, this
-/// proposer must propose that value and not its own.
+/// If a round is lost or gets too few answers in time, the caller waits and calls begin() again.
+/// The pause must be random and grow, or two proposers could outbid each other for ever.
+///
+/// Another proposer's value may be decided: if voters have already accepted a value, this proposer
+/// must propose that value instead of its own.
 class Proposer {
  public:
   struct Options {
@@ -31,8 +34,8 @@ class Proposer {
   };
   enum class Phase : std::uint8_t {
     idle,       ///< no round is under way: before begin(), and after a lost round
-    preparing,  ///< waits until most voters have promised
-    accepting,  ///< waits until most voters have accepted
+    preparing,  ///< waits until a majority of the voters has promised
+    accepting,  ///< waits until a majority of the voters has accepted
     decided,    ///< an epoch is decided; decided() returns it
     /// There is nothing to propose: `own` is null, and the voters have accepted nothing.
     nothing,
@@ -40,14 +43,14 @@ class Proposer {
 
   explicit Proposer(Options options);
 
-  /// Begins a round and returns its Prepare, which goes to voters(). Its ballot is higher than all
+  /// Begins a round and returns the message to send to voters(). The new ballot is higher than all
   /// ballots that this proposer has heard of. Must not be called once the value is decided.
   [[nodiscard]] Prepare begin();
-  /// Handles a voter's answer to the Prepare of `ballot`. Once most voters have promised, returns
-  /// the Accept for voters(). It does that once in each round.
+  /// Handles a voter's answer to the `Prepare` with this ballot. When a majority has promised,
+  /// returns the `Accept` to send to voters(). This happens at most once in each round.
   [[nodiscard]] std::optional<Accept> on_promise(NodeId from, const Ballot& ballot,
                                                  const Vote& vote);
-  /// Handles a voter's answer to the Accept of `ballot`.
+  /// Handles a voter's answer to the `Accept` with this ballot.
   void on_accepted(NodeId from, const Ballot& ballot, const Vote& vote);
   /// Call this if a voter answered a message of `ballot` with an error, or not at all.
   void on_failed(NodeId from, const Ballot& ballot);
@@ -57,8 +60,8 @@ class Proposer {
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] std::span<const NodeId> voters() const { return options_.base->voters(); }
   [[nodiscard]] Slot slot() const { return slot_after(*options_.base); }
-  /// The decided epoch, or null if nothing is decided yet. If the voters have gone on without this
-  /// node, it is a later epoch than that of slot().
+  /// The decided epoch, or null if nothing is decided yet. It is newer than slot() if the voters
+  /// have decided further epochs without this node.
   [[nodiscard]] const Value& decided() const { return decided_; }
   /// Returns true if this proposer has asked voters to accept its own value. From then on the value
   /// may be decided, even if this node fails.
@@ -78,7 +81,7 @@ class Proposer {
   std::uint64_t highest_round_ = 0;
   std::vector<NodeId> granted_;  // voters that granted the current request; sorted
   std::vector<NodeId> refused_;  // voters that refused the current request; sorted
-  // The highest ballot under which a voter has accepted a value, as the promises of this round say.
+  // The highest Vote::accepted among the promises of this round.
   Ballot found_;
   Value value_;  // the value that this round proposes
   Value decided_;

@@ -46,16 +46,15 @@ struct Tolerance {
 [[nodiscard]] std::uint32_t zones_to_spare(const std::map<std::string_view, std::uint32_t>& copies,
                                            std::uint32_t spare);
 
-/// How many nodes and zones may fail, before and after a change. In `before` and `after`, nodes
-/// that do not answer now count as failed. `before_whole` and `after_whole` assume that all nodes
-/// answer.
+/// How many nodes and zones may fail, before and after a change. `before` and `after` count
+/// unreachable nodes as failed. `before_whole` and `after_whole` assume that all nodes answer.
 struct ToleranceChange {
   Tolerance before;
   Tolerance after;
   Tolerance before_whole;
   Tolerance after_whole;
 };
-/// Returns a sentence for nodes and one for zones, each only if fewer of them may fail afterwards.
+/// Returns one warning if fewer nodes may fail after the change, and one if fewer zones may.
 [[nodiscard]] std::vector<std::string> tolerance_warnings(const ToleranceChange& change);
 
 }  // namespace coterie::plan

@@ -82,8 +82,8 @@ std::vector<NodeId> voters_of(const EpochContents& next) {
     if (!leaving.contains(member.id)) target.push_back(member);
     if (owners.contains(member.id)) present.push_back(member);
   }
-  // Measures how good a group of voters is. The group is better if more of its voters may fail
-  // while new nodes never answer. If two groups are equal in that, the larger one is better.
+  // Rates a group of voters by how many of them may fail, assuming that new nodes never answer. In
+  // a tie, the larger group wins.
   const auto strength = [&owners](const std::vector<NodeId>& voters) {
     const auto known =
         std::ranges::count_if(voters, [&owners](NodeId voter) { return owners.contains(voter); });

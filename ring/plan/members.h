@@ -18,11 +18,12 @@ namespace coterie::plan {
 /// fences of these nodes, because the operator has made sure that they are dead.
 [[nodiscard]] std::vector<NodeId> removed_nodes(std::span<const StagedChange> staged);
 
-/// Chooses the voters that decide the epochs after `next`, sorted. It compares two groups. The
-/// first is chosen from the members that are left when all changes have ended. The second is chosen
-/// from the members that own partitions now and are not dead. The function returns the group in
-/// which more voters may fail if the new nodes never answer. So a change can still be aborted if
-/// its new nodes cannot be reached.
+/// Chooses the voters that decide the epochs after `next`, sorted. It compares two groups:
+/// - voters chosen from the members that are left when all changes have ended
+/// - voters chosen from the current owners that are not dead
+///
+/// It returns the group that survives more failures, assuming that new nodes never answer. So a
+/// change can still be aborted if its new nodes cannot be reached.
 [[nodiscard]] std::vector<NodeId> voters_of(const EpochContents& next);
 
 /// Takes the nodes in `leaving` out of the members, and chooses the voters again. Nodes that are

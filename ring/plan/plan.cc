@@ -22,8 +22,8 @@ std::unexpected<Error> no_plan(std::string why) {
   return fail(ErrorCode::refused, std::move(why));
 }
 
-/// Checks the staged changes again, now against `base`. Joins come first, because members may be
-/// able to leave only after others have joined.
+/// Checks that the staged changes are still valid for `base`. Joins come first, because members may
+/// be able to leave only after others have joined.
 Result<std::vector<StagedChange>> staged_again(const Epoch& base,
                                                std::span<const StagedChange> staged,
                                                std::span<const NodeId> former) {
@@ -40,9 +40,8 @@ Result<std::vector<StagedChange>> staged_again(const Epoch& base,
   return out;
 }
 
-/// Chooses the owners of all partitions for the members after the change. If a node replaces
-/// another one, placement treats it as the previous owner of the other's partitions, so that it
-/// gets them.
+/// Chooses the owners of all partitions for the members after the change. A replacement node counts
+/// as the previous owner of the replaced node's partitions, so that it gets them.
 Result<std::vector<NodeId>> target_owners(const Epoch& base, std::span<const StagedChange> staged,
                                           const std::vector<Member>& members) {
   PlacementInput wanted{.nodes = {},
@@ -75,8 +74,8 @@ std::vector<Handover> handovers_to(const Epoch& base, std::span<const NodeId> ow
   return out;
 }
 
-/// Returns the members that will leave, but must stay until a change finishes. These are the nodes
-/// that earlier changes take out. If partitions move, the nodes that this plan takes out are added.
+/// Returns the leaving nodes that must stay members until a change finishes. Nodes that leave with
+/// an earlier change always stay. Nodes that leave with this plan stay only if it moves partitions.
 std::vector<Member> staying_on(const Epoch& base, const Plan& plan) {
   const auto already = already_leaving(base);
   std::vector<Member> out;
@@ -129,7 +128,7 @@ std::vector<NodeId> ids_of(const std::vector<Member>& members) {
   return out;
 }
 
-/// Refuses the plan if more copies would have to wait for changes under way than could move now.
+/// Refuses the plan if changes under way block more copies than the plan can move.
 Result<void> check_worth(const Epoch& base, const Plan& plan) {
   std::size_t moves = 0;
   for (const Handover& handover : plan.handovers) {

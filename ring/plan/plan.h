@@ -33,9 +33,8 @@ struct Plan {
   /// Dead nodes that this change removes without waiting for them; sorted.
   std::vector<NodeId> removed;
   Epoch next;  ///< the epoch that begins the change
-  /// The number of copies that should move but cannot yet, because their partitions are part of
-  /// changes under way. A plan that is made after those changes moves them, even if nothing is
-  /// staged.
+  /// The number of copies that should move, but whose partitions are part of changes under way.
+  /// Once those changes have ended, a new plan moves these copies, even if nothing is staged.
   std::size_t left_for_later = 0;
   /// A hash of this plan and of the epoch from which it was made. An operator who commits the plan
   /// names this hash. The same epoch and the same staged changes, in any order, give the same hash

@@ -22,9 +22,8 @@ using transition::Places;
 constexpr std::array all_steps = {QuorumStep::before, QuorumStep::open, QuorumStep::cut_over,
                                   QuorumStep::finished, QuorumStep::aborting};
 
-/// The facts about a partition that decide its quorums. Many partitions have equal facts, and are
-/// counted together. Owners are bits here, and each bit is the owner's place in the partition's
-/// list.
+/// The facts that decide a partition's quorums. Partitions with equal facts are counted together.
+/// In the sets of owners, bit i stands for the owner at index i in the partition's list.
 struct Shape {
   Places old_owners = 0;
   Places new_owners = 0;  // 0 if the partition does not change
@@ -163,9 +162,8 @@ Shape shape_of(const Epoch& next, PartitionId partition, std::span<const NodeId>
   return out;
 }
 
-/// Returns the current R and W of each bucket, and the lowest R and W that it ever had, because
-/// nodes with an older epoch still use those. Without buckets it returns majorities, which is what
-/// most buckets have.
+/// Returns the current and the lowest R and W of each bucket. The lowest matter because nodes with
+/// an older epoch still use them. If there are no buckets, returns majorities, the usual setting.
 std::set<Numbers> numbers_of(const Epoch& epoch) {
   std::set<Numbers> out;
   for (const Bucket& bucket : epoch.buckets()) {

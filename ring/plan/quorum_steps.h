@@ -18,20 +18,20 @@ enum class QuorumStep : std::uint8_t { before, open, cut_over, finished, abortin
 /// Returns the name of a step, for people and for JSON.
 [[nodiscard]] std::string_view name(QuorumStep step);
 
-/// Checks that reads see all writes that were acknowledged at `step`. For this, each set of owners
-/// that can acknowledge a write with `w` must share an owner with each set that can answer a read
-/// with `r`. This must hold for reads at this step and at the steps that may follow. `open` has the
-/// old and the new owners. If the partition does not change, it has only old owners.
+/// Checks that reads at `step` and the steps that may follow see all writes acknowledged at `step`.
+/// They do if every write quorum for `w` shares an owner with every read quorum for `r`.
+///
+/// `open` has the old owners and, if the partition changes, the new ones.
 [[nodiscard]] bool reads_meet_writes(QuorumStep step, const transition::Groups& open,
                                      std::uint32_t r, std::uint32_t w);
 
 /// The state of the quorums at a step, over all partitions and all buckets.
 struct StepQuorums {
   QuorumStep step = QuorumStep::before;
-  /// Partitions that cannot be written, because too few owners are left.
+  /// The number of partitions that cannot be written, because too few owners are left.
   std::uint32_t without_writes = 0;
   std::uint32_t without_reads = 0;
-  /// Partitions where a read could miss an acknowledged write, with the R and W of some bucket (see
+  /// The number of partitions in which a read of some bucket could miss an acknowledged write (see
   /// reads_meet_writes()).
   std::uint32_t not_met = 0;
   /// How many more nodes may fail while all partitions can be read and written. It does not matter

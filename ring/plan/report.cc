@@ -123,8 +123,8 @@ class Reporter {
     }
   }
 
-  /// Adds the size of the copies that the nodes of this plan still receive from an earlier change,
-  /// because these need space on the same disks.
+  /// Raises the disk space that nodes need by the copies that an earlier change still brings them.
+  /// Only nodes that get partitions with this plan are counted.
   void count_room(const Change& change) {
     if (change.stage != Stage::open) return;
     for (const Handover& handover : change.handovers) {
@@ -246,8 +246,8 @@ class Reporter {
   const Epoch& base_;
   const Plan& plan_;
   const PlanFacts& facts_;
-  std::vector<NodeId> owners_;   // owners after the changes that are under way now
-  std::vector<Member> members_;  // members after the changes that are under way now
+  std::vector<NodeId> owners_;   // the owners once the changes under way have ended
+  std::vector<Member> members_;  // the members once the changes under way have ended
   std::vector<NodeId> lost_;
   std::map<NodeId, NodeReport> nodes_;
   std::map<std::pair<NodeId, NodeId>, PairReport> pairs_;

@@ -19,17 +19,17 @@ namespace coterie::plan {
 /// Facts for the report that the epoch does not contain. If a fact is unknown, the report leaves
 /// out the numbers that need it.
 struct PlanFacts {
-  /// The size of a copy of each partition. Empty if unknown.
+  /// For each partition: the size of one copy. Empty if unknown.
   std::vector<std::uint64_t> partition_bytes;
   std::map<NodeId, std::uint64_t> free_bytes;  ///< free disk space of each node
   std::map<NodeId, std::uint64_t> held_bytes;  ///< size of the data that each node holds
   std::map<NodeId, std::uint32_t> shards;      ///< number of shards of each node
-  /// The rate at which data streams into one node, as measured. Several nodes are filled at the
-  /// same time. 0 if unknown.
+  /// The measured rate at which data streams into one node, or 0 if unknown. Several nodes can
+  /// receive at this rate at the same time.
   std::uint64_t bytes_a_second = 0;
   /// The highest rate that the settings allow; 0 if unknown.
   std::uint64_t bytes_a_second_most = 0;
-  std::vector<NodeId> unreachable;  ///< members that do not answer now
+  std::vector<NodeId> unreachable;  ///< members that do not answer when the report is made
   /// Copies that may lack data, so that they count towards no quorum.
   MarkedCopies unsure;
 };
@@ -47,17 +47,16 @@ struct NodeReport {
   std::string zone;  ///< the zone after the change; if the node leaves, the zone before
   std::uint32_t partitions_before = 0;
   std::uint32_t partitions_after = 0;
-  /// The node's weight divided by the sum of all weights; 0 if it is not a member. A very heavy
-  /// node cannot own that part of all copies, because it holds at most one copy of each partition.
+  /// The node's fair share: its weight divided by the sum of all weights, or 0 if it is not a
+  /// member. A very heavy node owns less, because it holds at most one copy of each partition.
   double fair_before = 0;
   double fair_after = 0;
   double share_before = 0;  ///< the part of all copies that the node owns
   double share_after = 0;
   std::uint32_t gained = 0;  ///< number of partitions that the node gets
   std::uint32_t lost = 0;
-  /// The disk space that the node needs for the copies that it gets with this plan, before it can
-  /// delete other copies. If it gets any, the space for copies that it still receives from earlier
-  /// changes is included.
+  /// The disk space for the node's new copies, which it needs before it can delete old ones. If
+  /// this plan gives the node any copies, those that earlier changes still bring count, too.
   Room needs;
   std::optional<std::uint64_t> bytes_free;  ///< free disk space; empty if unknown
   /// Size of the data that the node holds; empty if unknown.
@@ -66,21 +65,21 @@ struct NodeReport {
   [[nodiscard]] bool has_room() const { return !bytes_free || needs.bytes() <= *bytes_free; }
 };
 
-/// The consequences of a plan in numbers, for people and tools. Values with "before" in their name
-/// describe the ring without this plan, but after the changes that are under way now.
+/// The consequences of a plan in numbers, for people and tools. Fields with "before" in their name
+/// describe the ring without this plan, once the changes under way have ended.
 struct PlanReport {
   std::vector<PairReport> pairs;  ///< sorted by source, then by new owner
   std::vector<NodeReport> nodes;  ///< all nodes that are members before or after, sorted by id
   std::uint32_t changing = 0;     ///< number of partitions that the plan changes
-  /// Partitions that keep their owners in another order, so that no data moves.
+  /// The number of partitions in which only the order of the owners changes. They move no data.
   std::uint32_t reordered = 0;
   FullestNode fullest_before;
   FullestNode fullest_after;
-  /// Partitions whose owners are in fewer than min(N, zones) zones.
+  /// The number of partitions whose owners are in fewer than min(N, zones) zones.
   std::uint32_t zones_violated_before = 0;
   std::uint32_t zones_violated_after = 0;
-  /// New copies that will lack acknowledged writes, because too few old owners are alive to copy
-  /// them from.
+  /// The number of new copies that will lack acknowledged writes, because too few old owners are
+  /// alive.
   std::uint32_t without_source = 0;
   std::uint64_t bytes = 0;  ///< size of all copies that move
   /// The time until all new owners have their copies, at the measured rate.
@@ -90,8 +89,9 @@ struct PlanReport {
   /// The quorums at each step. Removed nodes, nodes that do not answer, and unsure copies do not
   /// count.
   std::vector<StepQuorums> steps;
-  Tolerance may_fail_before;          ///< nodes that do not answer now count as failed
-  Tolerance may_fail_after;           ///< nodes that do not answer now count as failed
+  /// How many more nodes and zones may fail before the change. Unreachable nodes count as failed.
+  Tolerance may_fail_before;
+  Tolerance may_fail_after;           ///< the same after the change
   std::vector<std::string> warnings;  ///< what gets worse with the plan; it can still be committed
   /// Why the plan should not be committed. Empty if nothing is wrong.
   std::vector<std::string> problems;

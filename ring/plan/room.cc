@@ -9,9 +9,9 @@ namespace {
 
 // A log needs one segment for new writes and one for erasures.
 constexpr std::uint64_t segments_at_rest = 2;
-// Writes go to one overlay while another one is moved to the table.
+// Writes go to one overlay while a checkpoint moves the other one into LMDB.
 constexpr std::uint64_t overlays = 2;
-constexpr std::uint64_t spare_part = 8;  // a node must have an eighth of the data's size to spare
+constexpr std::uint64_t spare_part = 8;  // the spare space is the data's size divided by this
 
 }  // namespace
 

@@ -10,14 +10,14 @@ struct Room {
   /// Space for the log segments of the node's shards. A segment is created in full size, and
   /// without one nothing can be written.
   std::uint64_t log_bytes = 0;
-  std::uint64_t spare_bytes = 0;  ///< space for pages that the table copies, and for later writes
+  std::uint64_t spare_bytes = 0;  ///< space for pages that LMDB copies, and for future writes
 
   [[nodiscard]] std::uint64_t bytes() const { return data_bytes + log_bytes + spare_bytes; }
 };
 
-/// Returns the space that a node needs for `data_bytes` of new data. If `shards` is 0, their number
-/// is unknown and logs are not counted. `has_logs` is true if the node already belongs to the
-/// cluster and has logs.
+/// Returns the space that a node needs for `data_bytes` of new data. Pass 0 for `shards` if the
+/// number is unknown; logs are then not counted. `has_logs` is true if the node already belongs to
+/// the cluster and has logs.
 [[nodiscard]] Room room_for(std::uint64_t data_bytes, std::uint32_t shards, bool has_logs);
 
 }  // namespace coterie::plan

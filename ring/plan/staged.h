@@ -69,7 +69,7 @@ using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove>;
 [[nodiscard]] Result<void> stage(const Epoch& base, std::span<const NodeId> former,
                                  std::vector<StagedChange>& staged, StagedChange change);
 
-/// Returns the node that the change concerns. For a Replace these are the old node and the new one.
+/// Returns the node that the change concerns. For a `Replace`, returns the old and the new node.
 [[nodiscard]] std::vector<NodeId> nodes_of(const StagedChange& change);
 
 /// Describes the change for people, as in "leave 0011...".

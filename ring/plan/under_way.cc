@@ -30,8 +30,8 @@ NodeId goer_of(const StagedChange& staged) {
   return {};
 }
 
-/// Returns advice for a staged change that must wait for a change under way. That change may itself
-/// wait for a dead node, and would never end if the operator did nothing.
+/// Returns advice for the operator when `staged` must wait for `change`. Waiting is not always
+/// enough: if `change` waits for a dead node, it ends only when the operator acts.
 std::string way_on(const StagedChange& staged, const Change& change) {
   const auto* replace = std::get_if<Replace>(&staged);
   const bool may_wait = replace != nullptr && replace->is_dead &&

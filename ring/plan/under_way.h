@@ -27,9 +27,9 @@ namespace coterie::plan {
 /// Returns the members that a change under way lists as dead, sorted.
 [[nodiscard]] std::vector<NodeId> already_removed(const Epoch& base);
 
-/// Returns how many copies must still move after this plan, if the members own what `owners` says.
-/// It counts the copies that nodes are short of their shares, and the copies that exceed the limit
-/// of a zone. `owners` is ordered like EpochContents::owners. Returns 0 if nothing is under way.
+/// Returns how many copies must still move after a plan that leads to `owners`. It counts copies
+/// that nodes lack to reach their shares, and copies that exceed a zone's limit. `owners` is
+/// ordered like EpochContents::owners. Returns 0 if no change is under way.
 [[nodiscard]] std::size_t left_for_later(const Epoch& base, const std::vector<Member>& members,
                                          std::span<const NodeId> owners);
 

@@ -42,8 +42,8 @@ void move_to(EpochContents& next, const Handover& handover, Step step) {
 }
 
 bool takes_part(const EpochContents& contents, const Change& change, NodeId node) {
-  // A leaving node may not own any partition now, but the change still waits until others have its
-  // hints.
+  // The change waits for a leaving node even if that node owns nothing, because it must still hand
+  // over its hints.
   if (std::ranges::binary_search(change.leaving, node)) return true;
   return std::ranges::any_of(change.handovers, [&](const Handover& handover) {
     const auto owners =
@@ -110,7 +110,8 @@ Result<void> open_fence(EpochContents& next) {
     return fail(ErrorCode::refused, "change " + std::to_string(next.changes.front().id) +
                                         " is under way; wait until that has ended");
   }
-  // If a bucket is linearizable, a fence has another use: it lets refilled copies vote again.
+  // With a linearizable bucket, a fence is useful even if R was never lower: it lets refilled
+  // copies vote again.
   if (!has_linearizable(next.buckets) &&
       std::ranges::none_of(next.buckets, [](const Bucket& one) { return one.least_r != 0; })) {
     return fail(ErrorCode::refused,

@@ -31,11 +31,13 @@ namespace coterie::transition {
                                        std::vector<NodeId> leaving = {});
 
 /// Opens a change in which every partition keeps its owners. Once it has finished, no quorum
-/// accepts a request of an earlier epoch. So earlier values of R are not in use any more, and the
-/// lowest R of each bucket becomes its current R. The lowest W stays, because old values may still
-/// be on only as many owners as that W. In linearizable buckets, refilled copies vote again from
-/// then on. The error is `refused` if a change is under way, or if no bucket is linearizable or
-/// ever had a lower R.
+/// accepts a request of an earlier epoch. This has two effects:
+/// - Each bucket's lowest R becomes its current R. Its lowest W stays, because old values may still
+///   be on only that many owners.
+/// - In linearizable buckets, refilled copies vote again.
+///
+/// The error is `refused` if a change is under way, or if no bucket is linearizable or ever had a
+/// lower R.
 [[nodiscard]] Result<void> open_fence(EpochContents& next);
 
 /// Returns the change under way that includes every partition, or null if there is none. While it

@@ -27,8 +27,8 @@ struct Groups {
 
 [[nodiscard]] Groups groups_of(const Configuration& configuration);
 
-/// Does the same as Quorum, but is faster for many requests, because it uses sets of bits instead
-/// of node ids. It can be copied.
+/// A faster form of the class `Quorum`, which uses sets of bits instead of node ids. It can be
+/// copied.
 class PlaceQuorum {
  public:
   PlaceQuorum() = default;
@@ -75,8 +75,8 @@ class PlaceQuorum {
   }
 
  private:
-  /// Returns true if at least needed_ bits are set. It does not use std::popcount, which is a slow
-  /// function call if the build may not use the processor's instruction for it.
+  /// Returns true if at least needed_ bits are set. It avoids std::popcount, which is a slow
+  /// function call in builds without the processor's popcount instruction.
   [[nodiscard]] bool has_needed(Places places) const {
     for (std::uint32_t more = needed_; more > 1; --more) places &= places - 1;
     return places != 0;

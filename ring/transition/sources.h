@@ -25,20 +25,21 @@ struct SmallestQuorums {
 [[nodiscard]] std::optional<NodeId> displaced_by(const Configuration& configuration,
                                                  NodeId new_owner);
 
-/// Returns true if an old owner may send its copy to a new owner. It must first have made its fence
-/// for the configuration `opened` durable. Without that fence, it could still accept a write that
-/// does not go to the new owner, for a record that it has already sent.
+/// Returns true if an old owner may send its copy to a new owner. Its fence for the configuration
+/// `opened` must be durable first. Otherwise it could send a record, and then accept a write to
+/// that record which never reaches the new owner.
 [[nodiscard]] bool may_serve_stream(ConfigurationNumber fenced, ConfigurationNumber opened);
 
 /// Returns true if a new owner has all writes that were acknowledged before the change. `covered`
-/// lists the old owners whose records it has copied completely, up to their fence for the opening
-/// of the change. That is enough if the list has the owner that it replaces, or at least N-W+1 old
-/// owners. One other old owner is not enough, because it may have missed an acknowledged write. A
-/// node that was an owner before the change need not copy anything.
+/// lists the old owners whose records it has copied completely, up to the fence that they made when
+/// the change opened. One of these conditions must hold:
+/// - The node was an owner before the change.
+/// - `covered` has the owner that the node replaces. Any other single owner may have missed a
+///   write.
+/// - `covered` has at least N-W+1 old owners.
 ///
-/// An operator may have `removed` so many owners that fewer than N-W+1 are left. Then those that
-/// are left are enough. Writes that only removed owners had are lost, and the plan has warned the
-/// operator of that.
+/// If an operator has `removed` so many owners that fewer than N-W+1 are left, the remaining ones
+/// are enough. Writes that only removed owners had are lost; the plan has warned of that.
 [[nodiscard]] bool is_covered(const Configuration& configuration, NodeId new_owner,
                               std::span<const NodeId> covered, std::span<const NodeId> removed,
                               SmallestQuorums smallest);

@@ -22,8 +22,8 @@ enum class Step : std::uint8_t { cut_over, finish, abort, end_abort };
 struct Evidence {
   struct Coverage {
     NodeId new_owner;
-    /// The old owner from which `new_owner` has copied all records, up to the old owner's fence for
-    /// the opening of the change.
+    /// The old owner whose records `new_owner` has copied completely, up to the fence that the old
+    /// owner made when the change opened.
     NodeId source;
   };
   std::vector<NodeId> fenced;  ///< owners with a durable fence for the current configuration
