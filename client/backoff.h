@@ -15,9 +15,9 @@ namespace coterie::client {
       static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(most.count()) + 1)));
 }
 
-/// Computes the pauses between tries. The longest possible pause doubles with each failure, up to
-/// `most`. The real pause is random: at least half of the longest one. So clients that failed
-/// together do not come back together.
+/// Computes the pauses between tries. A limit doubles with each failure, up to `most`. The pause is
+/// a random time from half the limit to the limit, so that clients that failed together do not come
+/// back together.
 struct Backoff {
   Duration least;
   Duration most;

@@ -74,7 +74,7 @@ struct Call {
   std::optional<Error> last_sent_error;
   bool was_last_sent = false;
 
-  // The members from here to next_step describe the current try.
+  // The fields from `sent` to `next_step` describe the current try.
   Instant sent;
   TryId current;
   Target target;

@@ -11,9 +11,8 @@
 
 namespace coterie::client {
 
-/// Holds the calls in progress. The slot of an ended call is used again. To make ids unique
-/// nevertheless, an id consists of a serial number and the slot. The address of a call stays the
-/// same until the call is erased.
+/// Holds the calls in progress. Slots are reused, so a call's id combines its slot with a serial
+/// number. A call's memory address stays the same until the call is erased.
 class CallTable {
  public:
   /// Adds a call and returns it. The caller fills in everything except the id.

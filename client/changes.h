@@ -86,9 +86,9 @@ struct Batch {
   std::string bucket = "default";
   Bytes partition_key{};
   std::vector<Change> steps{};
-  /// If this is set, the batch must only read. It waits until the revision of the partition key is
-  /// greater than this number. If that does not happen, the answer comes shortly before the
-  /// deadline. A partition key that was never written has revision 0.
+  /// If set, the batch waits until the partition key's revision is greater than this number, or
+  /// until shortly before the deadline. Such a batch must only read. A partition key that was never
+  /// written has revision 0.
   std::optional<std::uint64_t> after_revision{};
 };
 
@@ -111,7 +111,7 @@ struct Found {
 struct Applied {
   /// False if a condition did not hold. Nothing was changed then.
   bool is_applied = false;
-  /// if is_applied is false: the index of the first step whose condition did not hold
+  /// If `is_applied` is false: the index of the first step whose condition did not hold.
   std::size_t failed = 0;
   /// The revision of the partition key. It grows with each change of the key's records.
   std::uint64_t revision = 0;

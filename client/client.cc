@@ -270,7 +270,7 @@ namespace {
 template <class T>
 using ManyResults = std::vector<Result<T>>;
 
-/// Reads many keys. For wait(), this is one call like any other.
+/// Reads many keys. It has the form of a single call, so that wait() can run it.
 void get_batch(ClientCore& core, std::vector<Key> keys, const GetOptions& options,
                Callback<ManyResults<GetResult>> done) {
   using Run = ManyCalls<Key, GetResult>;

@@ -70,8 +70,10 @@ class Client final {
                                                           const PutOptions& options = {});
   /// Reads the next page of a range. Begin with an empty cursor. Each page is merged from the
   /// answers of R owners. The pages are read at different times, so together they are not a
-  /// snapshot. If the range is a whole linearizable bucket or a partition of it, a record without a
-  /// value stands for a partition key that is large or is being changed. Scan that key by itself.
+  /// snapshot.
+  ///
+  /// In a linearizable bucket, a scan without a partition key may return records without a value.
+  /// Each stands for a partition key that is large or is being changed. Scan that key separately.
   [[nodiscard]] Result<ScanPage> scan(const Range& range, const Cursor& cursor = {},
                                       const ScanOptions& options = {});
 

@@ -27,9 +27,9 @@
 
 namespace coterie::client {
 
-/// The logic of a client: routing, retries and deadlines. It uses only the clock, the timers and
-/// the transport that it is given, and runs on the thread of their event loop. Client gives it
-/// those of a libuv loop. The simulator gives it simulated ones.
+/// The logic of a client: routing, retries and deadlines. It uses only the clock, timers and
+/// transport that it is given, and runs on their event loop's thread. The class `Client` passes in
+/// those of a libuv loop; the simulator passes in simulated ones.
 class ClientCore final : public TransportHandler, private LinkUser {
  public:
   struct Environment {
@@ -74,9 +74,9 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void on_closed(ConnectionId connection, const Error& why) override;
 
  private:
-  /// Every function that handles an event first makes an object of this class. These functions may
-  /// call each other, so several objects may exist. When the last one is destroyed, the core starts
-  /// the calls that may start, and the links send what they can.
+  /// A guard that every event handler creates first. Handlers may call each other, so guards may
+  /// nest. When the outermost one is destroyed, the core starts queued calls and the links send
+  /// what they can.
   class Event {
    public:
     explicit Event(ClientCore& core) : core_(core) { ++core_.events_; }

@@ -16,8 +16,8 @@ using namespace std::chrono_literals;
 /// time. The two deadlines differ by at most this much.
 constexpr std::chrono::milliseconds answer_margin_most = 100ms;
 
-/// A node counts as silent if it has not answered for this many times its recent average latency,
-/// and for at least RetryOptions::read_attempt.
+/// A node counts as silent if it has not answered for `slow_answers` x its recent average latency.
+/// RetryOptions::read_attempt is the minimum for this wait.
 constexpr int slow_answers = 4;
 
 std::uint32_t wire_deadline_ms(Duration left) {
@@ -57,10 +57,13 @@ void ClientCore::route(Call& call) {
              false);
 }
 
-/// Chooses the node to ask, normally an owner. Owners without signs of a failure come first. Among
-/// these, it prefers owners that this call has not asked yet, and then the one with the fewest
-/// requests on its link. Equal owners are chosen at random. If every owner seems dead and the
-/// bucket is sloppy, it takes the first fallback that seems alive.
+/// Chooses the node to ask, normally an owner. The preferences are, in this order:
+/// 1. owners without signs of a failure
+/// 2. owners that this call has not asked yet
+/// 3. the owner with the fewest requests on its link (in a linearizable bucket: the first owner)
+///
+/// Ties are broken at random. If every owner seems dead and the bucket is sloppy, it takes the
+/// first fallback that seems alive.
 std::optional<Target> ClientCore::choose(const Call& call, const Bucket& bucket,
                                          PartitionId partition) {
   const Ring& ring = source_.ring();
@@ -145,7 +148,7 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
   call->run = run;
   call->epoch = epoch.number();
   call->asked.push_back(call->target.node);
-  // This gives a change its number, on which is_bound() depends.
+  // frame_of() sets call->change, so it must run before is_bound().
   Bytes frame = frame_of(*call, *bucket, try_id, now);
   call->next_step = call->is_bound() || call->is_watch()
                         ? call->deadline
@@ -264,9 +267,8 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   }
   const TryFailure failure{.code = error.code, .was_sent = was_sent};
   NextTry next = next_try(call.is_bound(), call.is_in_doubt, failure);
-  // If a fallback got the first try of a write, do not send it the write again. It may forward the
-  // second try to an owner that does not know the request id, and this owner would store the write
-  // a second time.
+  // Do not repeat a write at a fallback. The fallback may forward it to an owner that does not know
+  // the request id, and that owner would store the write a second time.
   if (next == NextTry::same_node && !is_owner(call)) next = NextTry::none;
   if (call.is_write() && leaves_in_doubt(failure)) call.is_in_doubt = true;
   if (error.code == ErrorCode::not_owner || error.code == ErrorCode::stale_configuration ||
@@ -301,7 +303,7 @@ void ClientCore::try_again(Call& call, NextTry where, bool was_sent) {
   const auto pause = next_pause(call, was_sent);
   if (!pause) return finish(call, reason(call));
   if (was_sent) ++counters_.retries;
-  // If the next try may go to any owner, route() counts it.
+  // Only tries at the same node are counted here. route() counts the others.
   if (where == NextTry::same_node) ++call.tries;
   try_after(call, *pause);
 }
@@ -376,9 +378,9 @@ std::optional<Duration> ClientCore::next_pause(const Call& call, bool was_sent) 
   return pause;
 }
 
-/// Returns how long to wait before the next try. If the first try failed because of the connection,
-/// the second begins at once, because the other owners probably work. A write that may have been
-/// executed waits nevertheless.
+/// Returns how long to wait before the next try. There is no pause if the first try failed because
+/// of its connection, since the other owners probably work. But a write that may have been executed
+/// always gets a pause.
 Duration ClientCore::pause_before(const Call& call, bool was_sent) {
   const bool is_link_lost = !was_sent || call.last_error->code == ErrorCode::closed;
   if (call.tries == 1 && is_link_lost && !call.is_in_doubt) return Duration::zero();

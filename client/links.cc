@@ -14,8 +14,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Backoff dial_backoff{.least = 50ms, .most = 2s};
-/// The ring may say that a node is dead although the node still answers this client. If requests
-/// wait for an answer, the client closes the connection only after this long without any answer.
+/// How long a node that the ring calls dead must be silent before the client closes a connection
+/// with unanswered requests. The client waits because the node may still answer it.
 constexpr Duration silence_of_dead = 1s;
 
 bool is_gone(const Ring::Node* node) {
@@ -140,9 +140,9 @@ void Links::pump(Link& link) {
   }
 }
 
-/// Returns the next call to send. Normally this is the call that has waited longest. If that call
-/// is already too late, it is dropped, and the newest call is next: it has the most time left,
-/// while the other old calls would soon be too late, too.
+/// Returns the next call to send, normally the oldest. If the oldest cannot meet its deadline, it
+/// is dropped and the newest call goes next. The newest has the most time left, while other old
+/// calls would soon miss their deadlines, too.
 std::optional<CallId> Links::take_next(Link& link) {
   auto& waiting = link.waiting;
   bool is_newest_next = false;

@@ -21,8 +21,8 @@
 
 namespace coterie::client {
 
-/// The user of Links implements this interface. Links calls its functions on the loop's thread,
-/// sometimes from within Links::pump().
+/// The interface through which the class `Links` reports to its user. The functions are called on
+/// the loop's thread, sometimes from within Links::pump().
 class LinkUser {
  public:
   virtual ~LinkUser() = default;
@@ -132,8 +132,8 @@ class Links {
     std::deque<CallId> waiting;
     Unanswered unanswered;
     Window window{limits::client_requests_a_connection};
-    // is_silent() measures the node's silence from this time. The time is set when an answer
-    // arrives, and when a request is sent while no other request waits for an answer.
+    // When the node's silence began, for is_silent(). It is reset by each answer, and by a request
+    // that is sent while no other is unanswered.
     Instant heard_at;
   };
 

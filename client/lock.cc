@@ -53,8 +53,8 @@ Batch taking(const LockOptions& options, const Waiter& waiter, const Lease& leas
   return {
       .bucket = options.bucket,
       .partition_key = options.name,
-      // The bucket may have a default time to live. The nodes' clocks decide when a record expires,
-      // and they can be wrong. So the lock's records are set never to expire.
+      // The lock's records must never expire, even if the bucket has a default time to live. Expiry
+      // depends on the nodes' clocks, which can be wrong.
       .steps = {
           Change::put({}, options.holder).when(Condition::revision(waiter.lock_revision())),
           Change::put(lease_key, encode(lease)).when(Condition::revision(waiter.lease_revision())),
@@ -261,8 +261,8 @@ Lock::~Lock() = default;
 Result<Lock> Lock::acquire(LockOptions options) {
   if (auto good = check_lock(options); !good) return std::unexpected(good.error());
   options.client.background_thread = false;
-  // A renewal has a third of the time to live. If one node is silent, there must be time left to
-  // ask the others.
+  // A renewal must succeed within a third of the time to live. Keep each try short, so that there
+  // is time to ask other nodes if one is silent.
   auto& attempt = options.client.retry.read_attempt;
   attempt = std::min(attempt, options.time_to_live / 15);
   auto client = Client::connect(options.client);
@@ -283,7 +283,8 @@ std::uint64_t Lock::token() const {
 }
 
 Change Lock::guard() const {
-  // A lock that was moved away has the token 0, and that condition would hold for a free lock.
+  // A moved-from `Lock` has the token 0, which would match a free lock. So it uses a revision that
+  // never matches.
   constexpr auto never = std::numeric_limits<std::uint64_t>::max();
   return Change::read({}).when(Condition::revision(holder_ == nullptr ? never : token()));
 }

@@ -31,10 +31,12 @@ struct LockOptions {
   /// is nullopt, acquire() waits for ever. Only a waiter that waits longer than the time to live
   /// can take over from a holder that has died.
   std::optional<std::chrono::milliseconds> wait{};
-  /// The lock's thread calls this function at most once: when the lock has not been renewed for two
-  /// thirds of its time to live, or when somebody else has taken it. Stop the work that the lock
-  /// protects. If nobody else has the lock yet, the last third of its time to live is left for
-  /// that. The function must not release or destroy the lock.
+  /// Warns the holder to stop the work that the lock protects. The lock's thread calls it at most
+  /// once, in one of two cases:
+  /// - The lock was not renewed for two thirds of its time to live. The last third is left to stop.
+  /// - Somebody else has taken the lock.
+  ///
+  /// The function must not release or destroy the lock.
   std::function<void(const Error& why)> on_losing{};
 };
 

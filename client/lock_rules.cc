@@ -37,7 +37,7 @@ void Waiter::on_seen(const Found& lock, const Found& lease, Instant now) {
   // answer to that request was lost or came too late.
   const bool is_own = seen && seen->id == own_.id;
   // If the lease cannot be read, somebody has written the lock's records by hand. The waiter then
-  // waits for its own time to live.
+  // uses the time to live from its own lease.
   takes_at_ = is_own ? now : now + (seen ? seen->time_to_live : own_.time_to_live);
 }
 

@@ -62,9 +62,9 @@ class Tenure {
   Instant sent_;
 };
 
-/// Remembers what a waiter has seen of a lock, and computes when the waiter may take it: at once if
-/// nobody holds the lock, or when the lease has not changed for its time to live. The waiter takes
-/// the lock under the condition that both records still have the revisions that it has seen.
+/// Remembers what a waiter has seen of a lock, and computes when it may take the lock. A free lock
+/// may be taken at once. A held lock may be taken when its lease has not changed for its time to
+/// live. Taking succeeds only if both records still have the revisions that the waiter saw.
 class Waiter {
  public:
   /// `own` is the lease that the waiter will write. The waiter first assumes that nobody holds the

@@ -28,9 +28,9 @@ using Sloppy = wire::Sloppy;
 struct RetryOptions {
   /// The highest number of tries for one call, including the first.
   std::uint32_t attempts = 6;
-  /// The pause before the second try is at most `backoff_least`. This limit doubles with each
-  /// further try, up to `backoff_most`. The real pause is a random time between half of the limit
-  /// and the limit. If the server asked for a longer pause, the client waits that long.
+  /// The limit for the pause between tries. It begins at `backoff_least` and doubles with each try,
+  /// up to `backoff_most`. The client pauses for a random 50 to 100 % of the limit, or longer if
+  /// the server asked for that.
   std::chrono::milliseconds backoff_least{10};
   std::chrono::milliseconds backoff_most{1000};
   /// Limits how much load retries add to a cluster in trouble. Each call adds `budget_ratio` to a
@@ -49,9 +49,11 @@ struct Options {
   /// The time that a call may take, with all its tries. The options of a single call can set
   /// another time.
   std::chrono::milliseconds deadline = limits::request_deadline_default;
-  /// The highest number of calls that the client sends to nodes before their results arrive.
-  /// Further calls wait in the client. If more than limits::client_calls calls or
-  /// limits::client_bytes bytes are in progress, new calls fail with `overloaded`.
+  /// How many calls may wait for answers from nodes at the same time. Further calls queue in the
+  /// client.
+  ///
+  /// The queue is limited, too: new calls fail with `overloaded` if the calls in progress exceed
+  /// limits::client_calls or limits::client_bytes.
   std::size_t in_flight = 1024;
   RetryOptions retry{};
   /// How often the client asks for the ring and the state of the nodes.

@@ -88,11 +88,12 @@ struct GetResult {
 };
 
 struct PutResult {
-  /// The context for the next put of this key. It covers the new value and all values that it
-  /// replaced. If the key also has siblings that the writer had not seen, this is only the context
-  /// that the writer passed in. Read the key again in that case.
+  /// The context for the next put of this key. Normally it covers the new value and all values that
+  /// this put replaced. But if the key has siblings that the writer had not seen, it is only the
+  /// context that the writer passed in. Read the key again in that case.
   Context context{};
-  /// How many values the key has now. If there are several, a reader should merge them.
+  /// How many values the key has after this write. If there are several, a reader should merge
+  /// them.
   std::uint16_t siblings = 0;
   /// True if fewer owners hold the write than the bucket's W asks for.
   bool is_weak = false;

@@ -6,9 +6,9 @@
 namespace coterie::client {
 namespace {
 
-// The smallest window, in requests. If a window is below 1, the link sends nothing for a while.
-// This wait is the pause that the shard asked for, divided by twice the window. So it is at most 8
-// pauses, and never longer than hold_most.
+// The smallest window, in requests. With a window below 1, the link waits for
+// pause / (2 * window), where `pause` is what the shard asked for. So this value limits the wait to
+// 8 pauses. hold_most limits it, too.
 constexpr double least_size = 1.0 / 16;
 constexpr int latency_weight = 8;
 constexpr std::chrono::seconds hold_most(1);

@@ -8,21 +8,19 @@
 
 namespace coterie::client {
 
-/// Limits the number of unanswered requests on a link to about as many as the shard can serve
-/// without long waits. The window grows in steps and shrinks by factors (Chiu and Jain, 1989). Two
-/// signs make it shrink:
+/// Limits the unanswered requests on a link to about as many as the shard can serve without long
+/// waits. The window grows in steps and shrinks by factors (Chiu and Jain, 1989). Two signs make it
+/// shrink:
 ///
-/// - Requests wait in a queue (Nichols and Jacobson, "Controlling Queue Delay", 2012). The sign for
-///   this is that all answers of an interval took much longer than the fastest recent answer: by
-///   more than limits::client_latency_target. Only the sender can see such a queue, because the
-///   requests wait in socket buffers. A slow disk looks the same, so this sign alone never makes
-///   the window very small.
+/// - Requests wait in a queue (Nichols and Jacobson, "Controlling Queue Delay", 2012): every answer
+///   in an interval was more than limits::client_latency_target slower than the fastest recent one.
+///   Only the sender can see such a queue, because the requests wait in socket buffers. A slow disk
+///   looks the same, so this sign alone never makes the window very small.
 /// - The shard refuses a request. This halves the window. Further refusals count only after a
 ///   pause. If the window falls below one request, the link sends nothing for a while.
 ///
-/// The window grows only while at least half of it is in use. Until the first of these signs, it
-/// can double with each round trip. From then on, it grows by at most a sixteenth with each round
-/// trip.
+/// The window grows only while at least half of it is in use. At first it can double with each
+/// round trip. Once either sign has appeared, it grows by at most a sixteenth per round trip.
 class Window {
  public:
   explicit Window(std::size_t most);
@@ -43,9 +41,9 @@ class Window {
   void on_answer(const Answer& answer, Instant now);
   /// Notes that a request still has no answer after the time `so_far.took`.
   void on_silence(const Answer& so_far, Instant now);
-  /// Notes that the shard could not finish a request in time, and said so after the time
-  /// `error.took`. A real answer would have taken longer. A single error says little, since it may
-  /// concern only one partition. It counts only if no answer of the interval was faster.
+  /// Notes that the shard reported a timeout after the time `error.took`. A real answer would have
+  /// taken longer. The error may concern only one partition, so it counts only if no answer in the
+  /// interval was faster.
   void on_late_error(const Answer& error, Instant now);
   /// Notes the answer to a scan. Its latency does not count, because it depends on how much was
   /// read.
@@ -58,8 +56,9 @@ class Window {
   /// The latencies of reads, or those of writes. They are kept apart because even the fastest write
   /// takes longer than the fastest read.
   struct Kind {
-    Duration least = Duration::max();  // the fastest answer of this interval
-    /// The fastest answers of the current and the previous period of limits::client_latency_memory.
+    Duration least = Duration::max();  // the lowest latency in this interval
+    /// The lowest latency in the current period, and in the previous one. A period lasts
+    /// limits::client_latency_memory.
     Duration best = Duration::max();
     Duration best_before = Duration::max();
   };

@@ -158,8 +158,8 @@ int run_bucket(const Options& options, const BucketOptions& own) {
                             again(options));
   }
   if (!is_list) return write_bucket(options, own);
-  // The answer always lists all buckets. `partition=0` only makes it shorter, because it then
-  // describes a single partition.
+  // `partition=0` keeps the answer short: it describes only one partition, but still lists all
+  // buckets.
   const auto asked = ask(options, "/v1/ring?partition=0");
   return asked ? show(options, asked->body, buckets_view) : asked.error();
 }

@@ -11,9 +11,8 @@ namespace coterie::admin_tool {
 /// form.
 [[nodiscard]] Result<Rendered> buckets_view(const std::string& document, bool use_color);
 
-/// `document` is the /v1/members document of a node. Returns the live members whose epoch is older
-/// than the epoch of this node, separated by commas. Error: `corrupt` if `document` has another
-/// form.
+/// Returns the live members that have an older epoch than the node that sent `document`, separated
+/// by commas. Error: `corrupt` if `document` is not a /v1/members document.
 [[nodiscard]] Result<std::string> nodes_behind(const std::string& document);
 
 }  // namespace coterie::admin_tool

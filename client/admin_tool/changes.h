@@ -6,8 +6,8 @@
 #include "client/admin_tool/plan_views.h"
 #include "client/admin_tool/talk.h"
 
-/// Functions for the commands that change the ring. All orders go to the node that --node names.
-/// This node also keeps the staged changes.
+/// Functions for the commands that change the ring. They send orders (JSON objects that say what to
+/// do) to the node that --node names. That node keeps the staged changes.
 namespace coterie::admin_tool {
 
 /// The path of a document that has the staged changes, their plan, and the changes that are under

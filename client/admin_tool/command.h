@@ -49,8 +49,8 @@ struct About {
   std::string summary;     ///< one line, for the list of commands
   std::string details{};   ///< further text for the command's own --help
   std::string examples{};  ///< example command lines, each on a line of its own
-  /// True if arguments may contain any bytes, because they are keys. All other names in a cluster
-  /// are UTF-8.
+  /// True if the arguments are keys, which may contain any bytes. If false, they must be UTF-8,
+  /// like all names in a cluster.
   bool takes_any_bytes = false;
 };
 

@@ -12,8 +12,8 @@ namespace coterie::admin_tool {
 namespace {
 
 constexpr auto connect_patience = std::chrono::seconds(2);
-// How long to wait for an answer. An admin door answers faster, even if it has to wait for its
-// node's event loops.
+// How long to wait for an answer. An admin door answers within this time, even if it has to wait
+// for its node's event loops.
 constexpr auto answer_patience = std::chrono::seconds(5);
 // How long to wait for an answer if many nodes are asked. This time is shorter, so that a node that
 // hangs does not delay the answers of the others for long.

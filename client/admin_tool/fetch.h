@@ -14,7 +14,7 @@ namespace coterie::admin_tool {
 struct Fetched {
   int status = 0;  // the HTTP status
   std::string body;
-  /// The time of this machine's wall clock halfway between the request and its answer.
+  /// This machine's wall-clock time, halfway between the request and its answer.
   WallTime at;
 };
 

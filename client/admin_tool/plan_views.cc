@@ -154,8 +154,7 @@ std::string summary(const Json& plan) {
   return out + "\n";
 }
 
-/// Returns a line with the number of copies that the plan cannot move yet, because a change under
-/// way still needs them where they are.
+/// Returns a line that says how many copies can move only after the changes under way have ended.
 std::string left_for_later(const Json& plan) {
   const auto copies = number(plan, "left_for_later");
   if (copies == 0) return "";
@@ -173,8 +172,8 @@ std::string fullest(const Json& plan, const std::string& when) {
          (is_named ? " (" + node.substr(0, name_digits) + ")" : "");
 }
 
-/// Returns a line that says how full the fullest disk is, now and after the change. The size of a
-/// disk is what the node's data takes plus what is free.
+/// Returns a line that says how full the fullest disk is, before and after the change. A disk's
+/// size is taken to be the node's data plus the free space.
 std::string fullest_disk(const Json& plan) {
   const auto most = [&plan](bool with_needed) {
     std::pair<double, std::string> out;

@@ -13,7 +13,7 @@ struct PlanLook {
   /// True if the text lists every pair of nodes that exchange data, and not only the pairs with the
   /// most data.
   bool with_all = false;
-  /// The text suggests further commands. They need this option to reach the same node: " --node
+  /// The option to append to suggested commands, so that they reach the same node: " --node
   /// HOST:PORT", or an empty string.
   std::string again;
   /// True if the running command commits the plan itself. The text then does not tell the user how
@@ -23,8 +23,10 @@ struct PlanLook {
 };
 
 /// Formats a /v1/changes document: the staged changes, which node sends data to which, shares,
-/// disks, quorums, problems, and the next command to type. Rendered::is_well is false if the plan
-/// has problems or can never be committed, or if something is staged and there is no plan.
+/// disks, quorums, problems, and the next command to type.
+///
+/// Rendered::is_well is false in three cases: the plan has problems, it can never be committed, or
+/// changes are staged without a plan.
 [[nodiscard]] Result<Rendered> plan_view(const std::string& document, const PlanLook& look);
 
 /// Formats a /v1/changes document for a command that has just staged a change: what is staged, and
@@ -40,9 +42,9 @@ struct PlanLook {
 /// if no node or several nodes fit.
 [[nodiscard]] std::string staged_newcomer(const std::string& document, const std::string& target);
 
-/// After a change was aborted, some members may own no partition, and no change under way will give
-/// them one. Returns a line for each such member, with the command that removes it. `ring` is a
-/// /v1/ring document.
+/// Returns a line for each member that owns no partition and is not getting one, as can happen
+/// after an aborted change. The line has the command that removes the member. `ring` is a /v1/ring
+/// document.
 [[nodiscard]] std::string without_data_text(const std::string& ring, const std::string& again);
 
 /// Shortens all node ids in a text, as in all output for people.

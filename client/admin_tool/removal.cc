@@ -17,8 +17,8 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// `owned` is the number of partitions that the dead node owns. `endangered` counts those of them
-/// in which acknowledged writes may be lost, because perhaps no live node holds these writes.
+/// Counts the partitions that the dead node owns. A partition is `endangered` if it may have
+/// acknowledged writes that no live node holds.
 struct Losses {
   std::uint64_t owned = 0;
   std::uint64_t endangered = 0;

@@ -48,8 +48,8 @@ std::expected<Json, int> order_of(const Options& options, const Members& members
   return order;
 }
 
-/// Runs `repair --accept-loss`: tells nodes to treat copies as complete that may lack acknowledged
-/// writes. If own.is_sure is false, it only prints what would be lost.
+/// Runs `repair --accept-loss`: tells nodes to treat their copies as complete, even if acknowledged
+/// writes may be missing. If own.is_sure is false, it only prints what would be lost.
 int accept_loss(const Options& options, const Members& members, const RepairOptions& own) {
   const auto& compared = own.compared;
   if (compared.member.empty() == compared.partition.empty() || !compared.bucket.empty()) {

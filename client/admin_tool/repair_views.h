@@ -10,8 +10,8 @@
 /// documents of several nodes. Error: `corrupt` if it does not have the expected form.
 namespace coterie::admin_tool {
 
-/// The progress of a repair or verify command. The numbers are sums over the nodes that take part
-/// and have answered. Only left_s is the longest time that any of these nodes still needs.
+/// The progress of `repair` or `verify` on the nodes that take part and have answered. `left_s` is
+/// the time that the slowest node still needs. The other numbers are sums over the nodes.
 struct RepairProgress {
   bool is_over = true;
   std::size_t silent = 0;

@@ -35,9 +35,8 @@ std::expected<Json, int> stage_order(const Options& options, const std::string& 
   return order;
 }
 
-/// Prints the plan and commits the change that was just staged, because the user gave --yes. If
-/// other changes are staged, too, or if the plan has problems and `is_forced` is false, the change
-/// is not committed.
+/// Handles --yes: prints the plan and commits the change that was just staged. It does not commit
+/// if other changes are staged, too. A plan with problems is committed only if `is_forced` is true.
 int commit_staged(const Options& options, const std::string& document, bool is_forced) {
   const Json known = Json::parse(document, nullptr, false);
   auto look = look_of(options);

@@ -55,9 +55,8 @@ std::string rate_text(std::uint64_t bytes, bool is_moving) {
   return is_moving ? "measuring" : "";
 }
 
-/// Returns the phase of a stream. Just after a change has begun, the source of a stream may not
-/// know the change yet, and hold the stream for this reason. The phase is then "starting" and not
-/// "held".
+/// Returns the phase of a stream. The phase is "starting" instead of "held" if the source holds the
+/// stream only because it has not heard of the new change yet.
 std::string phase_of(const Json& stream) {
   const auto phase = stream.at("phase").get<std::string>();
   const auto why = stream.at("why").get<std::string>();
@@ -187,8 +186,8 @@ std::string moved_text(const Json& stream) {
   return bytes_text(bytes) + " (" + std::to_string(percent) + " %)";
 }
 
-/// Returns a number by which the streams in the table are sorted. Active streams come first and
-/// held streams next, because people look for these.
+/// Returns the rank of a stream in the output. Active streams come first and held streams next,
+/// because people look for these.
 int order_of(const Json& stream) {
   const auto phase = phase_of(stream);
   if (phase == "streaming" || phase == "starting") return 0;

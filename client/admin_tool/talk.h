@@ -16,8 +16,8 @@ inline constexpr int exit_degraded = 1;
 inline constexpr int exit_usage = 2;
 inline constexpr int exit_unreachable = 5;
 
-/// The options that every command has. Each command declares its own options beside the code that
-/// uses them.
+/// The options that all commands share. Other options are declared beside the command that uses
+/// them.
 struct Options {
   std::string command;  ///< the name of the command that runs
   std::string node = "127.0.0.1:7403";
@@ -55,9 +55,8 @@ int not_understood(const Options& options, const std::string& why);
 [[nodiscard]] std::expected<std::string, int> tell_one(const Options& options, const Address& door,
                                                        const std::string& path,
                                                        const std::string& order);
-/// Tells show_done() what a command has done. With --json, show_done() prints an object with
-/// "format": 1, "action": `action`, and the member `what` with the number `count`. Otherwise it
-/// prints the text `words`.
+/// What a command has done. With --json, show_done() prints it as
+/// {"format": 1, "action": <action>, <what>: <count>}. Without --json, it prints `words` instead.
 struct Done {
   std::string action;
   std::string what;
@@ -69,9 +68,9 @@ int show_done(const Options& options, const Done& done, const std::string& words
 int show(const Options& options, const std::string& document, View view);
 int show(const Options& options, const std::string& document, const Result<Rendered>& rendered);
 
-/// The nodes that a command asks: first the node that --node names, then the other members that
-/// this node sees as alive or suspect. Nodes that have left or wait to be joined hold no data.
-/// members_of() includes them only if `with_others` is true.
+/// The nodes that a command asks: first the node that --node names, then the other members that it
+/// sees as alive or suspect. Nodes that have left or wait to join hold no data, so members_of()
+/// includes them only if `with_others` is true.
 struct Members {
   std::string status;  // the /v1/status document of the node that --node names
   std::vector<std::string> ids;
@@ -82,12 +81,12 @@ struct Members {
 /// Sends GET `path` to all members. Returns their answers, merged into one document by
 /// merge_answers().
 [[nodiscard]] std::string answers_of(const Members& members, const std::string& path);
-/// The result of tell(), which sends an order (a JSON object) to every member, and prints which
-/// members did not carry it out. Each member answers with a number. `what` is the name of this
-/// number in the answers.
+/// The result of tell(). That function sends an order (a JSON object) to every member, and prints
+/// which members did not carry it out. From each answer it reads the number in the field that
+/// `what` names.
 struct Told {
-  std::vector<std::string> ids;  // the ids of the members whose number is not 0
-  std::uint64_t sum = 0;         // the sum of the numbers
+  std::vector<std::string> ids;  // the members that answered with a number other than 0
+  std::uint64_t sum = 0;         // the sum of the numbers in all answers
   int code = exit_well;          // the exit code for the command
 };
 [[nodiscard]] Told tell(const Options& options, const Members& members, const std::string& path,

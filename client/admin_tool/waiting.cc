@@ -10,8 +10,7 @@ namespace coterie::admin_tool {
 namespace {
 
 constexpr auto look_again = std::chrono::milliseconds(300);
-/// The command asks all nodes again and again. It gives up after more than this many rounds in a
-/// row in which some node did not answer.
+/// The command gives up if some node is silent in more than this many polling rounds in a row.
 constexpr int silences_most = 20;
 
 /// A line on the terminal that shows the progress. Each new text replaces the one before it.

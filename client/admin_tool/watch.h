@@ -9,8 +9,8 @@ namespace coterie::admin_tool {
 /// Says whether a command shows its result once or again and again.
 struct Watch {
   int every_s = 0;  ///< the seconds between two outputs; 0 if --watch was not given
-  /// True if the result is shown again until the command returns something other than
-  /// exit_degraded. For such a command, this code means "not done yet".
+  /// True if the command repeats only while it returns exit_degraded, which then means "not done
+  /// yet".
   bool until_done = false;
 };
 

@@ -40,20 +40,19 @@ struct Arguments {
   client::Quorum w;
   client::Sloppy sloppy = client::Sloppy::bucket_default;
 
-  // The key of get, put, delete, add and watch. If export has a key, it writes only the records of
-  // this key.
+  // The key for `get`, `put`, `delete`, `add` and `watch`. If `export` has a key, it writes only
+  // the records of this key.
   Bytes key;
   Bytes sort_key;         // export begins with this sort key
   Bytes sort_key_to;      // export ends before this sort key
   std::string value;      // the value that put writes; "-" means standard input
   bool is_blind = false;  // put writes without reading the key first
-  // The context that the user gave to put or delete. If it is empty, the command replaces nothing.
-  // If the user gave no context, this is nullopt: the command then reads the key first, and uses
-  // the context from that read.
+  // The context that the user gave to put or delete. An empty context replaces nothing. With
+  // nullopt (none given), the command reads the key first to get a context.
   std::optional<Bytes> context;
   std::int64_t time_to_live_ms = 0;  // how long a value that put writes will live
   Coordination coordination;
-  // The members from here on belong to import, export and compare.
+  // The fields from here on belong to the commands `import`, `export` and `compare`.
   std::optional<Format> format;  // the format that export writes; import and compare use `file`
   std::size_t in_flight = 128;
   FileChoice file;

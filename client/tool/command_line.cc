@@ -138,9 +138,9 @@ std::vector<std::string> command_first(const CLI::App& app, int argc, const char
     const auto* command = command_named(app, words[i]);
     if (command == nullptr) continue;
     const bool is_it = are_options(*command, words, i);
-    // A word that names a command may also be the value of an option. It is the command if all
-    // words before it are valid options. If no word passes this test, the first word that names a
-    // command is taken, and the parser then says what is wrong.
+    // A word that names a command may also be an option's value. It is the command if all words
+    // before it are valid options. If no word passes this test, take the first command name, so
+    // that the parser can say what is wrong.
     if (is_it || found == words.size()) found = i;
     if (is_it) break;
   }

@@ -42,8 +42,8 @@ struct TimeRule {
   std::chrono::milliseconds most = limits::time_to_live_most;
   /// True if the option's variable can hold fractions such as 0.5.
   bool takes_parts = false;
-  /// The smallest time that the user may type without a unit. A shorter time is probably a mistake,
-  /// such as 5 for 5 seconds where the unit is milliseconds.
+  /// The shortest time that the user may type without a unit. This catches mistakes, such as typing
+  /// 5 for 5 seconds when the unit is milliseconds.
   std::chrono::milliseconds bare_least{0};
 };
 

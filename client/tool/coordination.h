@@ -18,13 +18,13 @@ struct Coordination {
   bool if_absent = false;                    // put --if-absent
   std::optional<std::uint64_t> if_revision;  // put --if-revision; 0 stands for an absent key
   std::int64_t amount = 0;                   // the number that the command `add` adds
-  /// If set, the command `watch` waits until the key has another revision, prints the key's state,
+  /// If set, `watch` waits until the key's revision differs from this one, prints the key's state,
   /// and ends.
   std::optional<std::uint64_t> known_revision;
-  // The members from here on belong to the commands `lock` and `elect`.
+  // The fields from here on belong to the commands `lock` and `elect`.
   std::string name;
   std::vector<std::string> program;  // the program to run, followed by its arguments
-  // The text that others see. If it is empty, they see the host's name and the process id.
+  // The text that tells others who holds the lock. If empty, the host name and process id are used.
   std::string value;
   std::int64_t time_to_live_ms = 15'000;
   std::optional<std::int64_t> wait_ms;

@@ -15,7 +15,7 @@ void BucketReader::start() {
 }
 
 void BucketReader::ask(std::vector<Place> places, std::uint32_t failures) {
-  // The callback keeps the place. If the request fails, it can ask for the same page again.
+  // Copy the place: the callback needs the original to ask for the page again after a failure.
   Place place = places.back();
   scan_(std::move(place.range), std::move(place.cursor),
         [this, left = std::move(places), failures](Result<client::ScanPage> page) mutable {

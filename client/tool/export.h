@@ -55,7 +55,7 @@ class BucketReader {
     client::Range range;
     client::Cursor cursor;
   };
-  /// Reads what is left of one partition. It begins with the last place.
+  /// Reads what is left of one partition, beginning with the last element of `places`.
   void ask(std::vector<Place> places, std::uint32_t failures);
   void on_page(std::vector<Place>& places, client::ScanPage page);
 

@@ -31,8 +31,8 @@ namespace coterie::tool {
 /// Returns what `add`, `watch` and a put with a condition print with --json:
 /// {"bucket","key","found","revision","value","expires_ms"}.
 [[nodiscard]] std::string to_json(const client::Key& key, const client::Found& now);
-/// Returns an error about a condition that did not hold. Its member "now" shows the present state
-/// of the key.
+/// Returns the error for a condition that did not hold, as JSON. The JSON field "now" shows the
+/// key's current state.
 [[nodiscard]] std::string to_json(const Error& error, const client::Key& key,
                                   const client::Found& now);
 

@@ -47,8 +47,8 @@ Exit run(const Arguments& arguments) {
 
 int main(int argc, char** argv) {
   coterie::occupy_standard_streams();
-  // SIGPIPE would end the program. Without it, sockets and standard output report an error, which
-  // finish_output() handles.
+  // Ignore SIGPIPE, which would end the program. Sockets and standard output then report an error
+  // instead, which finish_output() handles.
   std::signal(SIGPIPE, SIG_IGN);
   const auto parsed = coterie::tool::parse_arguments(argc, argv);
   if (const int* code = std::get_if<int>(&parsed)) return *code;

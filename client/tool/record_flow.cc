@@ -139,8 +139,8 @@ void RecordFlow::end(Job& job) {
     if (queue->second.empty()) {
       queues_.erase(queue);
     } else {
-      // step() starts the next record with this key. If it were started here and ended at once, it
-      // would start its successor in the same way. The calls would nest deeper with each record.
+      // Leave the next record with this key to step(). Starting it here could recurse deeply,
+      // because a record that ends at once would start its successor in the same way.
       later_.emplace(parts_.clock.now(), queue->second.front());
     }
   }

@@ -22,8 +22,8 @@ namespace coterie::tool {
 /// Counts the records of an import or a comparison by their results.
 struct Tally {
   std::uint64_t read = 0;  // records taken from the source
-  // import: records that were written; compare: records with the same value in the source and in
-  // the cluster
+  // For `import`, the records that were written. For `compare`, the records that have the same
+  // value in the source and in the cluster.
   std::uint64_t good = 0;
   std::uint64_t failed = 0;
   std::uint64_t unknown = 0;  // writes that may or may not have been executed
@@ -47,8 +47,9 @@ struct Tally {
   }
 };
 
-/// Takes records from a source and works on many of them at the same time. Import and Compare share
-/// this class. The command calls step() and polls the client until is_done() returns true.
+/// Takes records from a source and works on many of them at the same time. The classes `Import` and
+/// `Compare` both use it. The command calls step() and polls the client until is_done() returns
+/// true.
 class RecordFlow {
  public:
   struct Job {
@@ -66,10 +67,11 @@ class RecordFlow {
   };
   struct Options {
     std::size_t in_flight = 128;
-    /// If an error may be temporary, the record is tried again for at most this long. The whole
-    /// flow stops if no record has succeeded for this long, or if `in_flight` records have failed
-    /// in spite of such tries. Without this rule, each further record would wait this long while
-    /// the cluster is down.
+    /// How long a record is tried again after errors that may be temporary.
+    ///
+    /// While the cluster is down, every record would wait this long. So the whole flow stops if:
+    /// - no record has succeeded for this long, or
+    /// - `in_flight` records have failed in spite of their retries.
     Duration retry_for = std::chrono::seconds(60);
     /// If true, records with the same key are processed one after another, in the order of the
     /// source.

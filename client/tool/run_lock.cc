@@ -135,7 +135,8 @@ Outcome guard(GuardedProgram& program, const client::Lock& lock,
   }
 }
 
-/// Waits for the lock even while no node can be reached, which may be why the leadership was lost.
+/// Waits for the lock again. It keeps trying while no node can be reached, because such an outage
+/// may be what ended the leadership.
 Result<client::Lock> campaign_again(client::LockOptions options) {
   const SystemClock clock;
   for (;;) {

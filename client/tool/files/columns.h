@@ -10,7 +10,7 @@
 
 namespace coterie::tool {
 
-/// Makes records from the rows of a table.
+/// Makes records from the rows of a CSV or TSV file.
 class Columns {
  public:
   /// Makes an object for a file without rows.

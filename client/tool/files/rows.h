@@ -9,7 +9,7 @@
 
 namespace coterie::tool {
 
-/// A row of a table. It takes several lines if a field in quotation marks contains line ends.
+/// A row of a CSV or TSV file. It spans several lines if a quoted field contains line ends.
 struct Row {
   std::uint64_t line = 0;
   std::vector<Bytes> fields;
@@ -17,7 +17,7 @@ struct Row {
   std::string problem;
 };
 
-/// Reads the rows of a table. Empty rows are left out.
+/// Reads the rows of a CSV or TSV file. Empty rows are left out.
 class Rows {
  public:
   virtual ~Rows() = default;

@@ -6,7 +6,8 @@
 
 namespace coterie::tool {
 
-/// The greatest length of a record in a file. JSON may write a single byte with six characters.
+/// The greatest length of a record in a file. It allows for JSON, which may need six characters for
+/// one byte.
 inline constexpr std::size_t record_text_most =
     6 * (limits::value_bytes_most + limits::key_bytes) + 1024;
 

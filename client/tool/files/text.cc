@@ -132,9 +132,8 @@ Result<std::string_view> Text::convert() {
   char* to = converted_.data();
   std::size_t space = converted_.size();
   while (space == converted_.size()) {
-    // Read only a quarter of a piece at once, because the result may be longer than the input: one
-    // byte of a code page takes up to three bytes in UTF-8, and two bytes of UTF-16 take up to
-    // three.
+    // Read only a quarter of a piece, because conversion to UTF-8 may make the text longer. One
+    // byte of a code page, or two bytes of UTF-16, can become three bytes.
     auto got = source_.read(std::span(raw_).subspan(raw_size_, piece_bytes / 4));
     if (!got) return std::unexpected(got.error());
     char* from = raw_.data();

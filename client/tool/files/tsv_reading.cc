@@ -21,8 +21,7 @@ struct Place {
   std::string text;
 };
 
-/// Lists things that can be read in two ways. Each member is the first field in which such a thing
-/// was found.
+/// For each kind of ambiguous text: the first field of the file that contains it.
 struct Findings {
   bool has_windows_ends = false;
   std::optional<Place> lone_return;
@@ -46,9 +45,8 @@ void look(std::optional<Place>& found, const Lines::Line& line, const Test& test
   }
 }
 
-/// Returns true if the field begins with a quotation mark, and this field or a later one ends with
-/// a quotation mark. A field in quotation marks may contain tabs, so it can look like several
-/// fields.
+/// Returns true if the field opens a quotation that ends in this field or a following one.
+/// Following fields count because quoted text may contain tabs.
 bool begins_quoted(std::string_view field, std::string_view rest) {
   return field.starts_with('"') && rest.size() > 1 &&
          (rest.ends_with('"') || rest.find("\"\t", 1) != std::string_view::npos);
