@@ -8,9 +8,9 @@
 
 namespace coterie::bench {
 
-/// A timer for the operations of an open loop. They may be due at any microsecond, but the event
-/// loop's own timers count whole milliseconds. Destroy this object before its event loop, and never
-/// from within its callback.
+/// A timer for the operations of an open loop, which may be due at any microsecond. The event
+/// loop's own timers are too coarse: they count whole milliseconds. Destroy this object before its
+/// event loop, and never from within its callback.
 class ArrivalTimer {
  public:
   ArrivalTimer(UvLoop& loop, std::move_only_function<void()> callback);

@@ -16,7 +16,7 @@
 namespace coterie::bench {
 
 struct CompareSettings {
-  /// The load that every system gets: connections, records, value sizes and times.
+  /// The workload that every system gets: connections, records, value sizes and durations.
   Settings load;
   std::string systems = "all";
   std::size_t rounds = 3;

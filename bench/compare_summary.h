@@ -19,9 +19,8 @@ struct Spread {
 /// value.
 [[nodiscard]] Spread spread_of(std::vector<double> figures);
 
-/// The results of one system for one kind of work. They come from the rounds in which the machine
-/// was quiet. If it never was, they come from all rounds. The counts and `bench_busy` always come
-/// from all rounds.
+/// One system's results for one kind of work. Only rounds with a quiet machine are used, or all
+/// rounds if none was quiet. The counts and `bench_busy` always cover all rounds.
 struct SummaryRow {
   std::string system;
   Work work = Work::write;

@@ -52,7 +52,8 @@ class CoterieSession final : public Session {
 
   void write(const Flight& flight, const client::Context& context) {
     if (is_adding_) return add(flight);
-    // In a linearizable bucket a context is a condition, so concurrent puts would fail.
+    // Puts in a linearizable bucket get no context. It would act as a condition there, and
+    // concurrent puts would fail.
     core_.write(client::Write::put(space_.key(flight.operation.record), listener_.next_value(),
                                    is_linearizable_ ? client::Context{} : context),
                 {.w = w_}, [this, flight](const Result<client::PutResult>& result) {

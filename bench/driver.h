@@ -43,16 +43,14 @@ struct PhaseTally {
   /// Operations that were answered during the measured time. Reads of the kind `resolve` do not
   /// count.
   std::uint64_t answered_in_window = 0;
-  /// Operations of an open loop that were not sent, because too many others were in progress,
-  /// because the operation was late by more than Phase::late_most, or because its session had
-  /// ended.
+  /// The number of operations that an open loop did not send. The possible reasons are a full
+  /// Phase::backlog, a delay above Phase::late_most, and a session that has ended.
   std::uint64_t unsent = 0;
   std::size_t backlog_most = 0;
   /// The longest time that an operation took from its real beginning to its answer or failure.
   Duration longest_call{};
-  /// The longest turn of the event loop since the driver was made. The thread notices an answer
-  /// only when the turn ends. So an operation may seem to take longer than it did, by up to this
-  /// time.
+  /// The longest turn of the event loop since the driver was made. Measured latencies may be too
+  /// high by up to this time, because the thread notices an answer only when a turn ends.
   Duration longest_turn{};
   /// The longest time between two counted answers of one driver.
   Duration longest_pause{};

@@ -32,8 +32,8 @@ class KeySpace {
   /// Call this when an insert has ended, even if it failed. Otherwise readable() would never get
   /// past this record.
   void on_inserted(std::uint64_t record);
-  /// Returns the greatest number N for which the records 0 to N - 1 can be read, because each of
-  /// them was loaded or its insert has ended.
+  /// Returns how many records can be read, counted from record 0 without a gap. A record can be
+  /// read once it was loaded or its insert has ended.
   [[nodiscard]] std::uint64_t readable() const { return readable_.load(); }
 
   /// Returns the newest known context of the record, or an empty context if none is known. Contexts

@@ -75,7 +75,7 @@ bool Disturbance::is_quiet() const {
 
 Disturbance disturbance(const CpuTimes& spent, double ours_seconds, double seconds) {
   Disturbance out;
-  // Both times are rounded to the kernel's clock ticks, so their difference can be slightly below
+  // CPU times are rounded to the kernel's clock ticks, so the difference can be slightly below
   // zero.
   if (seconds > 0) out.others_cores = std::max(0.0, (spent.running - ours_seconds) / seconds);
   if (spent.all > 0) out.stolen_share = std::max(0.0, spent.stolen / spent.all);

@@ -39,9 +39,9 @@ struct Disturbance {
   [[nodiscard]] bool is_quiet() const;
 };
 
-/// Computes how much other programs disturbed a measurement that took `seconds`. `spent` is the CPU
-/// time of the whole machine in this time, and `ours_seconds` is the part that the servers and the
-/// bench used.
+/// Computes how much other programs disturbed a measurement that took `seconds`. `spent` is the
+/// whole machine's CPU time during the measurement. The servers and the bench used `ours_seconds`
+/// of it.
 [[nodiscard]] Disturbance disturbance(const CpuTimes& spent, double ours_seconds, double seconds);
 
 }  // namespace coterie::bench

@@ -44,8 +44,8 @@ struct Bar {
   std::string name;
   std::size_t color = 0;
   double value = 0;
-  /// If the bar stands for several rounds, these are their lowest and highest value, and `value` is
-  /// the median.
+  /// The lowest and highest result, if the bar stands for several rounds. `value` is then the
+  /// median.
   double least = 0;
   double most = 0;
   bool is_doubtful = false;

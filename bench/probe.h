@@ -10,8 +10,8 @@
 
 namespace coterie::bench {
 
-/// The result of a probe. Probes measure how fast the machine could be at best, without a database.
-/// The results of a cluster are compared with them.
+/// The result of a probe. A probe measures the machine's speed without a database, as an upper
+/// bound for a cluster's results.
 struct ProbeResult {
   std::uint64_t operations = 0;
   double seconds = 0;

@@ -129,9 +129,9 @@ struct Node {
 
   Ends ends;
   std::vector<std::size_t> links;  // connections to the nodes that it asks
-  // A node ignores votes that arrive after it has answered the client. To notice them, it remembers
-  // the last answered request for each place in the pipeline of each client's connection. An entry
-  // is the number of that request plus one, or 0 if there was none.
+  // Lets the node ignore votes for requests that it has already answered. There is one entry per
+  // client connection and pipeline position. It holds the last answered request number plus one, or
+  // 0 if none was answered.
   std::vector<std::uint64_t> answered;
   double cpu_seconds = 0;
 

@@ -23,9 +23,9 @@ struct ProcessUsage {
   void add(const ProcessUsage& other);
 };
 
-/// The contents of three files in /proc/PID. Each member has the name of its file. The file `io` of
-/// another user's process cannot be read. `io` is then empty and counts as 0. parse_usage() returns
-/// an error if `stat` does not have the form of that file.
+/// The contents of three files in /proc/PID; each field is named after its file. `io` is empty for
+/// another user's process, and its counters then count as 0. parse_usage() returns an error if
+/// `stat` is malformed.
 struct UsageTexts {
   std::string_view stat;
   std::string_view status;

@@ -42,7 +42,7 @@ using MakeProtocol = std::function<std::unique_ptr<Protocol>()>;
 
 /// The protocol of Redis: GET and SET. hiredis writes and parses it.
 [[nodiscard]] std::unique_ptr<Protocol> resp_protocol();
-/// The same, but WAIT follows each SET. So a write is answered when one replica has it.
+/// Like resp_protocol(), but WAIT follows each SET. So a write is answered when one replica has it.
 [[nodiscard]] std::unique_ptr<Protocol> waiting_resp_protocol();
 /// The protocol of memcached: its meta commands mg and ms.
 [[nodiscard]] std::unique_ptr<Protocol> memcache_protocol();

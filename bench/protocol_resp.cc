@@ -84,7 +84,7 @@ class WaitingRespProtocol final : public Protocol {
 
  private:
   RespProtocol plain_;
-  std::deque<int> replies_due_;  // one entry for each request without an answer
+  std::deque<int> replies_due_;  // for each unanswered request: how many replies are missing
   Answer answer_;
 };
 

@@ -32,7 +32,7 @@ struct Second {
 
 struct PhaseReport {
   PhaseTally total;
-  /// The length of the measured time, which begins after the warm-up.
+  /// How long the measurement lasted, without the warm-up.
   double seconds = 0;
   std::vector<Second> each_second;
   /// What the server processes used in the measured time. For memory, this is the amount at the

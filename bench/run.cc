@@ -24,8 +24,8 @@ double seconds(Duration duration) {
   return std::chrono::duration<double>(duration).count();
 }
 
-/// What the servers, the bench and the whole machine had used until the time `at`. The difference
-/// between two samples is what they used between them.
+/// The resources that the servers, the bench and the whole machine had used by the time `at`.
+/// Subtract two samples to get the usage in an interval.
 struct Sample {
   ProcessUsage servers;
   ProcessUsage bench;
@@ -191,8 +191,8 @@ class Bench {
     return report;
   }
 
-  /// Waits until all drivers have ended, and reports each second. Also measures what the servers
-  /// use between `from` and `end`, or until the drivers have ended, if that is earlier.
+  /// Waits until all drivers have ended, and reports each second. Also measures the servers'
+  /// resource usage from `from` to `end`. This measurement stops early if the drivers end first.
   Result<void> watch(const std::atomic<std::size_t>& working, Instant from, Instant end,
                      PhaseReport& report) {
     const Instant begun = clock_.now();

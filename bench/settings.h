@@ -42,8 +42,8 @@ struct Settings {
   std::optional<double> rate;
   Arrivals::Process process = Arrivals::Process::poisson;
   std::size_t backlog = backlog_default;
-  /// The highest number of unanswered requests that one client may have. 0 stands for a limit that
-  /// the run does not reach.
+  /// How many unanswered requests one client may have. If 0, the limit is set so high that the run
+  /// never reaches it.
   std::size_t in_flight = 0;
 
   bool is_loading = false;

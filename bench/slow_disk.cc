@@ -1,6 +1,6 @@
-// A library that makes a disk seem slow. coterie-node is started with this library in LD_PRELOAD.
-// Every write to a file then takes COTERIE_SLOW_MS milliseconds longer, as long as the file exists
-// that COTERIE_SLOW_WHILE names. Writes to LMDB's files are not delayed.
+// A library that makes a disk seem slow. Start coterie-node with it in LD_PRELOAD.
+// COTERIE_SLOW_WHILE names a file. While that file exists, every file write takes COTERIE_SLOW_MS
+// milliseconds longer. Writes to LMDB's files are not delayed.
 
 #include <dlfcn.h>
 #include <sys/types.h>

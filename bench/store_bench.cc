@@ -57,7 +57,7 @@ double cpu_seconds(int whose = RUSAGE_SELF) {
   return of(usage.ru_utime) + of(usage.ru_stime);
 }
 
-/// Measures how long the commits of a table take.
+/// Wraps a `Table` and measures how long its commits take.
 class TimedTable final : public Table {
  public:
   TimedTable(Table& table, const Clock& clock) : table_(table), clock_(clock) {}
@@ -122,8 +122,8 @@ class Bench {
     return {};
   }
 
-  /// Writes every record once, waits until all of them are in the table, and then writes `puts`
-  /// random records again.
+  /// Writes every record once, waits until all of them are in LMDB, and then writes `puts` random
+  /// records again.
   Result<void> run_rewrite(std::uint64_t puts) {
     if (auto opened = open(); !opened) return opened;
     for (std::uint64_t next = 0; next < records_; next += chunk) {
@@ -347,7 +347,7 @@ class Bench {
                 100.0 * static_cast<double>(found) / static_cast<double>(wanted.size()));
   }
 
-  /// Waits until all records are in the table.
+  /// Waits until checkpoints have moved all records into LMDB.
   void settle() {
     const auto until = loop_.clock().now() + 60s;
     while (store_->status().overlay_records > 0 && loop_.clock().now() < until) loop_.turn(10ms);

@@ -17,7 +17,7 @@ struct SweepSettings {
   Settings load;
   /// The system to start. If it is empty, the cluster at the seeds is measured.
   std::string system;
-  /// The open loops run at these parts of the highest rate.
+  /// The rates of the open loops, as fractions of the highest rate.
   std::vector<double> shares{0.25, 0.5, 0.75, 0.9};
   std::string directory;
   std::string node;
@@ -32,7 +32,7 @@ struct RampStep {
   PhaseReport phase;
 };
 
-/// The result of an open loop whose rate is a part of the highest rate.
+/// The result of an open loop that runs at a fraction of the highest rate.
 struct LoadStep {
   double share = 0;
   double rate = 0;  // the rate at which operations were due
@@ -55,8 +55,8 @@ struct Sweep {
 /// rate.
 [[nodiscard]] bool is_rising(const std::vector<double>& rates);
 
-/// Loads the records and finds the highest rate, with closed loops that have more and more
-/// operations in progress. Then runs open loops at parts of that rate to measure latency. Blocks.
+/// Loads the records, and finds the highest rate by running closed loops with growing pipelines.
+/// Then measures latency with open loops at fractions of that rate. Blocks until it is done.
 /// Returns the errors of run(), and an error if the system is unknown or not installed.
 [[nodiscard]] Result<Sweep> sweep(const SweepSettings& settings,
                                   const std::function<void(const std::string&)>& on_step,

@@ -49,9 +49,8 @@ struct System {
 
 /// Returns all systems, in the order in which tables list them.
 [[nodiscard]] const std::vector<System>& all_systems();
-/// Returns the systems whose names are in a list, separated by commas. "redis-aof" and "coterie"
-/// are the names of two systems each, and "all" means all systems. Returns an error if a name is
-/// unknown.
+/// Returns the systems in a comma-separated list of names. "redis-aof" and "coterie" each select
+/// two systems, and "all" selects every system. Returns an error if a name is unknown.
 [[nodiscard]] Result<std::vector<System>> systems_named(std::string_view names);
 /// Returns why the system cannot be started on this machine, and what to do about it. Returns an
 /// empty string if it can be started.

@@ -16,8 +16,8 @@ struct WireTarget {
   /// The IPv4 addresses of the servers.
   std::vector<Address> servers;
   MakeProtocol make_protocol;
-  /// Returns the index of the server that has a key. If this function is empty, each session asks
-  /// only one server: the session with the number i asks server i modulo the number of servers.
+  /// Returns the index of the server that has a key. If no function is set, session i sends all its
+  /// requests to server i % servers.size().
   std::function<std::size_t(std::string_view key)> route;
   std::chrono::milliseconds deadline{5000};
 };
