@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// A timer for the earliest of several times. Each call of set() names a time. At the earliest of
-/// them, the alarm calls `ring` once and forgets the others. Used by one thread.
+/// A timer that keeps only the earliest deadline passed to set(). At that deadline, it calls `ring`
+/// once. Used by one thread.
 class Alarm {
  public:
   Alarm(const Clock& clock, Timers& timers, std::function<void()> ring)

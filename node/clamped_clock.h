@@ -8,9 +8,8 @@
 
 namespace coterie {
 
-/// The clock by which a shard makes timestamps and lets values expire. It shows the time of the
-/// machine's wall clock if that is within the bounds in RingView::clock, and otherwise the nearest
-/// bound. Used by one thread.
+/// The clock that a shard uses for timestamps and expiry. It shows the machine's wall clock,
+/// clamped to the bounds in RingView::clock. Used by one thread.
 class ClampedClock final : public Clock {
  public:
   explicit ClampedClock(const Clock& own) : own_(own) {}

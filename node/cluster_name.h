@@ -7,9 +7,9 @@
 
 namespace coterie {
 
-/// Stores the name of this node's cluster in its data directory. If the node `belongs` to a
-/// cluster, the name must not change, because other nodes would not accept this node under another
-/// name. Errors: refused (`name` is not the stored one), io.
+/// Stores the name of this node's cluster in its data directory. `belongs` says whether the node is
+/// a member already. A member must keep the stored name, because other nodes would refuse it
+/// otherwise. Errors: refused (`name` is not the stored one), io.
 [[nodiscard]] Result<void> keep_cluster_name(FileSystem& files, const std::string& name,
                                              bool belongs);
 

@@ -7,8 +7,8 @@
 #include "ring/epoch.h"
 
 /// These functions deal with settings that are the same for the whole cluster: the number of
-/// replicas, the partitions and the buckets. In a node's configuration file, they only say what a
-/// new cluster begins with.
+/// replicas, the partitions and the buckets. Their values in a configuration file are used only to
+/// create a new cluster.
 namespace coterie {
 
 /// Returns `config` with the values that these settings have in `epoch`.

@@ -47,7 +47,8 @@ struct Config {
   struct Redis {
     std::optional<Address> listen;
     std::vector<std::string> databases = {"redis"};  // the bucket of each database number
-    std::vector<std::string> atomic;                 // the buckets that are one partition key
+    // The buckets in which all keys share one partition key.
+    std::vector<std::string> atomic;
   } redis;
   struct Admin {
     // Further host names that a request to the admin door may use, such as "node1.example.org" or
@@ -115,9 +116,8 @@ struct Announced {
 
 [[nodiscard]] transfer::AntiEntropyOptions options_of(const Config::AntiEntropy& config);
 
-/// The checks of a configuration call these functions to learn about this machine. If they are not
-/// set, the checks assume that no host name has an address and that the node is not a member of a
-/// cluster.
+/// Functions that tell the configuration checks about this machine. Without `look_up`, no host name
+/// has an address. Without `is_member`, the node does not count as a member of a cluster.
 struct Surroundings {
   /// Returns the IP addresses of a host name.
   std::function<Result<std::vector<Address>>(const Address&)> look_up = {};

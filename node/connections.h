@@ -18,7 +18,7 @@ class Connections {
   struct Connection {
     wire::Role role = wire::Role::client;
     NodeId node;                 // the node at the other end; zero for clients
-    std::uint64_t features = 0;  // what the other end understands (base/wire/feature_bits.h)
+    std::uint64_t features = 0;  // the feature bits of the other end (base/wire/feature_bits.h)
     coordinator::Admission::Connection load;
   };
 
@@ -33,8 +33,8 @@ class Connections {
   /// Sends a frame. If the connection's queue is full, the connection is closed. The other side
   /// then sees that it has ended, and does not wait for an answer in vain.
   void send(ConnectionId connection, Bytes frame);
-  /// Tells all clients and nodes that are connected to this shard, or connect later, to ask another
-  /// node.
+  /// Tells clients and nodes to send their requests to another node. Those that connect after this
+  /// call are told, too.
   void say_goodbye();
 
   [[nodiscard]] std::size_t size() const { return all_.size(); }

@@ -11,8 +11,8 @@
 #include "node/replica/mint.h"
 #include "storage/store.h"
 
-// The types and functions in this file are used for the answers of all copies on this node: those
-// that it owns (LocalCopies) and those that it keeps as a fallback (FallbackCopies).
+// The answers that this node's copies give. The classes LocalCopies and FallbackCopies share these
+// types and functions.
 
 namespace coterie {
 

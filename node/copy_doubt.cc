@@ -41,8 +41,8 @@ bool CopyDoubt::has_ended(PartitionId partition) const {
 
 Result<void> CopyDoubt::end(replica::PartitionCopy& copy) {
   if (power_loss_ == 0) return {};
-  // This write need not be synced. If a loss of power takes it, that loss puts the copy in doubt
-  // again anyway.
+  // This write need not be synced: a power loss that destroys it puts the copy in doubt again
+  // anyway.
   Write write{
       .space = Space::meta, .key = doubt_key(copy.partition()), .value = doubt_value(power_loss_)};
   const auto noted = store_.append(std::span(&write, 1));

@@ -10,14 +10,14 @@
 
 namespace coterie {
 
-/// Decides which copies are in doubt. After a loss of power, a copy may lack writes that it had
+/// Decides which copies are in doubt. After a power loss, a copy may lack writes that it had
 /// acknowledged in buckets with `interval` durability. The doubt ends when the copy has been
-/// compared with the other owners' copies. This is stored, so that the copy is not in doubt again
-/// after the next start. Used by one thread.
+/// compared with the other owners' copies. The end of the doubt is stored, so that a restart does
+/// not bring the doubt back. Used by one thread.
 class CopyDoubt {
  public:
-  /// `power_loss` is a number that names the last loss of power that may have taken data, or 0 if
-  /// there was none (node/run_note.h).
+  /// `power_loss` is the id of the last power loss that may have destroyed writes, or 0 if there
+  /// was none (node/run_note.h).
   CopyDoubt(Store& store, std::uint64_t power_loss) : store_(store), power_loss_(power_loss) {}
 
   /// Returns true if copies can be in doubt. That needs a loss of power, several owners for each

@@ -17,7 +17,8 @@ RestsOn rests_on(const replica::PartitionCopy& copy, LogPosition position) {
   return {.position = position, .generation = copy.generation(), .purged = copy.purged()};
 }
 
-/// A register that holds only a promise is untidy too, because no purge erases it.
+/// Returns true if the register needs cleaning by a round of votes. That includes a register with
+/// only a promise, because no purge erases it.
 bool is_untidy(const Register& value, WallTime now) {
   const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
   return !is_page(value) && (value.accepted.is_none() || needs_tidying(value, now_ms));

@@ -31,7 +31,8 @@ class CopyPurges {
   struct Listed {
     transfer::PurgeListing listing;
     RestsOn rests;
-    /// The keys of registers that hold something which only a round of votes can remove.
+    /// The keys of registers that need cleaning by a round of votes, because a purge cannot clean
+    /// them.
     std::vector<Bytes> untidy;
   };
   /// Lists records that may be purged. Damaged records are left out, because their content is

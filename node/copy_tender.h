@@ -7,9 +7,9 @@
 
 namespace coterie {
 
-/// Calls HeldCopies::tend(), which erases old records after changes of owners. It erases one batch
-/// at a time, and pauses while clients wait. Used by one thread. All arguments must outlive this
-/// object.
+/// Calls HeldCopies::tend() repeatedly to erase old records after changes of owners. Each call
+/// erases one batch. The calls pause while clients wait. Used by one thread. All arguments must
+/// outlive this object.
 class CopyTender {
  public:
   CopyTender(Timers& timers, HeldCopies& copies, std::function<bool()> should_yield);

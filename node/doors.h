@@ -16,9 +16,9 @@
 
 namespace coterie {
 
-/// The addresses at which a node listens, except the admin port. On each new connection, the two
-/// sides first exchange a hello. Then the connection is handed to Control or to a shard. Used by
-/// the control loop.
+/// Listens at all doors of a node except the admin door. On each new connection, the two sides
+/// first exchange a hello. Then the connection is handed to the Control object or to a shard. Used
+/// by the control loop.
 class Doors {
  public:
   /// All of these must outlive this object.
@@ -44,7 +44,7 @@ class Doors {
   /// Counts the open file descriptors on another thread, and warns if they run short. descriptors()
   /// returns the new numbers a little later.
   void look_at_descriptors();
-  /// Returns the numbers of file descriptors when they were last counted.
+  /// Returns the result of the last count of file descriptors.
   [[nodiscard]] const DescriptorUse& descriptors() const { return descriptors_in_use_; }
 
  private:

@@ -12,10 +12,11 @@
 
 namespace coterie {
 
-/// Holds back answers and votes until the data that they depend on is durable. The answers go to
-/// other nodes, and the votes of this node's own copies go to its coordinator. For each of them,
-/// the caller names a position in the log, and says whether "durable" means written or synced. Used
-/// by one thread.
+/// Holds back answers and votes until the data that they depend on is durable. Answers go to other
+/// nodes; votes go to this node's own coordinator.
+///
+/// With each answer or vote, the caller passes a log position and a Durability. The Durability says
+/// whether that position must be synced or only written. Used by one thread.
 class DurableGate {
  public:
   using SendFrame = std::function<void(ConnectionId, Bytes)>;

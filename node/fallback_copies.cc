@@ -64,10 +64,9 @@ Result<replica::PartitionCopy*> FallbackCopies::find(const wire::ReplicaScope& s
   if (at == copies_.end()) {
     const auto stored = load_purge_state(store_, partition);
     if (!stored) return std::unexpected(stored.error());
-    // If this node was an owner before, `stored` is the purge state of its old copy. Its
-    // `generation` may be higher than that of the present owners. If the owners heard of that
-    // number, they would conclude that their own copies were restored from an old state. So use
-    // `purged`, the generation of the last purge that was applied.
+    // Start from `stored->purged`, not from `stored->generation`. If this node was an owner before,
+    // its stored generation may be higher than that of the present owners. On hearing that number,
+    // they would conclude that their own copies were restored from an old state.
     const Generation raised = stored->purged;
     const ActorId actor{random_.next()};
     at = copies_.try_emplace(partition, partition, actor, epoch_->configuration(partition), raised)

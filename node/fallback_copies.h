@@ -21,11 +21,10 @@ namespace coterie {
 /// bucket cannot be reached, it keeps their writes as hints. It also answers reads from these
 /// hints. LocalCopies serves the partitions that this node owns. Used by one thread.
 ///
-/// If no owner can be reached, a fallback also mints dots. It has one actor for each partition.
-/// This actor may mint for a key again only if the local record contains all dots that it has
-/// minted for the key before. On a fallback, the local record is made of hints, and hints are
-/// erased when the owners have them. So the partition gets a new actor whenever one of its hints is
-/// erased.
+/// If no owner can be reached, a fallback also mints dots, with one actor for each partition. An
+/// actor may mint for a key only if the local record contains all its earlier dots for that key. A
+/// fallback's record consists of hints, so erasing a delivered hint can break this rule. Therefore
+/// the partition gets a new actor whenever one of its hints is erased.
 ///
 /// A purge round asks every member of the cluster, not only the owners. A member without hints of
 /// the partition raises its generation durably. From then on, it refuses records that were read
@@ -61,9 +60,11 @@ class FallbackCopies final : public coordinator::LocalReplica {
                                                     coordinator::Tag tag) override;
   void heard_of_purge(PartitionId partition, Generation purged) override;
 
-  // The next functions serve the coordinators of other nodes. Errors besides those of
-  // replica::check_scope(): refused (the bucket is strict), hints_full, those of the store, and
-  // unsure until the hints of an earlier run have been counted.
+  // The next functions serve the coordinators of other nodes. Errors:
+  // - those of replica::check_scope() and of the store
+  // - refused: the bucket is strict
+  // - hints_full
+  // - unsure: the hints of an earlier run have not been counted yet
   [[nodiscard]] Result<RestsOn> write(const wire::ReplicaWrite& message, WallTime now);
   [[nodiscard]] Result<CopyRead> read(const wire::ReplicaRead& message);
   [[nodiscard]] Result<CopyPage> scan(const wire::ReplicaScan& message);
@@ -74,8 +75,8 @@ class FallbackCopies final : public coordinator::LocalReplica {
  private:
   [[nodiscard]] Result<replica::PartitionCopy*> find(const wire::ReplicaScope& scope,
                                                      replica::Use use);
-  /// Returns `unavailable` if this node is leaving the cluster. Then it must not accept writes for
-  /// other nodes, because they would be lost with it.
+  /// Returns `unavailable` if this node is leaving the cluster. A leaving node must not accept
+  /// writes for other nodes, because these writes would be lost when it is gone.
   [[nodiscard]] Result<void> check_staying() const;
   void redraw(PartitionId partition);
 

@@ -9,17 +9,17 @@
 namespace coterie {
 namespace {
 
-/// Returns the id for a request that is passed on. An id contains the number of a slot. Requests
-/// that are passed on use the last slot, which the coordinator never gives to its own operations.
-/// So the replies to both can arrive on one connection.
+/// Returns the id for a request that is passed on. Replies to these requests and to the
+/// coordinator's share a connection, so their ids must differ. Each id contains a slot number, and
+/// this function uses the last slot, which the coordinator never uses.
 std::uint64_t forward_id(std::uint64_t serial) {
   using Tags = coordinator::Slab<int>;
   const std::uint64_t last_slot = (1ULL << Tags::slot_bits) - 1;
   return (serial << (Tags::slot_bits + Tags::detail_bits)) | (last_slot << Tags::detail_bits);
 }
 
-/// A put is remembered for this time after its deadline. The client itself waits a little longer
-/// than the deadline in its request says, so it may still repeat the put.
+/// How long a put is remembered after its deadline. A client waits a little beyond the deadline, so
+/// it may still repeat the put then.
 constexpr Duration tries_end_after = std::chrono::seconds(1);
 
 /// Returns true if another owner may accept a request that was refused with this error. If an owner
@@ -170,7 +170,7 @@ void Forwards::forget_old() {
   const Instant now = clock_.now();
   while (!puts_by_end_.empty() && puts_by_end_.front().first <= now) {
     const auto found = puts_.find(puts_by_end_.front().second);
-    // If the put was tried again, a later entry of this queue removes it.
+    // A repeated put has a new expiry time and another entry in this queue, so it stays for now.
     if (found != puts_.end() && found->second.until <= now) puts_.erase(found);
     puts_by_end_.pop_front();
   }

@@ -59,7 +59,7 @@ class Forwards {
     coordinator::ClientHandle client;
     PeerLinks::Target owner;
     bool is_put = false;
-    bool may_change = false;  // a put, or a call that may change something
+    bool may_change = false;  // true for a put, or a call that may change data
     TimerId timer;
     // The members from here on are used only for puts.
     RequestId request;

@@ -5,8 +5,7 @@
 namespace coterie {
 namespace {
 
-/// A shard counts as busy if it serves more than one in 16 of the requests that it may serve at the
-/// same time.
+/// A shard counts as busy if its requests in progress reach 1/16 of the limit.
 constexpr std::size_t busy_part = 16;
 
 }  // namespace

@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// Gives Handoff access to a shard's copies and to its calls to other nodes. Handoff sends owners
-/// the writes that they missed.
+/// The port through which transfer::Handoff reads this shard's copies and calls other nodes, to
+/// send owners the writes that they missed.
 class HandoffPerformer final : public transfer::HandoffPort {
  public:
   struct Parts {

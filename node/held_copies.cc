@@ -171,8 +171,8 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
   fences_.set(partition, next);
   if (copy->state() != replica::CopyState::unsure) copy->set_state(sound_state(partition));
   if (!next.is_filling) began_empty_.erase(partition);
-  // Call the handler first, because the node forgets that it gained this copy when the fence is
-  // stored. The first configuration needs no fence, because there is no older one to refuse.
+  // Call the handler before storing the fence: the new fence no longer says that the copy was
+  // gained. Configuration 1 needs no stored fence, because there is no older one to refuse.
   if (known.gained_in != 0 && change == nullptr && on_gained_) on_gained_(partition);
   const bool is_news = known != next && next.configuration > ConfigurationNumber{1};
   if (is_news) fences_.store(partition);
@@ -207,8 +207,8 @@ void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
   const bool is_cut_over = change.stage == Stage::cut_over;
   fence.is_filling = !is_cut_over;
   began_empty_.insert(partition);
-  // The cut-over happens only when this copy is complete. So the copy was complete, and has been
-  // lost since.
+  // A cut-over needs a complete copy here. So if it has happened, this node had the copy and has
+  // lost it.
   if (is_cut_over) {
     ++counters_.destroyed_copies;
     purges_.set_destroyed(partition);
@@ -217,7 +217,7 @@ void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
   }
   purges_.begin_emptying(copy);
   copy.set_state(replica::CopyState::unsure);
-  // A loss of power cannot have taken data from a copy that begins only now.
+  // A new copy cannot have lost data in an earlier power loss.
   (void)doubt_.end(copy);
   if (!is_cut_over) {
     (void)empty_to_fill(copy);

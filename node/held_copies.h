@@ -38,8 +38,8 @@ class HeldCopies {
     std::uint64_t dropped_copies = 0;
   };
 
-  /// `power_loss` is a number that names the last loss of power that may have taken data, or 0 if
-  /// there was none (see CopyDoubt).
+  /// `power_loss` is the id of the last power loss that may have destroyed writes, or 0 if there
+  /// was none (see CopyDoubt).
   HeldCopies(Store& store, DurableGate& gate, Random random, std::uint64_t power_loss = 0);
   HeldCopies(const HeldCopies&) = delete;
   HeldCopies& operator=(const HeldCopies&) = delete;
@@ -77,9 +77,9 @@ class HeldCopies {
   /// VotePauses).
   [[nodiscard]] Result<replica::PartitionCopy*> find_voter(const wire::ReplicaScope& scope,
                                                            replica::Use use);
-  /// Returns the copy of the partition that `scope` names, if it refuses a write only because it
-  /// may lack data. Such a copy stores the record, but the write does not count towards the quorum.
-  /// Returns null in all other cases.
+  /// Returns the copy of the partition that `scope` names, if being unsure is its only reason to
+  /// refuse a write. Otherwise returns null. Such a copy still stores the record, but does not
+  /// count towards the quorum.
   [[nodiscard]] replica::PartitionCopy* unsure(const wire::ReplicaScope& scope);
   [[nodiscard]] std::size_t copies() const { return copies_.size(); }
   [[nodiscard]] std::size_t unsure_copies() const { return unsure_partitions().size(); }
@@ -115,8 +115,8 @@ class HeldCopies {
   }
   /// `handler` is called on this thread whenever the result of fenced() has risen.
   void set_fence_handler(CopyFences::OnDurable handler) { on_fenced_ = std::move(handler); }
-  /// `handler` is called from set_epoch() when a change that made this node an owner of the
-  /// partition has ended. After a crash, it may be called again for the same change.
+  /// set_epoch() calls this handler at the end of a change that made this node an owner of the
+  /// partition. After a crash, it may be called again for the same change.
   using OnGained = std::function<void(PartitionId)>;
   void set_gain_handler(OnGained handler) { on_gained_ = std::move(handler); }
   /// Describes a new owner's copy that still receives its records. This lasts from the stage `open`
@@ -141,8 +141,8 @@ class HeldCopies {
     more,     ///< there is more to erase: call tend() again
     refused,  ///< the store cannot be read or written: call tend() again later
   };
-  /// Erases one batch of old records. These are in copies that begin anew, and in copies of
-  /// partitions that this node does not own any more.
+  /// Erases one batch of old records, either from a copy that must start empty or from a partition
+  /// that this node no longer owns.
   [[nodiscard]] Tended tend();
   /// `handler` is called when there is work for tend().
   void set_work_handler(std::function<void()> handler) { on_work_ = std::move(handler); }

@@ -17,9 +17,9 @@ constexpr std::uint64_t ballast_bytes = 4ULL << 20;
 /// If the disk is full, the node stores its incarnation in the name of an empty file, which begins
 /// with this prefix. Even a full disk has room for an empty file, but not for a new identity file.
 constexpr std::string_view noted_prefix = "incarnation-";
-/// Each start raises the stored incarnation by this much. While the node runs, gossip may raise the
-/// incarnation by single steps, to correct reports that the node is dead. These steps need not be
-/// stored.
+/// Each start raises the stored incarnation by this much. The gap leaves room for gossip, which
+/// raises the incarnation by one to correct a report that the node is dead. So these small steps
+/// need not be stored.
 constexpr std::uint64_t incarnations_a_run = 1ULL << 20;
 
 Bytes encode(const Identity& identity) {

@@ -21,8 +21,8 @@ struct Identity {
   std::uint64_t incarnation = 0;
 };
 
-/// Loads the identity. If there is none, makes one with a node id from `random` and `shards`
-/// shards. Raises the incarnation and stores it durably before it returns. Errors: corrupt,
+/// Loads the identity and raises its incarnation durably. If there is none, creates one: the node
+/// id comes from `random`, and the number of shards is `shards`. Errors: corrupt,
 /// unsupported_version, refused (the directory was made with another number of shards), io.
 [[nodiscard]] Result<Identity> open_identity(FileSystem& files, std::uint16_t shards,
                                              Random& random);

@@ -19,10 +19,10 @@ struct Inspection {
 
 using InspectionsDone = std::move_only_function<void(std::vector<Inspection>)>;
 
-/// Asks the nodes `others` for their copies of a record. The command `explain` needs this. Calls
-/// `done` once, with the entries of `known` and then the answers of the nodes. It does so when all
-/// have answered, or when limits::inspection_patience is over. If no node can be asked, it calls
-/// `done` at once.
+/// Asks the nodes `others` for their copies of a record, for the command `explain`.
+///
+/// Calls `done` once, when all have answered or limits::inspection_patience is over. If no node can
+/// be asked, that is immediately. `done` gets the entries of `known`, followed by the answers.
 void inspect(PeerCalls& calls, const wire::ReplicaInspect& message, std::span<const NodeId> others,
              std::vector<Inspection> known, InspectionsDone done);
 

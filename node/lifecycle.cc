@@ -10,8 +10,8 @@
 namespace coterie {
 namespace {
 
-// The shards must report the size of their data within this time. Another node may have asked for
-// it, and waits only for limits::facts_patience.
+// How long the shards may take to report their sizes. It is less than limits::facts_patience, after
+// which the asking node stops waiting.
 constexpr auto sizes_patience = limits::facts_patience / 2;
 
 Upkeep::Options upkeep_of(const Config& config, std::uint16_t shards) {
@@ -61,8 +61,8 @@ void Lifecycle::on_view(const std::shared_ptr<const RingView>& view) {
   if (is_stopping_) return;
   if (is_retired_) return look_at_return();
   if (!control_.is_member()) {
-    // Until other nodes have been asked, this node's newest epoch may be outdated. In a later
-    // epoch, the removal of this node may have been aborted.
+    // Retire only after other nodes have been asked: they may know a newer epoch in which the
+    // removal of this node was aborted.
     if (control_.is_compared()) retire(view);
     return;
   }

@@ -22,10 +22,10 @@
 
 namespace coterie {
 
-/// The life of a node from its start to its end. It decides when the shards open, serve and end,
-/// and tells Control and the shards what they must know of each other. The threads, the network and
-/// the files come from outside, so that the simulator runs this code, too. Used by the control
-/// loop, except the functions of Mesh.
+/// Takes a node from its start to its end. It decides when the shards open, serve and end, and
+/// passes news between them and the Control object. The caller supplies threads, network and files,
+/// so that the simulator can run this code, too. Used by the control loop; the shards call the
+/// functions inherited from Mesh.
 class Lifecycle final : public Mesh {
  public:
   /// All of these must outlive this object. The shards must end before this object is destroyed.
@@ -149,8 +149,8 @@ void Lifecycle::ask_shards(const std::function<Answer(const Shard&)>& ask, Durat
       if (done) std::exchange(done, nullptr)(std::move(answers));
     }
   };
-  // All callbacks share this object. The last answer of a shard or the timer calls finish(),
-  // whichever comes first.
+  // All callbacks share this object. finish() is called when the last shard answers or the timer
+  // fires, whichever comes first.
   const auto all = std::make_shared<Collecting>();
   all->done = std::move(done);
   if (has_begun()) {

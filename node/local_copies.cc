@@ -199,8 +199,8 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
 Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, BytesView from, BytesView to,
                                    std::uint32_t limit_records) {
   const std::size_t most = page_records(limit_records);
-  // A page may show the newest record. So the answer must wait until everything that was appended
-  // to the log is durable.
+  // The page may contain a record that was just written. So the answer must wait until the whole
+  // log is durable.
   CopyPage out{.rests = {.position = store_.last(),
                          .generation = copy.generation(),
                          .purged = copy.purged()}};
@@ -209,7 +209,7 @@ Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, BytesView from,
   Bytes bad_key;
   std::optional<Bytes> next = Bytes(from);
   const auto visit = [&](BytesView key, BytesView value) {
-    // A register may have millions of pages, which no scan needs. Continue after the last one.
+    // Skip the B-tree pages of a register: there may be millions, and no scan needs them.
     if (const Bucket* bucket = bucket_of(held_.epoch(), key);
         bucket != nullptr && bucket->is_linearizable()) {
       if (const auto parts = decode_key(key); parts && !parts->sort_key.empty()) {

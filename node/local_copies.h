@@ -85,8 +85,8 @@ class LocalCopies final : public coordinator::LocalReplica {
   /// Removes a damaged local record that no owner can replace. Errors: not_owner, those of the
   /// store.
   [[nodiscard]] Result<void> drop_damaged(PartitionId partition, BytesView key);
-  /// Call this when the record of a key was purged, because the key's next record need not contain
-  /// the earlier dots.
+  /// Forgets which dots were minted for `key`. Call this when its record was purged, because the
+  /// key's next record need not contain those dots.
   void forget_minted(BytesView key) { minted_keys_.forget(key); }
 
  private:
@@ -105,7 +105,7 @@ class LocalCopies final : public coordinator::LocalReplica {
   HybridClock hybrid_clock_;
   replica::MintedKeys minted_keys_{limits::minted_keys};
   Bytes minted_;  // the record that the last mint() returned
-  // Used only in append(). It is kept here so that its buffers need not be allocated each time.
+  // A scratch object for append(). It is a member so that its buffers are reused.
   Write write_;
   Counters counters_;
 };

@@ -20,8 +20,8 @@ namespace coterie {
 /// FallbackCopies. Used by one thread.
 class LocalReplicas final : public coordinator::LocalReplica {
  public:
-  /// `power_loss` is a number that names the last loss of power that may have taken data, or 0 if
-  /// there was none (see CopyDoubt).
+  /// `power_loss` is the id of the last power loss that may have destroyed writes, or 0 if there
+  /// was none (see CopyDoubt).
   LocalReplicas(Store& store, DurableGate& gate, const transfer::RecordHints::Limits& hints,
                 std::uint64_t power_loss, Random& random);
 

@@ -23,8 +23,8 @@ namespace {
 
 using coterie::Config;
 
-/// Writes a message before the process ends because of a disk error. Tables are mapped into memory.
-/// If the disk cannot read a page, the kernel sends SIGBUS, and the process cannot go on.
+/// Writes a message before a disk error ends the process. LMDB maps its files into memory, so a
+/// failed disk read arrives as SIGBUS, after which the process cannot go on.
 void on_bus_error(int /*signal*/) {
   constexpr std::string_view words =
       "coterie-node: a part of a file in the data directory could not be read (SIGBUS). The disk "

@@ -28,7 +28,7 @@ struct NodeStatus {
   std::string build;
   Duration uptime{0};
   Config config;
-  /// This is nullptr if there is no epoch yet.
+  /// The ring and the state of its members; nullptr if there is no epoch yet.
   std::shared_ptr<const RingView> view;
   /// Reasons why this node does not belong to a cluster, and what to do.
   std::vector<std::string> blockers;
@@ -49,8 +49,8 @@ struct NodeStatus {
   DescriptorUse descriptors;
 };
 
-/// Options for a node that begins with an empty memory, but keeps the id of a node whose data
-/// directory is lost or is an old copy.
+/// Options for a node that starts without data under an existing node id. They are used when that
+/// node's data directory is lost or is an old copy.
 struct BeginAnew {
   std::optional<NodeId> as;
   /// Whether to delete the old content of the data directory before the node begins.

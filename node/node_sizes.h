@@ -19,9 +19,8 @@ struct ShardSizes {
 };
 
 [[nodiscard]] ShardSizes measure(const Shard& shard, bool with_partitions);
-/// Adds up the data of all shards. It estimates the size of each partition: it assumes that all
-/// records of a shard have the same size, and that the shard's table and overlay contain nothing
-/// else. It does not fill in the free space.
+/// Adds up the sizes of all shards, without filling in the free space. The size of a partition is
+/// an estimate: the bytes in a shard's LMDB table and overlay are divided evenly among its records.
 [[nodiscard]] NodeSizes sum_of(const std::vector<ShardSizes>& shards);
 
 }  // namespace coterie

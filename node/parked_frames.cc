@@ -51,9 +51,9 @@ void ParkedFrames::when_at_hand(Wanted wanted, std::move_only_function<void()> t
   (*waiting)();
 }
 
-/// Returns true if there is room for another request. Each kind of request (see Whose) may use only
-/// a part of the room. But if no other request of its kind waits, a request may be larger than that
-/// part.
+/// Returns true if there is room for another request. Each kind of request (see the enum Whose) has
+/// a share of the capacity. A request may exceed the share in bytes if it is the only one of its
+/// kind.
 bool ParkedFrames::has_room(Whose whose, std::size_t bytes) const {
   const auto& held = held_.at(static_cast<std::size_t>(whose));
   const std::size_t part = part_of(whose);

@@ -20,14 +20,14 @@
 
 namespace coterie {
 
-/// Returns the range of records that a page needs: the first `records` records of a partition from
-/// the key `from` on, and one more. The last one shows whether another page follows.
+/// Returns the records to fetch for one page of a scan, starting at the key `from`. Their number is
+/// `records` + 1: the extra record shows whether another page follows.
 [[nodiscard]] Wanted page_of(PartitionId partition, std::uint32_t partitions, BytesView from,
                              std::size_t records, std::size_t bytes);
 
-/// Keeps requests in memory while other threads read their records from the disk. The number of
-/// requests and their bytes are limited. A part of the room is reserved for requests of other
-/// nodes. Used by one thread.
+/// Keeps requests in memory while other threads read their records from the disk. The capacity is
+/// limited in requests and in bytes, and a share of it is reserved for requests from other nodes.
+/// Used by one thread.
 class ParkedFrames {
  public:
   ParkedFrames(Store& store, Timers& timers, const Clock& clock)
@@ -36,13 +36,10 @@ class ParkedFrames {
   ParkedFrames& operator=(const ParkedFrames&) = delete;
   ~ParkedFrames();
 
-  /// Says who waits for a request. This decides how much of the room the request may take.
-  /// - `quorums`: reads and writes that other nodes send for their clients. They may take the whole
-  ///   room.
-  /// - `clients`: requests of this node's own clients. limits::fetch_part_of_clients sets their
-  ///   part.
-  /// - `background`: work for which no client waits. limits::fetch_part_of_background sets its
-  ///   part.
+  /// Says who waits for a request. This decides how much of the capacity such requests may use.
+  /// - `quorums`: reads and writes that other nodes send for their clients. They may use all of it.
+  /// - `clients`: requests of this node's own clients. See limits::fetch_part_of_clients.
+  /// - `background`: work for which no client waits. See limits::fetch_part_of_background.
   enum class Whose : std::uint8_t { clients, quorums, background };
   struct Request {
     std::vector<Wanted> wanted;
@@ -50,13 +47,13 @@ class ParkedFrames {
     Whose whose = Whose::quorums;
     Instant until = Instant::max();
   };
-  /// Serves the request. `is_in_time` is false if the request's time has passed.
+  /// Serves the request. `is_in_time` is false if its deadline has passed.
   using Serve = std::move_only_function<void(bool is_in_time)>;
 
   /// Lets a request wait. `serve` is called once, when the records have been fetched or the
-  /// request's time has passed. It is never called from within park(), and not at all if this
-  /// object is destroyed first. Returns false, and does not call `serve`, if there is no room or if
-  /// the wait would take too much of the request's time.
+  /// deadline has passed. It is never called from within park(), or after this object is destroyed.
+  ///
+  /// Returns false, and never calls `serve`, if there is no room or the deadline is too near.
   [[nodiscard]] bool park(Request request, Serve serve);
   /// Returns the error for a request that found no room.
   [[nodiscard]] static Error no_room();

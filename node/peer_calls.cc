@@ -10,9 +10,9 @@
 namespace coterie {
 namespace {
 
-/// Returns the id for a request of this class. An id contains the number of a slot. This class uses
-/// the slot before the last one. Forwards uses the last slot, and the coordinator uses only the
-/// others. So replies cannot be confused.
+/// Returns the id for a request of this class. Each id contains a slot number, which shows who gets
+/// the reply. This class uses the second-to-last slot, the class Forwards uses the last, and the
+/// coordinator uses the rest.
 std::uint64_t ask_id(std::uint64_t serial) {
   using Tags = coordinator::Slab<int>;
   const std::uint64_t slot = (1ULL << Tags::slot_bits) - 2;

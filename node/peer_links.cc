@@ -10,9 +10,10 @@ namespace {
 
 constexpr auto back_off_least = std::chrono::milliseconds(50);
 constexpr auto back_off_most = std::chrono::seconds(2);
-/// How long a connection may be silent before it is closed and opened again. `silence_of_dead` is
-/// for nodes that gossip calls dead. `silence_of_asked` is for any node that has not answered a
-/// request. That time is longer, because a slow disk must not look like a lost connection.
+/// How long a connection may be silent before it is closed and opened again.
+/// - `silence_of_dead` applies if gossip calls the node dead.
+/// - `silence_of_asked` applies if a request is unanswered. It is the longer limit, because a slow
+///   disk must not look like a lost connection.
 constexpr auto silence_of_dead = std::chrono::seconds(1);
 constexpr auto silence_of_asked = std::chrono::seconds(3);
 /// How long a connection may stay open after its node announced that it stops. The node normally

@@ -15,11 +15,13 @@
 
 namespace coterie {
 
-/// The connections that one shard opens to the shards of other nodes. Each is called a link here. A
-/// link is opened when it is first used. After a loss, the shard waits for a random time before it
-/// opens the link again, so that a returning node does not get all connections at once. If a link
-/// gets no answers for a while, it is closed and opened anew, because TCP may need long to notice a
-/// broken connection. Used by one thread.
+/// The connections, called links, that one shard opens to the shards of other nodes. Used by one
+/// thread.
+/// - A link is opened when it is first used.
+/// - A lost link is reopened after a random pause, so that a returning node does not get all
+///   connections at once.
+/// - A link that gets no answers for a while is closed and reopened, because TCP may be slow to
+///   notice a broken connection.
 class PeerLinks {
  public:
   struct Target {
@@ -33,20 +35,23 @@ class PeerLinks {
   PeerLinks(const Clock& clock, Random random, MakeHello hello)
       : clock_(clock), random_(random), hello_(std::move(hello)) {}
   void attach(Transport& transport) { transport_ = &transport; }
-  /// Takes a new view, which may have new addresses. If a node came back to life, the next frame
-  /// for it opens a link at once, without a pause, and a silent link to it is closed. Nodes that
-  /// were removed are not contacted any more.
+  /// Takes a new view, which may have new addresses. Removed nodes are no longer contacted. If a
+  /// dead node is alive again, its silent links are closed, and the next frame for it opens a link
+  /// without the usual pause.
   void set_view(std::shared_ptr<const RingView> view);
 
-  /// Queues a frame. Returns false if the queue is full or the node cannot be reached now. A node
-  /// cannot be reached if its address is unknown, if it is dead and not connected, if it has
-  /// announced that it stops, or for a short time after the connection was lost.
+  /// Queues a frame. Returns false if the queue is full or the node is unreachable. A node is
+  /// unreachable in any of these cases:
+  /// - Its address is unknown.
+  /// - It is dead and not connected.
+  /// - It has announced that it stops.
+  /// - The connection was lost a short time ago.
   [[nodiscard]] bool send(const Target& to, Bytes frame);
   /// Returns true if send() would accept a frame now. This function does not check whether the
   /// queue is full. Like send(), it closes a silent link.
   [[nodiscard]] bool can_send(const Target& to);
-  /// Returns true if the node can be reached now. The comment of send() names the reasons why it
-  /// may not. A live node counts as unreachable even if only one of its shards cannot be reached.
+  /// Returns false if the node is unreachable, as defined at send(). For a live node, one
+  /// unreachable shard is enough.
   [[nodiscard]] bool is_reachable(NodeId node) const;
 
   [[nodiscard]] bool is_connected(NodeId node) const;
@@ -85,8 +90,8 @@ class PeerLinks {
     // The time at which the last frame arrived. Before the first frame, it is the time at which the
     // link was opened.
     Instant heard_at;
-    // The time at which this shard first sent a frame after the last frame had arrived. Empty if it
-    // has sent none since then.
+    // When this shard began to wait for an answer: the time of its first send after `heard_at`.
+    // Empty if it has sent nothing since.
     std::optional<Instant> unheard_since;
   };
 

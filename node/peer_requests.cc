@@ -32,8 +32,8 @@ WantedRecords all_wanted(const Entries& entries) {
   WantedRecords out;
   out.reserve(entries.size());
   for (const auto& entry : entries) out.push_back({.key = Bytes(entry.key)});
-  // The answer has at most as many bytes as a page. This limit is written only into the first
-  // entry, but it applies to all entries together.
+  // Fetch no more bytes than fit into the answer. The limit in the first entry applies to all
+  // entries together.
   if (!out.empty()) out[0].bytes = limits::scan_page_bytes;
   return out;
 }
@@ -164,8 +164,8 @@ struct PeerRequests::Table {
         Row{stream_open, stream},
         Row{stream_batch, stream, wanted_of<wire::StreamBatch>},
     };
-    // The row is looked up for every frame, so this must be fast. For each kind of request, this
-    // table has the position of its row, counted from 1, or 0 if there is no row.
+    // An index that makes the look-up fast, because it runs for every frame. It maps each kind of
+    // request to its row number, counted from 1, or to 0 if there is no row.
     static constexpr auto places = [] {
       std::array<std::uint8_t, 128> out{};
       for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -281,8 +281,8 @@ void PeerRequests::on_epoch() {
   }
 }
 
-/// Subtracts the time that the request has waited here from the time that it has left. Returns
-/// false if no time is left, because nobody waits for the answer any more then.
+/// Shortens the deadline in `header` by the time that the request has waited here. Returns false if
+/// the deadline has passed, which means that nobody waits for the answer.
 bool PeerRequests::is_in_time(wire::FrameHeader& header, Instant came) {
   if (header.deadline_ms == 0) return true;
   const auto passed =

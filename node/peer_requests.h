@@ -37,9 +37,8 @@ class PeerRequests {
     ParkedFrames& parked;
     Connections& connections;
     Mesh& mesh;
-    /// Calls Shard::settle(). The shard itself calls that function at the end of each event. But a
-    /// request that had to wait for its records is served later, and then this object must call
-    /// `settle`.
+    /// Calls Shard::settle(), which must run at the end of each event. A parked request is served
+    /// outside the shard's own events, so this object must make the call.
     std::function<void()> settle;
   };
 

@@ -42,7 +42,7 @@ struct Port {
 
   std::string setting;  ///< the name of the setting that holds the address
   Address address;
-  /// Encodes the reason why the node does not serve a new connection.
+  /// Encodes the error that a client gets when the node refuses its connection.
   std::function<Bytes(const Error&)> refusal;
   std::function<std::unique_ptr<PortServer>(const Parts&)> make_server;
 };

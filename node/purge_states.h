@@ -22,10 +22,11 @@ namespace coterie {
 /// of them.
 [[nodiscard]] Result<std::vector<Write>> erasures(const Store& store, const KeyRange& range);
 
-/// Stores the purge state of each copy: its generation, which all owners raise before a purge, and
-/// the generation of the last purge that was applied to it. Also erases all records of copies that
-/// must begin anew, because some of these records may have been deleted and purged at the other
-/// owners. Used by one thread.
+/// Stores two numbers for each copy: its generation, and the generation of the last purge applied
+/// to it. All owners raise their generation before a purge.
+///
+/// This class also empties copies that must start over, because the other owners may have deleted
+/// and purged some of their records. Used by one thread.
 class PurgeStates {
  public:
   explicit PurgeStates(Store& store) : store_(store) {}
@@ -46,8 +47,8 @@ class PurgeStates {
   void set_destroyed(PartitionId partition) { destroyed_.insert(partition); }
   void clear_destroyed(PartitionId partition) { destroyed_.erase(partition); }
 
-  /// The copies whose old records are being erased. For each of them, the map has a key. All
-  /// records below this key have been erased already.
+  /// The copies whose old records are being erased. Each maps to the key that the erasing has
+  /// reached: all records below it are gone.
   [[nodiscard]] const std::map<PartitionId, Bytes>& emptying() const { return emptying_; }
   [[nodiscard]] bool is_emptying(PartitionId partition) const {
     return emptying_.contains(partition);

@@ -23,9 +23,9 @@ struct RecoverAs {
 /// copy), io, those of load_identity().
 [[nodiscard]] Result<bool> begin_anew(FileSystem& files, const RecoverAs& as);
 
-/// `names` are the names of all files and directories in the root of a data directory. Returns
-/// those that hold the data of a node, in the order in which they must be deleted. If a crash
-/// interrupts the deletion, the remaining files do not look like the data of a node.
+/// Selects the entries that hold a node's data from `names`, the listing of a data directory.
+/// Delete them in the returned order: if a crash then interrupts the deletion, the remaining files
+/// do not look like the data of a node.
 [[nodiscard]] std::vector<std::string> node_data(const std::vector<std::string>& names);
 
 }  // namespace coterie

@@ -11,11 +11,12 @@
 
 namespace coterie {
 
-/// Gives the votes of this shard's copies on registers. A register is all records with one
-/// partition key in a linearizable bucket. The rules are in node/replica/register_votes.h; this
-/// class reads and writes the registers. It serves the coordinators of this node and of other
-/// nodes. Clients' reads and the transfer to other owners go through LocalCopies, as for all
-/// records. Used by one thread.
+/// Lets this shard's copies vote on registers, for the coordinators of this node and of other
+/// nodes. A register is all records with one partition key in a linearizable bucket. Used by one
+/// thread.
+///
+/// This class reads and writes the registers; the rules are in node/replica/register_votes.h.
+/// Clients' reads and transfers to other owners go through LocalCopies, as for all records.
 class RegisterCopies {
  public:
   RegisterCopies(HeldCopies& held, Store& store, DurableGate& gate)

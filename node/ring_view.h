@@ -14,8 +14,8 @@
 
 namespace coterie {
 
-/// Facts about a member that gossip spreads, besides whether it is alive. Gossip calls them the
-/// member's meta.
+/// Facts that gossip spreads about a member, besides whether it is alive. The gossip code calls
+/// them `meta`.
 struct MemberMeta {
   Address client;
   Address peer;
@@ -25,8 +25,8 @@ struct MemberMeta {
   std::string zone;
   std::uint32_t weight = 0;
   std::string build;
-  /// The partitions of which the member's copy counts towards no quorum, because the copy is
-  /// damaged or being filled again. Encoded by mark_partitions().
+  /// The partitions whose copy on this member is damaged or being refilled, and so counts towards
+  /// no quorum. Encoded by mark_partitions().
   Bytes unsure;
   /// Where Redis clients connect. The port is 0 if the member does not serve them.
   Address redis = {};
@@ -44,9 +44,11 @@ struct PeerView {
   Address gossip;
   wire::Liveness liveness = wire::Liveness::dead;
   EpochNumber epoch;
-  MemberMeta meta;             // empty until gossip has heard of the member
-  bool is_epoch_late = false;  // for some seconds, the member has had another epoch than this node
-  // A running change removes this member as dead. It counts as dead even if it answers.
+  MemberMeta meta;  // empty until gossip has heard of the member
+  // True if the member's epoch has differed from this node's for some seconds.
+  bool is_epoch_late = false;
+  // True if a running change removes this member as dead. Then it counts as dead even if it
+  // answers.
   bool is_removed = false;
 
   bool operator==(const PeerView&) const = default;

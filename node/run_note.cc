@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::uint16_t note_format = 1;
 
-/// Reads the note about the last run. Returns nullopt if there is none, and an empty note if the
-/// file is damaged. begin_run() then assumes that a loss of power may have taken writes.
+/// Reads the note about the last run. Returns nullopt if there is none. For a damaged file it
+/// returns an empty note, which makes begin_run() assume a power loss.
 Result<std::optional<RunNote>> load(FileSystem& files, const std::string& path) {
   const auto stored = read_file(files, path);
   if (!stored) return std::unexpected(stored.error());

@@ -10,15 +10,14 @@
 namespace coterie {
 
 /// A small file that a shard keeps beside its data. It tells the next run of the process whether a
-/// loss of power may have taken writes that were not synced. That is possible if the last run did
-/// not end with end_run() and the machine has booted since. The file is in the root of `files`;
-/// docs/storage-formats.md describes the format.
+/// power loss may have destroyed unsynced writes. That is possible if the last run did not call
+/// end_run() and the machine has rebooted since. docs/storage-formats.md describes the format. The
+/// functions below keep the file in the root of their argument `files`.
 struct RunNote {
   /// The machine's boot_id() when the run began. Empty if it is unknown.
   Bytes boot;
   bool has_ended = false;  ///< whether the run has ended with all its writes synced
-  /// A random number that names the last loss of power that may have taken data, or 0 if there was
-  /// none.
+  /// The random id of the last power loss that may have destroyed writes, or 0 if there was none.
   std::uint64_t doubt = 0;
 
   bool operator==(const RunNote&) const = default;
@@ -29,12 +28,12 @@ struct RunBegin {
   /// True if the shard holds data. If it does and there is no note, it is unknown how its last run
   /// ended.
   bool has_data = false;
-  /// A random number above 0. If power was lost, this number names the loss.
+  /// A random number above 0. If begin_run() suspects a power loss, this becomes its id.
   std::uint64_t fresh_doubt = 0;
 };
 
-/// Stores durably that a run begins. Call this before the run writes anything else. Returns the
-/// number of the last loss of power that may have taken data, or 0 if there was none. Errors:
+/// Stores durably that a run begins. Call this before the run writes anything else. Returns the id
+/// of the last power loss that may have destroyed writes, or 0 if there was none. Errors:
 /// unsupported_version, io.
 [[nodiscard]] Result<std::uint64_t> begin_run(FileSystem& files, const std::string& path,
                                               const RunBegin& begin);

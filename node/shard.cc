@@ -155,8 +155,8 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   }
   upkeep_.set_view(view_);
   if (is_attached_) {
-    // Report the lost links now. The calls below may send requests to the same nodes over new
-    // links, and a later report would end these requests, too.
+    // Report the lost links first. The calls below may send requests to the same nodes over new
+    // links, and a report after these calls would wrongly end those requests.
     report_lost_links();
     if (has_new_epoch) {
       peer_requests_.on_epoch();

@@ -59,8 +59,8 @@ class Shard final : public TransportHandler {
     RunId run;
     ShardIndex shard;
     std::uint16_t shards = 1;
-    /// A number that names the last loss of power that may have taken data, or 0 if there was none
-    /// (see CopyDoubt).
+    /// The id of the last power loss that may have destroyed writes, or 0 if there was none (see
+    /// CopyDoubt).
     std::uint64_t doubt = 0;
     std::string build;
     std::uint64_t value_bytes = limits::value_bytes_default;
@@ -85,9 +85,8 @@ class Shard final : public TransportHandler {
   /// Returns the part that compares copies. Operators' commands start, cancel, pause and resume it.
   [[nodiscard]] transfer::AntiEntropy& anti_entropy() { return upkeep_.repair().anti_entropy(); }
   [[nodiscard]] transfer::Scrub& scrub() { return upkeep_.repair().scrub(); }
-  /// Returns the hello that this shard sends at the beginning of a connection. If the shard opens
-  /// the connection, `theirs` is the shard that it wants to reach. If it answers, `theirs` is this
-  /// shard.
+  /// Returns the hello that this shard sends at the beginning of a connection. For an outgoing
+  /// connection, `theirs` is the shard to reach. For an incoming one, it is this shard's own index.
   [[nodiscard]] wire::Hello hello(ShardIndex theirs) const;
 
   /// Asks each owner of a stored key for its copy of the record. The answers are in the order of
@@ -111,7 +110,7 @@ class Shard final : public TransportHandler {
   /// Returns the streams by which this node receives partitions, so that their speed can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 
-  /// Takes the server of a further client protocol. It uses the functions below.
+  /// Adds the server of another client protocol. The accessors below are for such servers.
   void add(std::unique_ptr<PortServer> server) { servers_.push_back(std::move(server)); }
   [[nodiscard]] PortServer& server(std::size_t index) { return *servers_[index]; }
   [[nodiscard]] service::Service& service() { return service_; }
@@ -119,7 +118,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] const Clock& clock() const { return clock_; }
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] PeerCalls& calls() { return calls_; }
-  /// Gets each wire::Broadcast of another node, and a function that sends the answering frame.
+  /// Handles a wire::Broadcast from another node. It sends its reply frame by calling `answer`.
   using BroadcastHandler = std::function<void(std::uint64_t request_id, BytesView body,
                                               std::move_only_function<void(Bytes)> answer)>;
   void set_broadcast_handler(BroadcastHandler handler) { on_broadcast_ = std::move(handler); }

@@ -14,9 +14,8 @@ namespace coterie {
 struct ShardEvidence {
   ShardIndex shard;
   std::vector<wire::PartitionEvidence> partitions;
-  /// Describes the writes that this node still keeps for other nodes while it leaves the cluster.
-  /// `hints` is the number of these writes. `epoch` is the epoch under which the node leaves; it
-  /// accepts no more such writes.
+  /// The writes that this node still keeps for other nodes while it leaves the cluster. `hints` is
+  /// their number. `epoch` is an epoch in which the node is leaving, and so accepts no new ones.
   struct Keeps {
     EpochNumber epoch;
     std::uint64_t hints = 0;

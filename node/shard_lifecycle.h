@@ -33,7 +33,7 @@ class ShardLifecycle {
     Table& table;
     Worker& commit;
     Worker& checkpoint;
-    /// Reads the table on worker threads. May be null; see LogStoreParts.
+    /// Reads the LMDB table on worker threads. May be null; see LogStoreParts.
     PagePool* pages = nullptr;
     Mesh& mesh;
     Log& log;
@@ -41,7 +41,7 @@ class ShardLifecycle {
     std::function<Transport&(Shard&)> connect;
   };
   struct Options {
-    /// open() fills in the member `doubt`.
+    /// The options for the Shard object. open() fills in their member `doubt`.
     Shard::Options shard;
     std::uint32_t partitions = 0;
     /// True if the shard has lost what it held before. See LogStoreOptions.

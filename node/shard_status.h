@@ -46,7 +46,7 @@ struct ShardStatus {
   // Clients that were disconnected because they did not read their answers.
   std::uint64_t clients_cut_off = 0;
   std::uint64_t clock_readings_clamped = 0;
-  WallTime wall;  // the time on the clock that is used for timestamps
+  WallTime wall;  // the reading of the clock that the shard uses for timestamps
   LocalCopies::Counters local;
   HeldCopies::Counters held;
   CopyPurges::Counters purged;
@@ -59,7 +59,7 @@ struct ShardStatus {
   coordinator::Counters coordinator;
   Histogram get_latency;
   Histogram put_latency;
-  Histogram turns;  // how long the turns of the shard's loop took
+  Histogram turns;  // how long each iteration of the shard's event loop took
 };
 
 }  // namespace coterie

@@ -37,9 +37,8 @@ Result<void> StreamPerformer::keep(PartitionId partition, Generation generation,
   return parts_.copies.keep(partition, generation, key, record, false);
 }
 
-/// Called when a copy has received all records. A copy that is filled for the first time answers
-/// reads only after the cut-over, so nothing changes yet. An unsure copy answers reads again from
-/// now on.
+/// Called when a copy has received all records. An unsure copy then answers reads again. For any
+/// other copy nothing changes: a new owner must wait for the cut-over.
 Result<void> StreamPerformer::filled(PartitionId partition) {
   const auto* copy = parts_.held.copy(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");

@@ -21,8 +21,8 @@
 
 namespace coterie {
 
-/// Gives Streams access to a shard's copies and to its calls to other nodes. Streams receives
-/// partitions.
+/// The port through which transfer::Streams calls other nodes and writes to this shard's copies, to
+/// receive partitions.
 class StreamPerformer final : public transfer::StreamPort {
  public:
   struct Parts {
@@ -60,8 +60,8 @@ class StreamPerformer final : public transfer::StreamPort {
 /// durable. Used by one thread.
 class ShardStreams {
  public:
-  /// Called when this shard has stored more of what a change of owners waits for, or when the view
-  /// has changed.
+  /// Called when a copy has become complete, a fence has become durable, or other ShardEvidence is
+  /// new. Also called when the view has changed.
   using OnEvidence = std::function<void(ShardEvidence)>;
   struct Environment {
     const Clock& clock;

@@ -10,8 +10,8 @@
 
 namespace coterie {
 
-/// Each shard has a directory in the data directory. The name of this directory is the prefix and
-/// the number of the shard.
+/// Each shard has a subdirectory in the data directory, named with this prefix and the shard's
+/// index.
 inline constexpr std::string_view shard_prefix = "shard-";
 
 /// The threads of a node's shards.
@@ -30,7 +30,8 @@ class ShardThreads final : public ShardLoops {
   void adopt(ShardIndex shard, GreetedSocket socket) {
     threads_[shard.value]->adopt(std::move(socket));
   }
-  /// Gives a connection to one of ports() to the shard whose turn it is. The shards must serve.
+  /// Gives a connection, accepted at ports()[port], to the next shard in turn. The shards must be
+  /// serving.
   void adopt(std::size_t port, FileDescriptor socket) {
     threads_[adopted_++ % threads_.size()]->adopt(port, std::move(socket));
   }

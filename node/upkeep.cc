@@ -96,9 +96,9 @@ bool Upkeep::should_yield() const {
   return admission_.is_under_pressure() || store_.backlog() != Backlog::none;
 }
 
-/// Marks the new copy for a comparison with all other owners. The former owner, and the nodes that
-/// kept hints for it, may have known of writes that another owner lacks. This knowledge is gone
-/// with the former owner.
+/// Marks the new copy for a comparison with all other owners, because one of them may lack writes.
+/// The former owner and the nodes that kept hints for it may have known which, but this node does
+/// not.
 void Upkeep::on_gained(PartitionId partition, const Epoch& epoch) {
   for (const auto owner : epoch.owners(partition)) {
     if (owner != self_) handoff_.mark(partition, owner);

@@ -62,8 +62,8 @@ class Upkeep {
   /// Passes the view to the parts that send frames. Call this once frames can be sent, and again
   /// after each set_view().
   void set_view_of_senders();
-  /// Call this when a change of owners has ended that made this node an owner of the partition.
-  /// This node's copy is then compared with those of the other owners.
+  /// Call this at the end of a change that made this node an owner of the partition. This node's
+  /// copy is then compared with those of the other owners.
   void on_gained(PartitionId partition, const Epoch& epoch);
 
   [[nodiscard]] transfer::Handoff& handoff() { return handoff_; }

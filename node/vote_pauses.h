@@ -10,18 +10,20 @@
 
 namespace coterie {
 
-/// Remembers which copies must not vote on linearizable partition keys. A copy that was damaged or
-/// restored may have forgotten a promise, even after it has been refilled. It could then complete a
-/// majority for an older ballot. Ballots are valid only in one configuration, so the copy votes
-/// again when the partition has a new one. This is stored in Space::meta. Used by one thread.
+/// Remembers, in Space::meta, which copies must not vote on linearizable partition keys. Used by
+/// one thread.
+///
+/// A copy that was damaged or restored may have forgotten a promise, even after it has been
+/// refilled. Its vote could then give a majority to an older ballot. The pause ends with the
+/// partition's next configuration, because a ballot is valid in only one configuration.
 class VotePauses {
  public:
   explicit VotePauses(Store& store) : store_(store) {}
 
   /// Call this when the shard begins to hold the copy. It reads what an earlier run has stored.
   void add(const replica::PartitionCopy& copy);
-  /// Stores that the copy does not vote in its current configuration. This must be in the log
-  /// before anything that ends the copy's state `unsure`. Errors: those of the store.
+  /// Stores that the copy does not vote in its current configuration. Call this before logging any
+  /// write that ends the copy's state `unsure`. Errors: those of the store.
   [[nodiscard]] Result<void> begin(const replica::PartitionCopy& copy);
   /// Returns `unsure` if the copy must not vote.
   [[nodiscard]] Result<void> check(const replica::PartitionCopy& copy) const;

@@ -10,8 +10,8 @@
 
 namespace coterie::admin {
 
-/// Lets a thread ask a running node a question and wait for the answer. The admin door uses it as
-/// its Source. The node must outlive it. May be called from any thread.
+/// Lets a thread ask a running node a question and wait for the answer. It provides the functions
+/// in admin::Source. The node must outlive it. May be called from any thread.
 class Asker {
  public:
   explicit Asker(Node& node);

@@ -11,8 +11,8 @@
 
 namespace coterie::admin {
 
-/// The partitions that are closest to losing their quorum: fewer of their nodes may still fail than
-/// in any other partition.
+/// The partitions that are closest to losing their quorum: they tolerate the fewest further node
+/// failures.
 struct ThinPartitions {
   /// The number of these partitions. It is 0 if all copies of all partitions can be reached.
   std::uint32_t partitions = 0;
@@ -25,14 +25,14 @@ struct ThinPartitions {
     NodeId node;
     std::uint32_t partitions = 0;
   };
-  /// The nodes of these partitions that cannot be reached, ordered by id.
+  /// The unreachable nodes of these partitions, ordered by id.
   std::vector<Lacking> lacking;
-  /// The nodes of these partitions that can be reached, ordered by id.
+  /// The reachable nodes of these partitions, ordered by id.
   std::vector<NodeId> resting_on;
 };
 
-/// How well the reachable nodes can serve the partitions. It uses the quorums that requests need
-/// now. While the owners of a partition change, these are quorums of the old and of the new owners.
+/// How well the reachable nodes can serve the partitions. A partition whose owners are changing
+/// needs quorums of both the old and the new owners.
 struct Availability {
   std::uint32_t partitions = 0;
   std::uint32_t full = 0;             // partitions whose copies can all be reached
@@ -42,9 +42,9 @@ struct Availability {
   std::uint32_t refilling = 0;  // partitions with a copy that can be reached but may lack data
   /// The highest R or W of all buckets: no request needs more owners than this.
   std::uint32_t quorum = 0;
-  /// The number of further nodes that may fail without taking the quorum from any partition, no
-  /// matter which nodes they are. `zones_may_fail` is the same number for whole zones. Both are 0
-  /// if a quorum is missing already.
+  /// How many more nodes may fail, no matter which, while every partition keeps its quorum.
+  /// `zones_may_fail` counts whole zones in the same way. Both are 0 if a quorum is missing
+  /// already.
   std::uint32_t nodes_may_fail = 0;
   std::uint32_t zones_may_fail = 0;
   ThinPartitions thin;

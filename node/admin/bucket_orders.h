@@ -6,10 +6,11 @@
 
 namespace coterie::admin {
 
-/// Reads the orders "create_bucket" and "set_bucket". Their fields are a "name" and the settings
-/// that a [[bucket]] may have in a configuration file. If a new bucket has no "r" or "w", a
-/// majority of the copies is used. Of an existing bucket, only "r", "w" and "time_to_live_s" can be
-/// changed. Errors: invalid_argument.
+/// Reads the orders "create_bucket" and "set_bucket". Both have the field "name".
+/// - "create_bucket" takes the settings of a [[bucket]] in a configuration file. "r" and "w"
+///   default to a majority of the copies.
+/// - "set_bucket" can change only "r", "w" and "time_to_live_s".
+/// Errors: invalid_argument.
 [[nodiscard]] Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas);
 
 /// Reads the order "force_lineage". The field "lost" has the full ids of the lost nodes, separated

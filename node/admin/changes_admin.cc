@@ -105,8 +105,8 @@ Result<std::optional<std::uint32_t>> weight_in(const Order& order) {
   if (!order.contains("weight")) return std::nullopt;
   const auto weight = number_in(order, "weight");
   if (!weight) return std::unexpected(weight.error());
-  // The allowed range is checked when the change is staged. A number that does not fit into 32 bits
-  // must not become a small one here.
+  // Clamp to 32 bits, so that a huge weight does not wrap around to a valid one. The allowed range
+  // is checked when the change is staged.
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(*weight, UINT32_MAX));
 }
 

@@ -94,8 +94,8 @@ void refuse(httplib::Response& response, int status, ErrorCode code, std::string
 }
 
 /// Reads the body of a POST request. If the body is too large or cannot be read, returns false and
-/// writes the error to `response`. httplib has a limit of its own, but compares only the
-/// Content-Length header with it.
+/// writes the error to `response`. httplib's own size limit is not enough, because it checks only
+/// the Content-Length header.
 bool read_body(const httplib::Request& request, httplib::Response& response,
                const httplib::ContentReader& read, std::string& body) {
   const bool has_body =
@@ -121,9 +121,9 @@ bool read_body(const httplib::Request& request, httplib::Response& response,
   return was_read;
 }
 
-/// Refuses some requests before their body is read. These requests must not reach a handler. It
-/// also removes the Range header, because httplib would send only a part of the answer otherwise.
-/// The const_cast is safe, because httplib's own request object is not const.
+/// Refuses requests that must not reach a handler, before their body is read. Also removes the
+/// Range header, which would make httplib send only a part of the answer. The const_cast for this
+/// is safe, because httplib's own request object is not const.
 httplib::Server::HandlerResponse screen(const HostRules& rules, const httplib::Request& request,
                                         httplib::Response& response) {
   const_cast<httplib::Request&>(request).ranges.clear();

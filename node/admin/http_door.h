@@ -17,7 +17,7 @@ struct HttpRequest {
   // counts.
   std::map<std::string, std::string> parameters;
   bool is_post = false;
-  // The type of `body`. Both fields are set only for POST. The body has at most
+  // The Content-Type header and the body, both set only for POST. The body has at most
   // limits::admin_request_bytes.
   std::string content_type;
   std::string body;

@@ -7,8 +7,8 @@
 
 namespace coterie::admin {
 
-/// Returns a node's metrics in the text format of Prometheus, version 0.0.4. Their names
-/// begin with coterie_. Metrics that all programs report begin with process_.
+/// Returns a node's metrics in the text format of Prometheus, version 0.0.4. Their names begin with
+/// `coterie_`, except for the standard `process_` metrics.
 [[nodiscard]] std::string metrics_text(const NodeStatus& status, const Verdict& verdict);
 
 }  // namespace coterie::admin

@@ -28,7 +28,7 @@ class Page {
     head(name, "gauge", help);
     line(name, "", value);
   }
-  /// Writes a metric that all programs report under the same name. Its name begins with `process_`.
+  /// Writes one of the standard Prometheus metrics whose names begin with `process_`.
   void process_gauge(std::string_view name, std::string_view help, std::uint64_t value) {
     text_ += fmt::format("# HELP process_{0} {1}\n# TYPE process_{0} gauge\nprocess_{0} {2}\n",
                          name, help, value);

@@ -25,9 +25,9 @@ Json wall_of(const std::optional<WallTime>& time) {
   return time ? Json(time->time_since_epoch().count()) : Json();
 }
 
-/// Adds the progress of a command on one shard to `all`. A command starts on all shards at the same
-/// time, but some shards may have nothing to do for it. Such a shard still shows an earlier command
-/// or none. So if the times differ, only the later command counts.
+/// Adds one shard's progress on a command to `all`. A shard with no work for the newest command may
+/// still report an older one. Reports whose start times are more than a second apart count as
+/// different commands, and only the newer command is kept.
 void add(std::optional<RepairCommand>& all, const RepairCommand& of_shard) {
   if (!all || of_shard.began > all->began + std::chrono::seconds(1)) {
     all = of_shard;

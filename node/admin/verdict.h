@@ -25,7 +25,7 @@ struct MemberFacts {
   Sight sight = Sight::unheard;
   // The epoch that the member has, according to gossip; zero if unknown.
   EpochNumber epoch;
-  // Whether the member has had another epoch than this node for some seconds.
+  // Whether the member's epoch has differed from this node's for some seconds.
   bool is_epoch_late = false;
   bool is_removed = false;  // whether a running change removes the member as dead
   std::string door;         // the last known address of its gossip door
@@ -60,7 +60,7 @@ struct ClockFacts {
 
 struct Facts {
   NodeId self;
-  /// This is nullptr while the cluster forms.
+  /// The newest epoch; nullptr while the cluster forms.
   std::shared_ptr<const Epoch> epoch;
   std::vector<std::string> blockers;
   // If another process uses this node's id, this says what to do about it.

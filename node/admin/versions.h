@@ -11,20 +11,18 @@
 
 namespace coterie::admin {
 
-/// Says for each owner, in the same order, what its copy of the record lacks, for example "has an
-/// older version: the write of 12:03:04 UTC is missing". The entry is nullopt if the copy lacks
-/// nothing or the owner did not answer.
+/// Returns one entry for each of `owners`, which says what that owner's copy of the record lacks.
+/// An example is "has an older version: the write of 12:03:04 UTC is missing". The entry is nullopt
+/// if the copy lacks nothing or the owner did not answer.
 [[nodiscard]] std::vector<std::optional<std::string>> lacking_versions(
     BytesView key, std::span<const Inspection> owners, WallTime now);
 
-/// Says for each owner, in the same order, what its copy of a partition key in a linearizable
-/// bucket lacks, for example "has an older version: revision 3". The entry is nullopt if the copy
-/// lacks nothing or the owner did not answer.
+/// Like lacking_versions(), but for a register. An example is "has an older version: revision 3".
 [[nodiscard]] std::vector<std::optional<std::string>> lacking_revisions(
     BytesView key, std::span<const Inspection> owners);
 
-/// Returns the newest revision of a partition key in a linearizable bucket, unless most owners are
-/// known to have accepted it. Such a change may not be decided yet.
+/// Returns a register's newest revision if it may still be undecided. Returns nullopt if a majority
+/// of the owners is known to have accepted it.
 [[nodiscard]] std::optional<std::uint64_t> pending_revision(BytesView key,
                                                             std::span<const Inspection> owners);
 

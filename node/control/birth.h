@@ -17,11 +17,14 @@
 namespace coterie {
 
 /// Decides the first epoch (docs/architecture.md, Topology). Only the first node of
-/// `initial_members` proposes it. This node waits until every member has said that it is empty and
-/// has the same configuration. Then it makes the epoch and stores it durably. From then on, it
-/// sends this epoch to the other members until all of them have stored it, and never makes another
-/// one. So the nodes of `initial_members` get at most one first epoch, whichever of them crash. A
-/// proposer that has lost its disk finds members that are not empty, and stops.
+/// `initial_members` proposes it, in three steps:
+/// 1. It waits until every member has said that it is empty and has the same configuration.
+/// 2. It makes the epoch and stores it durably. It never makes another one.
+/// 3. It sends the epoch to the other members until all of them have stored it.
+///
+/// So there is at most one first epoch, whichever nodes crash. A proposer that has lost its disk
+/// stops at step 1 when it finds members that are not empty.
+///
 /// This class does no I/O: its driver sends the questions, stores the proposal and reports the
 /// answers.
 class Birth {

@@ -20,7 +20,7 @@ class Calls {
     NodeId from;     // the id of the node that answered
     RunId run;       // identifies the process that answered; each start has its own id
     std::uint64_t features =
-        0;  // what the node that answered understands (base/wire/feature_bits.h)
+        0;  // the feature bits of the node that answered (base/wire/feature_bits.h)
   };
   using Done = std::move_only_function<void(Result<Reply>)>;
   /// Makes the frame of a request with the given id.

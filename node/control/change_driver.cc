@@ -50,8 +50,8 @@ void ChangeDriver::on_epoch(std::shared_ptr<const Epoch> epoch) {
     auto& moving = changes_[change.id];
     moving.step = step_after(change);
     for (const Handover& handover : change.handovers) moving.waiting.insert(handover.partition);
-    // Before the cut-over, leaving nodes must hand over their hints, because the change cannot be
-    // stopped later. The other steps do not wait for that.
+    // Leaving nodes must hand over their hints before the cut-over, because after it the change
+    // cannot be stopped. The other steps do not wait for hints.
     if (moving.step != Step::cut_over) continue;
     for (const NodeId node : change.leaving) {
       const bool is_bound = std::ranges::count(change.removed, node) == 0;

@@ -43,10 +43,10 @@ class ChangeDriver {
   /// Stores a report about what `node` has stored durably. Returns false if the report is not new
   /// or concerns no running change.
   bool note(NodeId node, const wire::PartitionEvidence& evidence);
-  /// Stores that `node`, which leaves the cluster in this change, keeps no writes for other nodes
-  /// any more and accepts no new ones. So nothing is lost when the node goes. The change waits
-  /// until this is known of each leaving node, except those that were removed as dead. Returns
-  /// false if it was known already or if no such change is running.
+  /// Notes that the leaving `node` keeps no writes for other nodes and accepts no new ones, so it
+  /// can go without loss. Returns false if this was known already or if no such change is running.
+  ///
+  /// A change waits for this call for each leaving node, except those that were removed as dead.
   bool note_free(NodeId node, std::uint64_t change);
 
   /// Returns true if no change of owners is running.
@@ -88,13 +88,12 @@ class ChangeDriver {
   // What each node has reported about the partitions that change.
   std::map<PartitionId, std::map<NodeId, Known>> known_;
   std::map<std::uint64_t, Moving> changes_;
-  // Pairs of a change and a node that leaves in this change. The node keeps no writes for other
-  // nodes any more.
+  // The pairs of change id and leaving node that note_free() has recorded.
   std::set<std::pair<std::uint64_t, NodeId>> free_;
 };
 
-/// Returns how many live nodes come before `self` in the order in which nodes propose the next
-/// stage. The voters come first, by id, then the other members. The order keeps several nodes from
+/// Returns the number of live nodes that get their turn to propose the next stage before `self`.
+/// The voters come first, by id, then the other members. Taking turns keeps several nodes from
 /// proposing at the same time.
 [[nodiscard]] std::size_t driving_rank(const Epoch& epoch, NodeId self,
                                        const std::vector<NodeId>& alive);

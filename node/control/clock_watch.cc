@@ -7,8 +7,8 @@
 namespace coterie {
 namespace {
 
-/// Returns the readings that count. Before the first epoch, these are all readings. Later, they are
-/// those of members, because nobody may be correcting the clock of a removed node.
+/// Returns only the readings of members, because the clock of a removed node may no longer be
+/// maintained. Before the first epoch, returns all readings.
 std::vector<gossip::ClockReading> of_members(std::vector<gossip::ClockReading> readings,
                                              const Epoch* epoch) {
   if (epoch == nullptr) return readings;

@@ -19,12 +19,12 @@ class ClockWatch {
 
   /// Call this when the node begins to communicate.
   void start() { started_ = clock_.now(); }
-  /// Compares the clocks anew, if gossip has read one since the last call. Returns true if bounds()
-  /// has changed.
+  /// Compares the clocks again if gossip has a new clock reading. Returns true if bounds() has
+  /// changed.
   bool judge();
 
-  /// Returns the times between which this node's clock counts as right, or nullopt if no other
-  /// clock is known.
+  /// Returns the range within which this node's clock counts as right, or nullopt if no other clock
+  /// is known.
   [[nodiscard]] std::optional<ClockBounds> bounds() const { return cluster_clock_.bounds(); }
   /// Returns true once this node's clock has been compared with other clocks, or no node answered
   /// within limits::clock_patience.

@@ -15,12 +15,11 @@ struct ClockStatus {
   /// How far this clock is ahead of the median of all clocks, including itself. Negative if it is
   /// behind.
   Duration ahead{0};
-  /// How far the timestamps of this node are behind its clock, because the clock is too far ahead
-  /// of the others. Negative if the clock is behind and the timestamps are ahead of it. Zero if the
-  /// clock is right.
+  /// This node's clock minus the time that it uses for timestamps. Positive if the clock is too far
+  /// ahead of the others, negative if it is too far behind, and zero if it is right.
   Duration clamped_by{0};
-  /// The distance between the two middle clocks, if it is too great. Then there is no majority, and
-  /// nobody can tell which clock is right.
+  /// The distance between the two middle clocks, set only if it exceeds limits::max_clock_skew.
+  /// Then there is no majority, and nobody can tell which clock is right.
   std::optional<Duration> disputed_by;
   /// The clock of another node, compared with this node's clock. The list is ordered by node id.
   struct Peer {
@@ -33,17 +32,21 @@ struct ClockStatus {
 
 /// Compares this node's wall clock with those of its peers (docs/architecture.md, Clocks).
 ///
-/// The clock counts as right while it differs from the median of all clocks by at most
-/// limits::max_clock_skew. This node's own clock is one of them, so three nodes agree on which of
-/// their clocks is wrong. With an even number of clocks, every time between the two in the middle
-/// counts as the median. If these two are farther apart than the limit, there is no majority, and
-/// the earlier result stays. It also stays when no other node can be heard. The bounds move with
-/// the monotonic clock, so a change of the wall clock is noticed at once. This class does no I/O.
+/// The clock counts as right while it is within limits::max_clock_skew of the median of all clocks.
+/// The median includes this node's own clock, so three nodes agree on which clock is wrong. With an
+/// even number of clocks, the median is the whole range between the two middle ones.
+///
+/// The previous bounds are kept in two cases:
+/// - The two middle clocks differ by more than limits::max_clock_skew, so there is no majority.
+/// - No other node can be heard.
+///
+/// The bounds advance with the monotonic clock, so a jump of the wall clock is noticed at once.
+/// This class does no I/O.
 class ClusterClock {
  public:
   /// Compares the clocks anew. Returns true if bounds() has changed by limits::clock_step or more.
   bool judge(Instant now, WallTime wall, const std::vector<gossip::ClockReading>& peers);
-  /// Returns the times between which the wall clock counts as right, or nullopt before the first
+  /// Returns the range within which the wall clock counts as right, or nullopt before the first
   /// comparison.
   [[nodiscard]] const std::optional<ClockBounds>& bounds() const { return bounds_; }
 

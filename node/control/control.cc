@@ -64,8 +64,8 @@ bool is_bound_at_door(const Config& config) {
 
 }  // namespace
 
-// Most members of this class are parts that get references to members before them. If a part must
-// call a later member, it gets a function that does so.
+// Most members of this class are parts that get references to the members declared above them. To
+// call a member declared below it, a part gets a callback.
 Control::Control(Environment environment, Options options, Random random, OnView on_view)
     : env_(std::move(environment)),
       options_(std::move(options)),
@@ -182,8 +182,8 @@ void Control::start(Transport& transport, Datagrams& datagrams) {
   strangers_.doubles().begin(**known_at, [this] { begin(); });
 }
 
-/// Begins to take part in the cluster. Before that, Doubles has checked whether another process
-/// uses this node's id.
+/// Begins to take part in the cluster. Called after Doubles::begin() has checked whether another
+/// process uses this node's id.
 void Control::begin() {
   const auto& initial_members = options_.config.cluster.initial_members;
   fetcher_.start();
@@ -210,9 +210,9 @@ void Control::on_interval() {
   if (env_.look_at_logs) env_.look_at_logs();
   restore_.look_further();
   if (!is_member() || restored()) return;
-  // A copy of this node must not propose its own address, because the two processes would correct
-  // each other for ever. Wait until the logs are open, because they may show that this is an old
-  // copy.
+  // Correct the address only if this process is not a copy of the node: a copy and the original
+  // would overwrite each other's address for ever. The logs must be open first, because they may
+  // reveal a copy.
   if (is_compared() && restore_.own().are_logs_open() && !double_trouble()) address_.look();
   restore_.tell_members();
   witness_.on_interval();

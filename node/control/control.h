@@ -80,8 +80,9 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// True if the data directory holds files of a shard. Without an epoch such a directory is
     /// damaged, not empty.
     bool has_data = false;
-    /// The number of other nodes that remember how much data this node has stored. If a node is
-    /// restored from an old copy, they notice it. With 0, nodes remember nothing about each other.
+    /// The number of other nodes that remember how much data this node has stored. Their memory
+    /// reveals if this node is restored from an old copy. With 0, nodes remember nothing about each
+    /// other.
     std::size_t witnesses = limits::witnesses;
   };
   /// Called on this loop whenever the ring or the state of a member has changed. The first call
@@ -101,8 +102,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   void leave(std::function<void()> done);
 
   /// Proposes `next` as the epoch after the newest one that this node knows. Calls `done` once,
-  /// with the result of the proposal (Proposal::Outcome::result). A decided epoch is adopted here
-  /// before that call. There are three more errors:
+  /// after this node has adopted the decided epoch, if there is one. Errors: those of
+  /// Proposal::Outcome::result, and these:
   /// - refused: this node is still proposing another epoch
   /// - unavailable: this node belongs to no cluster yet
   /// - invalid_argument: `next` cannot follow the newest epoch
@@ -137,10 +138,11 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// Takes a report about how much a shard's log holds. Until is_compared() is true, the shard must
   /// not serve its records or send them to other nodes.
   void note_log(ShardIndex shard, const OwnLog& log) { restore_.note_log(shard, log); }
-  /// Returns true once this node may serve. When the node starts, it asks all other nodes how much
-  /// data it had stored when they last heard from it. It waits for their answers for at most
-  /// limits::marks_patience. If the node had stored more than it holds now, its data directory is
-  /// an old copy, and it must not serve. Answers that come later are checked, too.
+  /// Returns true once this node may serve. At its start, the node asks all others how much data
+  /// they remember it storing. If it holds less than that, its data directory is an old copy, and
+  /// it must not serve.
+  ///
+  /// The node waits at most limits::marks_patience for the answers, but still checks late ones.
   [[nodiscard]] bool is_compared() const { return restore_.is_compared(); }
   /// Says why this node must not serve and what to do. Returns nullopt unless its data directory is
   /// an old copy or is in use by another process.
@@ -171,8 +173,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// Returns a new view with the state of this moment. It also contains changes that are not
   /// published to the shards, such as new epoch numbers of other members.
   [[nodiscard]] std::shared_ptr<const RingView> look() const { return views_.look(); }
-  /// Returns true if the newest epoch names this node and no change is removing it as dead. Any
-  /// other node must not serve.
+  /// Returns true if the newest epoch names this node and no change is removing it as dead.
+  /// Otherwise this node must not serve.
   [[nodiscard]] bool is_member() const { return members_.is_member(); }
   /// Says why this node does not belong to a cluster and what to do. Returns an empty list for a
   /// member.

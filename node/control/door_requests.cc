@@ -15,7 +15,7 @@ struct DoorRequests::Row {
 };
 
 struct DoorRequests::Table {
-  /// Handles the answer to a request of this node. Calls finds the request to which it belongs.
+  /// Handles the answer to a request of this node. Calls::on_frame() finds that request.
   static void reply(DoorRequests& self, const Frame& frame) {
     self.parts_.calls.on_frame(frame.connection, frame.header, frame.body);
   }

@@ -10,21 +10,22 @@ namespace {
 
 constexpr auto answer_patience = std::chrono::seconds(1);
 constexpr auto ask_again = std::chrono::milliseconds(500);
-/// The old process of this node may still be stopping. Its gossip door stays open until its shards
-/// have stopped.
+/// How long to wait for another process with this id to end. It may be this node's old process,
+/// whose gossip door stays open until its shards have stopped.
 constexpr auto stop_patience = std::chrono::seconds(6);
-/// A lost packet or a short stall does not prove that the old process has ended.
+/// How long the old process must be silent to count as ended. A shorter silence may be a lost
+/// packet or a stall.
 constexpr auto silence_patience = std::chrono::seconds(3);
-/// A process that has run for this time does not count as a copy any more. A copy hears of the
-/// original within moments of its start.
+/// A process older than this is not taken for the copy, because a copy hears of the original within
+/// moments of its start.
 constexpr auto youth = std::chrono::seconds(30);
 constexpr auto remembered = std::chrono::minutes(2);
 
 }  // namespace
 
-/// Finds out whether another process with this node's id answers at `at`. It asks for an epoch that
-/// is later than any other. Every node answers this question, and the reply shows which process has
-/// answered.
+/// Finds out whether another process with this node's id answers at `at`. The probe is an
+/// EpochFetch, because every node answers it and the reply identifies the process. The probe claims
+/// the highest epoch number, so that no epoch is sent back.
 void Doubles::ask(const Address& at, std::function<void(Found)> done) {
   const auto make = [](std::uint64_t id) {
     return wire::encode(wire::EpochFetch{.have = {.lineage = UINT32_MAX, .number = UINT64_MAX}},

@@ -69,7 +69,7 @@ class Doubles {
 
   Seams seams_;
   Self self_;
-  // The time at which begin() was called. Before that, the time at which this object was created.
+  // When begin() started to look for another process. Initially, when this object was created.
   Instant started_ = seams_.clock.now();
   // The time since which nothing has answered at the known address.
   std::optional<Instant> silent_since_;

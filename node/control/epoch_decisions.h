@@ -42,10 +42,9 @@ class EpochDecisions {
   void propose(std::shared_ptr<const Epoch> next, Decided done);
   /// Returns true while a proposal of this node is under way. Another one would be refused.
   [[nodiscard]] bool is_busy() const { return proposal_ != nullptr && !proposal_->is_over(); }
-  /// Call this after each vote. If this node has accepted an epoch but does not hear that it was
-  /// decided, the proposer may have stopped half-way. After some time, this node then proposes the
-  /// same epoch again. Otherwise the epoch could still be decided much later, when nobody expects
-  /// it.
+  /// Call this after each vote. If this node has accepted an epoch and hears of no decision for a
+  /// while, it proposes that epoch itself. The first proposer may have stopped half-way, and an
+  /// unfinished proposal could be decided when nobody expects it any more.
   void finish_later();
 
  private:

@@ -18,8 +18,8 @@
 
 namespace coterie {
 
-/// Makes the first epoch of a new cluster together with the other nodes. Birth decides; this class
-/// sends its questions, stores its proposal and answers the other nodes.
+/// Makes the first epoch of a new cluster together with the other nodes. It does the I/O for the
+/// class Birth: it sends the questions, stores the proposal and answers the other nodes.
 class Founding {
  public:
   struct Seams {

@@ -48,7 +48,7 @@ class GossipDriver {
   /// one second.
   void leave(std::function<void()> done);
   void on_datagram(const Address& from, BytesView packet);
-  /// Answers a node that exchanges its table of members with this one.
+  /// Answers a node that exchanges its member list with this one.
   [[nodiscard]] Result<Bytes> answer(BytesView body, const wire::Envelope& envelope);
 
   /// Sets the newest epoch. Every packet from then on carries its number.

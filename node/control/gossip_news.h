@@ -11,7 +11,8 @@
 
 namespace coterie {
 
-/// Logs what gossip finds out about other nodes, and passes it on to Strangers and EpochFetcher.
+/// Logs what gossip finds out about other nodes, and passes it on to the classes Strangers and
+/// EpochFetcher.
 class GossipNews {
  public:
   struct Seams {

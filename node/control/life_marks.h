@@ -12,10 +12,10 @@
 
 namespace coterie {
 
-/// Compares two marks of one node. A mark says what the node has stored durably. `own` is the
-/// node's mark now, and `known` is an earlier one. If something is missing in `own`, the node was
-/// restored from an old copy. Then the function says what is missing; otherwise it returns nullopt.
-/// Logs that were not open when a mark was made are not compared.
+/// A mark says what a node has stored durably. This function compares a node's current mark, `own`,
+/// with its earlier mark, `known`. It returns what `own` lacks, or nullopt if it lacks nothing. A
+/// node that lacks something was restored from an old copy. Logs that were not open when a mark was
+/// made are not compared.
 [[nodiscard]] std::optional<std::string> what_is_missing(const wire::LifeMark& own,
                                                          const wire::LifeMark& known);
 

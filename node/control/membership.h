@@ -25,8 +25,8 @@ class Membership {
 
   /// Returns true if the newest epoch names this node, even if a change is removing it as dead.
   [[nodiscard]] bool is_named() const;
-  /// Returns true if the newest epoch names this node and no change is removing it as dead. Any
-  /// other node must not serve.
+  /// Returns true if the newest epoch names this node and no change is removing it as dead.
+  /// Otherwise this node must not serve.
   [[nodiscard]] bool is_member() const;
 
   /// Returns the address of a node's gossip door, or nullopt if neither gossip nor the epoch knows

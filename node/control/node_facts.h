@@ -39,7 +39,7 @@ struct NodeFacts {
   std::uint32_t weight = 1;
   std::uint16_t shards = 0;
   std::string build;
-  /// What the node understands (base/wire/feature_bits.h). It says so in its hello.
+  /// The feature bits from the node's hello (base/wire/feature_bits.h).
   std::uint64_t features = 0;
   NodeSizes sizes;
 };

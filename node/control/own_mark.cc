@@ -49,16 +49,17 @@ wire::LifeMark OwnMark::mark(bool with_unsynced) const {
 
 wire::LifeMark OwnMark::written() const {
   auto out = mark(true);
-  // If the file of votes is damaged, Voting deals with it. Here the votes must not count as lost,
-  // so they get the highest possible number.
+  // A damaged vote file must not make this node look like an old copy, so report the highest
+  // possible vote slot. The class Voting deals with the damage.
   if (voting_.kept() == nullptr) out.vote_slot.lineage = ~std::uint32_t{0};
   return out;
 }
 
-/// Returns true if other nodes must not remember the mark `own` yet. Until the logs are open, it is
-/// unknown whether this process runs on an old copy of the data directory. If other nodes
-/// remembered the start of an old copy, they would later refuse the newest copy. But a mark with
-/// new votes or a new life must always be remembered.
+/// Returns true if other nodes must not remember the mark `own` yet. Until the logs are open, this
+/// process may be running on an old copy of the data directory. Nodes that remembered its mark
+/// would then refuse the up-to-date directory.
+///
+/// The exception is a mark with new votes or a new life, which must always be remembered.
 bool OwnMark::is_unproven(const wire::LifeMark& own) const {
   const auto said_by = [](const wire::LifeMark& mark) {
     return std::tuple(mark.life, mark.vote_slot, mark.promised.round, mark.promised.proposer,

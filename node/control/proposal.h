@@ -35,9 +35,10 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
   };
   struct Outcome {
     paxos::Value decided;  ///< the epoch that was decided; nullptr if this is not known
-    /// Says whether the proposed epoch was decided. Errors: `refused` if another epoch was decided
-    /// in its place; `unavailable` if no epoch was decided in time; `unknown_outcome` if the
-    /// proposed epoch may still be decided. After `refused` and `unavailable`, it never will be.
+    /// Says whether the proposed epoch was decided. Errors:
+    /// - refused: another epoch was decided in its place
+    /// - unavailable: no epoch was decided in time, and the proposed one never will be
+    /// - unknown_outcome: the proposed epoch may still be decided
     Result<void> result;
   };
   /// Receives the outcome. It is called exactly once.

@@ -40,11 +40,12 @@ inline constexpr const char* restored_path = "restored";
 /// Decides on which epochs the node may vote, and writes that to `recovery`. `replies` has the
 /// latest answer of each node to this node's mark.
 ///
-/// The node has forgotten its votes. A node votes only on the epoch after the newest one that it
-/// knows, and an epoch is decided only if most voters have accepted it. Now suppose that most
-/// voters know no epoch after `newest` and have accepted none. Then no such epoch was ever decided.
-/// So this node can have voted on the next epoch, but on no later one. It may vote again once the
-/// next epoch has been decided.
+/// The node has forgotten its votes, but can work out the last epoch on which it may have voted:
+/// 1. Suppose that a majority of the voters neither knows nor has accepted an epoch after `newest`.
+/// 2. Then no epoch after `newest` was ever decided, because a decision needs a majority.
+/// 3. A node votes only on the successor of the newest epoch that it knows.
+/// So this node has voted at most on the successor of `newest`. It may vote again once that
+/// successor has been decided.
 void further_votes(Recovery& recovery, const Epoch& newest,
                    const std::map<NodeId, wire::LifeMarkReply>& replies);
 

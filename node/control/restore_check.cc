@@ -119,8 +119,8 @@ void RestoreCheck::tell(NodeId node) {
         unanswered_.erase(node);
         on_reply(node, mark, *answer);
         look();
-        // The other node did not remember this mark, because this node still had to find out
-        // whether its data is old. The present mark may be remembered, so tell it to the witnesses.
+        // The other node did not store `mark`, because it had `is_recovering` set. If the current
+        // mark no longer has that flag, send it to the witnesses.
         if (mark.is_recovering && !own_.synced().is_recovering) tell_witnesses();
       });
 }
@@ -190,8 +190,10 @@ void RestoreCheck::look() {
 }
 
 /// Returns the highest life of this node that other nodes remember, or 0 if they remember none.
-/// Returns nullopt while answers are missing. But after limits::marks_patience, one answer that
-/// names a life is enough, and nodes that gossip does not hear are ignored.
+/// Returns nullopt while answers are missing. After limits::marks_patience, the answers so far are
+/// enough in two cases:
+/// - One of them names a life.
+/// - There is at least one, and gossip hears none of the nodes that have not answered.
 std::optional<std::uint64_t> RestoreCheck::former_life() const {
   std::optional<std::uint64_t> out;
   for (const auto& [from, reply] : replies_) {

@@ -72,7 +72,7 @@ class RestoreCheck {
   /// Tells the witnesses how much this node has stored. But if this node does not know yet on which
   /// epochs it may vote, it tells all members, because it needs their answers to find out.
   void tell_members();
-  /// Fetches a later epoch that another node has reported. Does nothing if this node serves
+  /// Fetches a newer epoch that another node has reported. Does nothing if this node serves
   /// already.
   void seek_missed_epoch();
   /// Ends this node for the reason `why`, because it must not serve.
@@ -100,7 +100,7 @@ class RestoreCheck {
   Seams seams_;
   OwnMark own_;
   std::size_t witnesses_;
-  // For each other node, the last mark of this node that it has stored.
+  // For each other node, the last mark that it has received from this node and stored.
   std::map<NodeId, wire::LifeMark> told_;
   // Nodes that were sent this node's mark and have not answered yet, each with the address that was
   // used.

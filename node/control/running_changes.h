@@ -44,11 +44,10 @@ class RunningChanges {
 
   /// Call this with each newer epoch.
   void on_epoch();
-  /// Takes a report about what a shard of this node holds durably of the partitions that move.
+  /// Takes a local shard's report about what it has stored durably for the moving partitions.
   void note(const ShardEvidence& evidence);
   [[nodiscard]] std::vector<ChangeProgress> progress() const { return driver_.progress(); }
-  /// Answers another node's question about one change of owners: what does this node hold durably
-  /// of the partitions that move?
+  /// Answers another node that asks what this node has stored durably for one change of owners.
   [[nodiscard]] Result<Bytes> answer(BytesView body, const wire::Envelope& envelope) const;
 
  private:
@@ -65,7 +64,7 @@ class RunningChanges {
   Seams seams_;
   std::uint16_t shards_;
   ChangeDriver driver_;
-  // What this node's own shards hold durably of partitions that change owners.
+  // What this node's own shards have stored durably for each moving partition.
   std::map<PartitionId, wire::PartitionEvidence> held_;
   // While this node leaves the cluster: the hints that each shard still keeps for other nodes.
   std::map<ShardIndex, ShardEvidence::Keeps> kept_hints_;

@@ -11,8 +11,9 @@ namespace {
 
 constexpr auto pause = std::chrono::seconds(1);
 constexpr auto patience = std::chrono::seconds(2);
-/// If a node has accepted this node's packets in this many answers and gossip still does not hear
-/// it, UDP packets must be blocked. A node that has just started is heard after one or two answers.
+/// UDP counts as blocked if gossip still does not hear a node after this many positive answers over
+/// TCP. One or two are not enough, because a node that has just started takes that long to be
+/// heard.
 constexpr unsigned well_most = 5;
 
 }  // namespace

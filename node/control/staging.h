@@ -29,9 +29,9 @@ class Staging {
   [[nodiscard]] Result<void> remove(NodeId node);
   /// Removes all staged changes, and empties dropped(). Errors: io.
   [[nodiscard]] Result<void> clear();
-  /// Call this with each newer epoch. It removes the changes that the epoch already contains, and
-  /// those that have become impossible. dropped() lists the latter. After an io error, they are
-  /// removed only in memory. Errors: io.
+  /// Call this with each newer epoch. It removes the changes that the epoch already contains. It
+  /// also removes those that have become impossible, and lists them in dropped(). Errors: io (the
+  /// changes are then removed in memory, but not from the file).
   [[nodiscard]] Result<void> settle(const Epoch& epoch, std::span<const NodeId> former);
 
   /// The staged changes in the order in which they were staged.

@@ -19,16 +19,16 @@
 
 /// The orders that operators give about the ring, and the answers. All types are plain data. Any
 /// node accepts the orders. A staged change is stored only at the node that received the order. It
-/// stays there, also over a restart, until a Commit begins it or an operator removes it.
+/// stays there, even across restarts, until the order `Commit` begins it or an operator removes it.
 namespace coterie::topology {
 
 /// Orders that the node with this gossip door shall join. The node itself is asked for its id and
 /// the other facts.
 struct JoinAt {
   Address gossip;
-  /// If empty, the weight in the new node's configuration is used.
+  /// The new node's weight. If empty, the one in its configuration is used.
   std::optional<std::uint32_t> weight;
-  /// If empty, the zone in the new node's configuration is used.
+  /// The new node's zone. If empty, the one in its configuration is used.
   std::optional<std::string> zone;
 };
 
@@ -108,10 +108,10 @@ struct Answer {
   /// why there is no plan for the staged changes; empty if there is one
   std::string why_no_plan;
   std::vector<ChangeProgress> changes;
-  /// The change that a Commit has begun; empty if no partitions move.
+  /// The id of the change that the order `Commit` has begun; empty if no partitions move.
   std::optional<std::uint64_t> begun;
   /// Staged changes that have become impossible because the ring has changed, with the reasons.
-  /// They stay in this list until the next Clear.
+  /// They stay in this list until the next order `Clear`.
   std::vector<std::string> dropped;
 };
 

@@ -62,7 +62,7 @@ Result<void> Voting::may_vote() const {
                 "other voters for that, stop this node, run `cluster-admin force-lineage` at "
                 "another node and name this one as lost, then start this node again");
   }
-  // If the stored vote is for a later epoch than the next one, epochs are missing on this disk.
+  // A stored vote for a slot beyond the next epoch means that epochs are missing on this disk.
   if (is_damaged_ || kept_.slot > acceptor_->state().slot) {
     return fail(ErrorCode::refused,
                 "this node's stored votes or epochs are damaged; it votes again after the next "

@@ -20,8 +20,8 @@ class Witness {
   struct Seams {
     FileSystem& files;
     Log& log;
-    /// Writes the file when that need not be durable at once. If this is nullptr, the control loop
-    /// writes it.
+    /// The thread for writes to the file that need not be durable at once. If this is nullptr, the
+    /// control loop does them.
     Worker* worker = nullptr;
     /// If false, this node remembers nothing about other nodes.
     bool takes_marks = true;

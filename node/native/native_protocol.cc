@@ -102,7 +102,7 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
   wire::RingReply reply{.number = epoch.number(), .self = parts_.self};
   if (request.have != epoch.number()) reply.epoch = epoch_for(connection);
   std::vector<std::string> texts;
-  // The reply points to these texts, so the vector must not grow later.
+  // The reply points into these texts, so the vector must never reallocate.
   texts.reserve(2 * view_->peers.size());
   for (const auto& peer : view_->peers) {
     if (epoch.member(peer.node) == nullptr) continue;

@@ -106,9 +106,9 @@ const std::vector<NodeId>& Placements::fallbacks_of(PartitionId partition) {
   return at->second;
 }
 
-/// Finds the fallbacks that can be reached, in the order of the preference list, and no more than
-/// can be used. If `with_full` is false, it leaves out fallbacks that accept no writes, because
-/// they cannot keep more hints or are leaving the cluster.
+/// Finds reachable fallbacks in the order of the preference list, and stops when it has enough.
+/// Fallbacks that refuse writes are included only if `with_full` is true. They refuse if they
+/// cannot keep more hints or are leaving the cluster.
 void Placements::find_fallbacks(PartitionId partition, bool with_full) {
   fallbacks_.clear();
   are_hints_full_ = false;

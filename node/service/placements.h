@@ -13,8 +13,8 @@
 
 namespace coterie::service {
 
-/// Finds out which nodes can serve a partition at this moment. These are the owners that this shard
-/// can reach. In sloppy buckets, fallbacks take the place of the other owners. Used by one thread.
+/// Finds out which nodes can serve a partition at this moment: the owners that this shard can
+/// reach. In sloppy buckets, fallbacks replace the unreachable owners. Used by one thread.
 class Placements {
  public:
   struct Asked {
@@ -32,10 +32,9 @@ class Placements {
   /// an old owner still answers requests that another node passed on, because that node may not
   /// know of the cut-over yet.
   [[nodiscard]] bool owns(PartitionId partition, bool was_forwarded) const;
-  /// Returns true if this node coordinates changes in the partition's linearizable buckets. That is
-  /// the case if it is the first owner that can be reached, or if another node has passed the
-  /// request on. So nearly always one node coordinates all changes of a partition key, and
-  /// coordinators do not outbid each other.
+  /// Returns true if this node coordinates writes to the partition's registers. It does if it is
+  /// the first reachable owner, or if another node has passed the request on. With this rule a
+  /// register nearly always has a single coordinator, so ballots rarely compete.
   [[nodiscard]] bool coordinates(PartitionId partition, bool was_forwarded);
   /// Returns true if this node coordinates requests in place of the owners. It does so if it can
   /// reach none of them and is one of the first fallbacks. All other nodes pass requests for the

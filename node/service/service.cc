@@ -316,8 +316,8 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Re
     return std::nullopt;
   }
   if (in.client) return in.client;
-  // If the client is connected to another shard, that shard counts the request for the connection.
-  // start() then gets this object in place of the connection.
+  // A placeholder that start() gets if the client is connected to another shard. That shard counts
+  // the request against the real connection's limits.
   coordinator::Admission::Connection elsewhere;
   const bool is_here = in.from.shard == options_.shard;
   auto* load = is_here ? protocols_[in.call.protocol.value]->load(in.call.connection) : &elsewhere;

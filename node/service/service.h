@@ -41,9 +41,8 @@ class Service {
     ParkedFrames& parked;
     Placements& placements;
     coordinator::Coordinator& coordinator;
-    /// Called after the service has handled a request that had to wait or came from another shard.
-    /// The shard then does the work that it does at the end of each event, such as handling lost
-    /// connections.
+    /// Calls Shard::settle(), which must run at the end of each event. The service calls this after
+    /// it has handled a request that had to wait or came from another shard.
     std::function<void()> settle;
   };
   struct Options {
