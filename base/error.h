@@ -82,12 +82,12 @@ struct Error {
   std::string message{};
   /// How long to wait before another try. 0 if waiting makes no difference.
   std::uint32_t retry_after_ms = 0;
-  /// Only set if the code is `stale_configuration`. If it is not 0, a purge with this generation
-  /// came after the sender had read the record: read it again and resend. If it is 0, the sender's
-  /// configuration is stale.
+  /// Only set if the code is `stale_configuration`. The generation of a purge that came after the
+  /// sender had read the record: read it again and resend. 0 if the cause is not a purge, but the
+  /// sender's old configuration.
   std::uint64_t generation = 0;
-  /// Only set if the code is `stale_configuration` and `generation` is 0. It is the epoch of the
-  /// node that refuses.
+  /// The epoch of the node that refuses. Only set if the code is `stale_configuration` and
+  /// `generation` is 0.
   EpochNumber epoch = {};
 };
 

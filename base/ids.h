@@ -78,7 +78,7 @@ template <class Tag>
   return to_hex(id.high, id.low);
 }
 
-/// The first eight digits, which tables show to people.
+/// Returns the first eight digits of the id, for output that people read.
 [[nodiscard]] inline std::string short_name(const NodeId& id) {
   return to_hex(id).substr(0, 8);
 }

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 
-/// All limits of the system, by name. Each has a test at its edge and a line in
-/// docs/configuration.md.
+/// All limits of the system, by name. Each has a test at its edge. docs/configuration.md lists the
+/// limits that users meet.
 namespace coterie::limits {
 
 using namespace std::chrono_literals;
@@ -33,8 +33,7 @@ inline constexpr std::size_t build_bytes = 64;
 // The most actors in a record's context after a put. Even if replicas_most copies have each grown
 // to this size, their merged context stays below context_actors.
 inline constexpr std::size_t context_actors_put = context_actors / 8;
-// The average number of records in a leaf of a Merkle tree. With more records, the tree gets
-// deeper.
+// A Merkle tree gets deeper once its leaves have more than this many records on average.
 inline constexpr std::size_t tree_leaf_records = 64;
 
 inline constexpr std::size_t nodes = 1000;
@@ -69,8 +68,8 @@ inline constexpr std::size_t unread_look_bytes = 32U << 20;
 // a client waits instead of being refused.
 inline constexpr std::size_t client_requests_a_connection = in_flight_requests_a_connection / 2;
 inline constexpr std::size_t client_bytes_a_connection = in_flight_bytes_a_connection / 2;
-// The number of requests that a new connection may have in flight. Slow answers alone never reduce
-// it below this.
+// The number of requests that a new connection may have in flight. Slow answers alone never push a
+// connection's limit below this number.
 inline constexpr std::size_t client_window_begin = 8;
 // The most calls of a client that have not ended. Calls that have not been sent yet count, too.
 inline constexpr std::size_t client_calls = 1U << 17;
@@ -90,8 +89,8 @@ inline constexpr std::size_t overlay_records = 400000;
 // overlay_records. A checkpoint commits all records of a partition at once, so a shard with few
 // partitions needs the lower limit.
 inline constexpr std::size_t overlay_partition_records = 25000;
-// If the data in a shard's overlays is this many times larger than overlay_bytes or overlay_records
-// allows, the shard refuses even the writes that other nodes send.
+// Once a shard's overlays hold this many times overlay_bytes or overlay_records, the shard refuses
+// even the writes that other nodes send.
 inline constexpr std::size_t overlays_held = 4;
 inline constexpr auto overlay_age = 60s;
 // A checkpoint moves records in several commits. A commit ends after this many records, but always
@@ -107,11 +106,11 @@ inline constexpr auto interval_sync = 100ms;
 // If the loop needs longer than this for a write to the log, on average, the commit thread does the
 // writes instead.
 inline constexpr auto slow_log_write = 2ms;
-inline constexpr auto slow_log_pause = 10s;  // after this time the loop writes to the log again
+inline constexpr auto slow_log_pause = 10s;  // how long the commit thread then does the writes
 // Pause between two tries while the disk or the table is full.
 inline constexpr auto full_retry = 1s;
-// When a hash tree gets another level, its records are read in pages. This is the pause between two
-// pages.
+// To deepen a Merkle tree, the store reads the records in steps. This is the pause between two
+// steps.
 inline constexpr auto deepening_pause = 1ms;
 // Threads that read records from the disk. They have a lower priority than the loop.
 inline constexpr unsigned fetch_threads_a_shard = 4;
@@ -120,9 +119,9 @@ inline constexpr int fetch_niceness = 10;
 inline constexpr std::size_t fetches_a_shard = 4096;
 // The most bytes of requests that wait until records have been read from the disk.
 inline constexpr std::size_t fetch_frame_bytes_a_shard = 32U << 20;
-// These numbers divide the two limits above. Reads for this node's clients may use only half of
-// each limit, and reads that no client waits for only a quarter.
+// Divisors for the two limits above. Reads for this node's clients may use half of each limit.
 inline constexpr std::size_t fetch_part_of_clients = 2;
+// Reads that no client waits for may use a quarter of each limit.
 inline constexpr std::size_t fetch_part_of_background = 4;
 // The most reads that the threads are given at a time. All others wait in a queue.
 inline constexpr std::size_t fetches_begun_a_shard = 32;
@@ -136,14 +135,14 @@ inline constexpr std::size_t fetch_reader_bytes = 256U << 10;
 // The speed of reads is measured anew in each period of this length.
 inline constexpr auto fetch_rate_window = 100ms;
 inline constexpr auto cold_look = 1ms;  // pause between two checks for page faults
-// After a page fault, reads are expected to need the disk. This ends after the time `cold_time`, or
-// once `cold_reads` reads in a row found everything in memory.
+// For this long after a page fault, a shard expects that reads need the disk.
 inline constexpr auto cold_time = 1s;
+// The shard stops expecting that once this many reads in a row found everything in memory.
 inline constexpr std::size_t cold_reads = 1024;
 inline constexpr std::size_t table_key_bytes = 511;  // the longest key that LMDB accepts
 inline constexpr std::uint64_t map_bytes_a_node = 1ULL << 40;
-// Space that is kept free in each table and on its disk, so that deletes still work when it is
-// full. If the table has less than 8 GiB, only an eighth of that is kept free.
+// Space that is kept free in each table and on its disk, so that deletes still work when either is
+// full. A table with a capacity below 8 GiB keeps an eighth of its capacity free instead.
 inline constexpr std::uint64_t map_reserve_bytes = 1ULL << 30;
 
 inline constexpr auto request_deadline_default = 5s;
@@ -160,9 +159,9 @@ inline constexpr std::size_t spare_buffer_bytes = 4096;  // a thread does not ke
 // If a client repeats a put that has no result yet, at most this many of its tries wait for the
 // result.
 inline constexpr std::size_t clients_a_put = 8;
-// How often a put is sent again to an owner that refused it because of a purge.
+// The most times that a put is sent again to an owner that refused it because of a purge.
 inline constexpr unsigned resends_a_put = 3;
-// How often a read begins again because of a purge.
+// The most times that a read begins again because of a purge.
 inline constexpr unsigned restarts_a_read = 3;
 // Time to wait for owners before a fallback is asked.
 inline constexpr auto stand_in_patience = 500ms;
@@ -189,7 +188,7 @@ inline constexpr auto max_clock_skew = 500ms;
 inline constexpr auto clock_error_most = 100ms;
 // As a reading of another clock gets older, its error grows at this rate.
 inline constexpr std::int64_t clock_drift_ppm = 200;
-// The shards learn a new time of the cluster only if it differs by at least this much.
+// The shards get new bounds for the wall clock only if a bound has moved by at least this much.
 inline constexpr auto clock_step = 10ms;
 // A starting node compares its clock with the clocks of other nodes. It waits at most this long for
 // them.
@@ -203,8 +202,8 @@ inline constexpr auto drain_least = 200ms;
 inline constexpr auto drain_most = 2s;
 inline constexpr auto queue_delay_target = 5ms;
 inline constexpr auto queue_delay_interval = 100ms;
-// If all answers are slower than the fastest recent one by more than this, fewer requests are sent
-// at once.
+// A client sends fewer requests at once if every answer takes more than the fastest recent answer
+// plus this time.
 inline constexpr auto client_latency_target = 50ms;
 // The "fastest recent answer" is taken from the current period of this length and the previous one.
 inline constexpr auto client_latency_memory = 5s;
@@ -255,12 +254,11 @@ inline constexpr auto verified_saved_every = 10min;
 inline constexpr auto scrub_interval_default = 7 * 24h;
 inline constexpr std::uint64_t scrub_rate_bytes = 8U << 20;  // bytes a second for a whole node
 inline constexpr auto scrub_turn = 5ms;
-// Bytes that a scrub reads in one turn, but at least one record.
+// The bytes that a scrub reads in one turn. It always reads at least one record.
 inline constexpr std::size_t scrub_turn_bytes = 256U << 10;
 inline constexpr std::size_t scrub_turn_leaves = 256;
 inline constexpr unsigned scrub_leaf_tries = 3;
-// If the process has ended more than this many times while a scrub read the same partition, the
-// scrub goes on without that partition.
+// A scrub skips a partition if the process has ended more than this many times while scrubbing it.
 inline constexpr unsigned scrub_stops = 3;
 inline constexpr auto scrub_saved_every = 10s;
 // Data that was never scrubbed is scrubbed at the latest this long after a start.
@@ -289,7 +287,7 @@ inline constexpr auto handoff_back_off_most = 5s;
 // receives in a second.
 inline constexpr std::uint64_t stream_rate_bytes = 64U << 20;
 inline constexpr std::size_t streams_a_shard = 4;  // the most streams at the same time
-// The size of one batch of a stream, but at least one record.
+// The size of one batch of a stream. A batch has at least one record, however large.
 inline constexpr std::size_t stream_batch_bytes = 256U << 10;
 inline constexpr std::size_t stream_batch_records = 256;
 inline constexpr auto stream_patience = 10s;  // time to wait for one batch
@@ -312,9 +310,8 @@ inline constexpr auto epoch_finish_after = 5s;
 
 // Limits for taking a change of owners from stage to stage:
 
-// The pause between two rounds of questions to the owners of a change. Any live node can take a
-// change to its next stage. The nodes have a fixed order, and the pause doubles for each live node
-// that comes before this one.
+// The pause between two rounds of questions to the owners in a change. Any live node may ask, so
+// the nodes have a fixed order. A node doubles the pause for each live node before it.
 inline constexpr auto change_poll = 250ms;
 inline constexpr auto change_patience = 2s;
 // Before the next stage of a change, a node asks the owners how far they are. At most this many of
@@ -339,17 +336,22 @@ inline constexpr unsigned marks_kept_every = 5;
 inline constexpr auto facts_patience = 2s;
 inline constexpr std::size_t ring_orders = 16;  // the most orders of operators in progress at once
 
-// Limits for linearizable buckets. The key of a page needs 8 bytes after the partition key.
+// Limits for linearizable buckets:
+// The longest partition key. It leaves room for the 8 bytes that the key of a page adds.
 inline constexpr std::size_t register_key_bytes = key_bytes - 8;
-inline constexpr std::size_t register_bytes = 4U << 20;  // the sort key and value of one record
-// The pages that one call changes and its answer, together.
+// The most bytes in one record's sort key and value together.
+inline constexpr std::size_t register_bytes = 4U << 20;
+// The most bytes in a call's changed pages and its answer together.
 inline constexpr std::size_t register_change_bytes = 12U << 20;
-inline constexpr std::size_t register_work_bytes = 64U << 20;  // all that one call reads and writes
-// A round takes no further changes when its changed pages are this large.
+// The most bytes that one call may read and write.
+inline constexpr std::size_t register_work_bytes = 64U << 20;
+// A round of votes takes no further changes once its changed pages have this many bytes.
 inline constexpr std::size_t register_round_bytes = 1U << 20;
-// A larger page is split. LMDB would give a record above 2 KiB a disk page of its own.
+// A register's page is split above this size, because LMDB would give a record above 2 KiB a disk
+// page of its own.
 inline constexpr std::size_t register_page_bytes = 1800;
-// A register holds its changed pages until they are this large. Then they are stored apart.
+// A register holds up to this many bytes of changed pages. Beyond that, the pages are stored as
+// records of their own.
 inline constexpr std::size_t register_held_bytes = 32U << 10;
 // The most pages that are sent or erased at once, and the most records that expire in one round.
 inline constexpr std::size_t register_step = 256;
@@ -357,8 +359,8 @@ inline constexpr std::size_t register_step = 256;
 inline constexpr std::size_t register_outcome_bytes = 4U << 20;
 inline constexpr std::size_t batch_steps = 1000;
 inline constexpr std::size_t function_name_bytes = 64;
-// The most partition keys for which a shard remembers that it made the last change. It can change
-// them again without asking the owners for promises first.
+// The most partition keys for which a shard remembers that it made the last change. The shard can
+// change these keys again without asking the owners for promises first.
 inline constexpr std::size_t register_leases = 1U << 16;
 // The most clients of a shard that wait for changes of partition keys.
 inline constexpr std::size_t register_watches = 10000;

@@ -14,7 +14,7 @@ struct StreamEnds {
   Address ours;
 };
 
-/// Receives the events of ByteStreams. No event comes from within a call of ByteStreams.
+/// Receives the events of a ByteStreams object, never from within one of that object's methods.
 class ByteStreamHandler {
  public:
   virtual ~ByteStreamHandler() = default;

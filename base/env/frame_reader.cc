@@ -12,8 +12,8 @@ namespace coterie {
 
 namespace {
 
-/// The least size of the memory in which the reader collects a frame that has only partly arrived.
-/// There is usually room for the frames that follow it, too.
+/// The smallest buffer in which the reader collects an incomplete frame. The buffer usually has
+/// room for the following frames, too.
 constexpr std::size_t own_bytes_least = std::size_t{64} << 10;
 /// If at most this many bytes of a frame have arrived, the reader keeps them in memory of exactly
 /// their size. The next read then goes into the scratch space again, behind a copy of these bytes.

@@ -26,8 +26,8 @@ class Names {
   void look_up(const Address& name, Resolver::Done done);
 
   /// Resolves a name for a packet, which cannot wait. Returns nullopt if the name service has not
-  /// answered yet. Asks the name service again after a minute, or already after a second if there
-  /// is no answer yet or doubt() was called lately.
+  /// answered yet. Normally asks the name service once a minute. Asks once a second while there is
+  /// no answer, and for a minute after doubt().
   [[nodiscard]] std::optional<Address> find(const Address& name);
   /// Call this if the address that find() returns may not lead to the right node any more.
   void doubt(const Address& name);

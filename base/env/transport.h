@@ -41,8 +41,8 @@ class Transport {
  public:
   virtual ~Transport() = default;
   /// Begins to connect and returns at once. After connecting, the transport sends `ours` and
-  /// expects a hello. send() accepts frames before on_open(), but sends them only after it. Later,
-  /// never from within dial(), either on_open() or on_closed() is called.
+  /// expects a hello. Then it calls on_open(), or on_closed() on failure, but never from within
+  /// dial(). Frames given to send() wait until on_open().
   virtual ConnectionId dial(const Address& to, const wire::Hello& ours) = 0;
   /// Queues one encoded frame. Returns false and queues nothing if the connection is gone, or if
   /// more than limits::peer_queue_bytes wait to be sent.

@@ -249,9 +249,9 @@ class UvListener::Impl {
     return FileDescriptor(::fcntl(fd, F_DUPFD_CLOEXEC, 0));
   }
 
-  /// Descriptor numbers from Options::descriptors on are reserved for files and other listeners. If
-  /// `socket` has such a number, moves it to a lower one that is free. duplicate() returns a high
-  /// number if libuv's descriptor of the same connection still uses the last low one.
+  /// Moves `socket` to a lower descriptor if its number is Options::descriptors or above. Those
+  /// numbers are reserved for files and other listeners. duplicate() returns such a number while
+  /// libuv still holds the last unreserved one for the same connection.
   void leave_reserve(FileDescriptor& socket) const {
     if (socket.get() < options_.descriptors) return;
     FileDescriptor low = lowest(socket);

@@ -71,8 +71,8 @@ class UvListener final {
     /// For tests: called in place of accept() on the listening socket. Returns -1 and sets errno if
     /// it fails.
     int (*accept)(int socket) = nullptr;
-    /// Set this for a protocol without a hello. Sockets are then handed on at once, and this
-    /// function encodes the reason why a connection is refused.
+    /// Encodes the reason why a connection is refused. Set it only for a protocol without a hello:
+    /// the listener then hands sockets on at once.
     std::function<Bytes(const Error&)> foreign_refusal = {};
   };
   using OnHello = std::move_only_function<void(GreetedSocket)>;

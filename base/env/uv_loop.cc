@@ -22,9 +22,11 @@ std::int64_t whole_milliseconds(Duration duration) {
   return std::chrono::ceil<std::chrono::milliseconds>(duration).count();
 }
 
-/// Keeps all timers in a heap. A single libuv timer waits for the earliest of them, and is set once
-/// a turn and not at each start(). Callbacks lie in slots that are used again. A timer's id
-/// consists of a serial number and, in its low bits, the slot.
+/// Keeps all timers in a heap. A single libuv timer waits for the earliest one. That timer is set
+/// once a turn, not at each start().
+///
+/// A timer's id consists of a serial number and, in its low bits, the slot that holds the callback.
+/// Slots are used again.
 class LoopTimers final : public Timers {
  public:
   explicit LoopTimers(const Clock& clock) : clock_(clock) {}
@@ -120,8 +122,8 @@ class LoopTimers final : public Timers {
   std::vector<std::size_t> free_;
 };
 
-/// Measures the loop's turns. libuv's poll returns when the loop wakes, and libuv then notes the
-/// time in whole milliseconds.
+/// Measures the loop's turns. It relies on the time that libuv notes when the loop wakes, which has
+/// only whole milliseconds.
 class LoopTurns final : public Turns {
  public:
   LoopTurns(const Clock& clock, const uv_loop_t& loop) : clock_(clock), loop_(loop) {}

@@ -6,8 +6,8 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-/// The arguments and the results of the functions that read and change records of one partition key
-/// in a linearizable bucket (docs/protocol.md, Linearizable buckets).
+/// Arguments and results for the functions of a linearizable bucket. Each function reads or changes
+/// records that share a partition key (docs/protocol.md, Linearizable buckets).
 namespace coterie::wire {
 
 /// A condition for a record. It is checked before the batch changes anything. The numbers are part

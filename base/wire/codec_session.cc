@@ -52,8 +52,8 @@ Hello read_hello(const fb::Hello& table, Fields& fields) {
 
 ErrorReply read_error(const fb::ErrorReply& table, Fields& fields) {
   fields.require(table.code() != 0, "the error code is missing");
-  // A code of a later version is read as `internal`, because this build cannot conclude anything
-  // from it.
+  // An unknown code from a newer build is read as `internal`, because this build cannot conclude
+  // anything from it.
   const bool is_known = table.code() <= static_cast<std::uint8_t>(last_error_code);
   return {
       .code = is_known ? static_cast<ErrorCode>(table.code()) : ErrorCode::internal,

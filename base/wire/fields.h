@@ -18,9 +18,8 @@ namespace coterie::wire {
 
 using BytesField = const flatbuffers::Vector<std::uint8_t>*;
 
-/// Reads fields from a verified table and checks each against its limits. It keeps the first error
-/// that it finds, and decode_as() then returns that error instead of the message. Only the codecs
-/// use it.
+/// Reads fields from a verified FlatBuffers table and checks each against its limits. It keeps the
+/// first error, which decode_as() then returns instead of the message. Only the codecs use it.
 class Fields {
  public:
   Fields(std::string_view message, std::size_t body_bytes)

@@ -10,8 +10,8 @@ namespace coterie::wire {
 
 using BytesOffset = flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>>;
 
-/// Puts a frame together: first its header, then `built`, which is the encoded table, and last the
-/// message's large value (its bulk).
+/// Returns a whole frame: the header, `built` and `bulk`, in this order. `built` is the encoded
+/// FlatBuffers table. `bulk` is the message's large value, and may be empty.
 [[nodiscard]] Bytes seal_frame(Kind kind, const Envelope& envelope, BytesView built,
                                BytesView bulk);
 
@@ -20,8 +20,8 @@ using BytesOffset = flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>>;
 class FrameBuilder {
  public:
   FrameBuilder();
-  /// `bulk` is the message's large value. It is not copied into the builder, which writes only its
-  /// length, as the last word. The bytes are appended when the frame is put together.
+  /// `bulk` is the message's large value. To save a copy, the builder writes only its length, at
+  /// the end of the FlatBuffers data. seal_frame() appends the bytes themselves.
   explicit FrameBuilder(BytesView bulk);
 
   flatbuffers::FlatBufferBuilder& operator*() { return builder_; }

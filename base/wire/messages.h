@@ -212,7 +212,7 @@ struct ReplicaWrite {
   Durability durability = Durability::commit;
   /// True if the record is the merged answer of a quorum. It may then replace a damaged record.
   bool is_repair = false;
-  /// If not zero, the receiver is a fallback, and keeps the record as a hint for this absent owner.
+  /// The absent owner for which a fallback keeps the record as a hint. Zero in a write to an owner.
   NodeId intended;
   /// Only with `intended`: how many owners must hold the record before the hint may be erased.
   std::uint8_t owners = 0;
@@ -283,16 +283,16 @@ struct ReplicaInspectReply {
   Generation generation;
 };
 
-/// The next messages compare two copies of partitions (docs/architecture.md, Anti-entropy). All
-/// hashes but those of roots are shortened to 32 bits, and `salt` decides how. Each comparison has
-/// a new salt, so it finds differences that the last one missed (node/transfer/folded.h).
+/// The next messages compare two copies of partitions (docs/architecture.md, Anti-entropy). Hashes
+/// below the root are shortened to 32 bits, which can hide a difference. Each comparison has a
+/// new `salt` for this, so it finds what the last one missed (node/transfer/folded.h).
 struct TreeRoot {
   PartitionId partition;
   ConfigurationNumber configuration;
   std::uint64_t hash = 0;
 };
 
-/// Asks which trees differ from the receiver's. All partitions are in one of its shards.
+/// Asks which trees differ from the receiver's. All partitions must lie in one shard there.
 struct TreeRoots {
   /// The scope of the partition in the first of `roots`.
   ReplicaScope scope;
@@ -361,7 +361,7 @@ struct RangeDigestsReply {
   std::vector<std::uint16_t> missing;
   /// The answer covers only keys below this one. Empty means the whole range.
   BytesView covered_to;
-  /// The XOR of the full leaf hashes of the records up to `covered_to` that are not in `unknown`.
+  /// The XOR of the full leaf hashes for all records below `covered_to`, except those in `unknown`.
   std::uint64_t rest = 0;
 };
 
@@ -442,7 +442,7 @@ struct PurgeListReply {
 /// Asks a copy whose records were listed to raise its generation durably to that of `scope`.
 struct PurgeRaise {
   ReplicaScope scope;
-  /// The latest purge at any owner. A copy with a lower generation was restored from old data.
+  /// The generation of the latest purge at any owner. A copy below it was restored from old data.
   Generation purged;
   /// The actor from the listing. If the copy has restarted since, it has a new actor and refuses.
   ActorId actor;

@@ -37,8 +37,7 @@ struct StreamBatch {
 
 struct StreamBatchReply {
   std::vector<ReplicaScanEntry> entries;  // in key order
-  /// The entries include all records from the requested key up to this one. Empty means that no
-  /// more follow.
+  /// The key up to which `entries` has all requested records. Empty if no more records follow.
   BytesView reach;
   Generation generation;  // the copy's generation when the records were read
   Generation purged;
@@ -52,8 +51,8 @@ struct ChangeEvidence {
 struct PartitionEvidence {
   PartitionId partition;
   ConfigurationNumber fenced;
-  /// Earlier owners of the partition from which this node has copied all records that they had when
-  /// they made their fence for the configuration `covered_at`.
+  /// The earlier owners whose records this node has copied completely. That means all records that
+  /// such an owner had when it made its fence for the configuration `covered_at`.
   std::vector<NodeId> covered;
   /// The configuration that opened the change to which `covered` belongs. 0 if there is none.
   ConfigurationNumber covered_at;

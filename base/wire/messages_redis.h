@@ -13,14 +13,14 @@ namespace coterie::wire {
 /// this message, so send it only to a node that announces a Redis address.
 struct Broadcast {
   enum class Topic : std::uint8_t {
-    publish = 1,        ///< the words are a channel and a message
-    channels = 2,       ///< asks for the channels with subscribers; a word is a pattern for them
-    subscribers = 3,    ///< asks how many subscribers the channels in the words have
+    publish = 1,        ///< `words` holds a channel and a message
+    channels = 2,       ///< asks for channels with subscribers; `words` may hold a pattern
+    subscribers = 3,    ///< asks how many subscribers each channel in `words` has
     patterns = 4,       ///< asks for the patterns with subscribers
-    keep_script = 5,    ///< the word is a script
-    forget_scripts = 6  ///< has no words
+    keep_script = 5,    ///< `words` holds a script
+    forget_scripts = 6  ///< `words` is empty
   };
-  /// The most words of a broadcast, and the most counts of its reply.
+  /// The most entries in `words`, and the most counts in a BroadcastReply.
   static constexpr std::size_t entries_most = 65536;
 
   Topic topic = Topic::publish;  ///< a receiver answers an unknown topic without counts

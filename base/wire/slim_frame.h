@@ -140,8 +140,8 @@ class SlimFrame {
     at_ -= sizeof value;
     write(at_, value);
   }
-  /// Returns the distance from a 4-byte number to `place`. The caller must push the result next, as
-  /// that number.
+  /// Returns the 4-byte offset that refers to `place`. The offset is relative to its own position,
+  /// so the caller must push it next.
   [[nodiscard]] std::uint32_t refer_to(Place place) {
     pad(4, 0);
     return size() - place + 4;
