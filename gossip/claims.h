@@ -12,10 +12,11 @@
 namespace coterie::gossip {
 
 /// Decides which claims about members to believe. The claim with the higher incarnation wins. At
-/// the same incarnation left beats dead, dead beats suspect, and suspect beats alive (SWIM, section
-/// 4.2). A claim that changes the table is passed on as a rumour and reported as an event. Only a
-/// member itself raises its incarnation, so this node answers claims against itself with a higher
-/// one.
+/// the same incarnation, `left` beats `dead`, `dead` beats `suspect`, and `suspect` beats `alive`
+/// (SWIM, section 4.2).
+///
+/// A claim that changes the member table is passed on as a rumour and reported as an event. This
+/// node refutes claims against itself by raising its incarnation, which no other node may do.
 class Claims {
  public:
   explicit Claims(Core& core) : core_(core) {}
@@ -27,9 +28,9 @@ class Claims {
   /// sent it, because `messenger` may have missed the member's refutation.
   void hear(Instant now, const DeadClaim& claim, const NodeId& messenger, Outbox& out);
   void hear(Instant now, const LeftClaim& claim, Outbox& out);
-  /// Merges one entry of the table that `sender` sent. If the entry says that a living member is
-  /// dead, this node only suspects the member, so that the member can refute the claim. This
-  /// matters when two halves of a cluster meet again.
+  /// Merges one entry from the member table of `sender`. If the entry calls a living member dead,
+  /// this node only suspects the member, which can then refute the claim. This matters when two
+  /// halves of a cluster meet again and each believes the other dead.
   void merge(Instant now, const TableEntry& entry, const NodeId& sender, Outbox& out);
 
   /// Makes `target` a suspect, because this node's own probe of it failed.

@@ -20,7 +20,7 @@
 
 namespace coterie::gossip {
 
-/// The state that all classes of this folder use together. Each Gossip has one.
+/// The state that all classes in this folder share. Each Gossip object has one Core.
 struct Core {
   Settings settings;
   const PacketSeal& seal;

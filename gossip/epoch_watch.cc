@@ -12,8 +12,7 @@ constexpr auto repeat_after = std::chrono::seconds(1);
 
 void EpochWatch::compare(Instant now, const EpochMark& ours, const Member& sender, Outbox& out) {
   if (sender.epoch.number > ours.number) {
-    // The same epoch is reported once a second. An epoch that is later than the last reported one
-    // is reported at once.
+    // Report the same epoch only once a second, but a newer epoch at once.
     if (now < ahead_again_ && sender.epoch.number <= ahead_reported_) return;
     ahead_reported_ = sender.epoch.number;
     ahead_again_ = now + repeat_after;

@@ -6,9 +6,9 @@
 
 namespace coterie::gossip {
 
-/// Compares the epoch in each received packet with this node's own. Reports an epoch that is later,
-/// or that has the same number but another hash. The same report is repeated at most once a second.
-/// An epoch that is later than the last reported one is reported at once.
+/// Compares the epoch in each received packet with this node's own. Reports an epoch that is newer,
+/// or that has the same number but another hash. Repeats a report at most once a second, but
+/// reports an even newer epoch at once.
 class EpochWatch {
  public:
   void compare(Instant now, const EpochMark& ours, const Member& sender, Outbox& out);

@@ -16,8 +16,8 @@
 namespace coterie::gossip {
 
 /// Probes the members in turn, first directly and then through other members. It also probes
-/// members for others that ask for it (SWIM, section 4.1). The use of nacks, and longer times when
-/// this node itself is slow, are from Lifeguard, section IV-A.
+/// members for others that ask for it (SWIM, section 4.1). As in Lifeguard, section IV-A, it uses
+/// nacks, and waits longer while this node itself is slow.
 class FailureDetector {
  public:
   FailureDetector(Instant now, Core& core, Claims& claims, Sender& sender);
@@ -36,7 +36,7 @@ class FailureDetector {
   /// Pings the suspects that this node itself has accused, and those that will soon be declared
   /// dead. This gives them a last chance to refute the suspicion.
   void ask_suspects(Instant now, Outbox& out);
-  /// Pings one dead member. If it answers, the two nodes exchange their tables.
+  /// Pings one dead member. If it answers, the two nodes exchange their member tables.
   void ask_a_dead(Instant now, Outbox& out);
   /// Pings new members to read their clocks, because the next probe round might reach them late.
   void ask_newcomers(Instant now, Outbox& out);

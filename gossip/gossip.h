@@ -27,8 +27,8 @@ namespace coterie::gossip {
 /// appends to `out`. No call may be made from within another. Input from the network cannot make it
 /// fail: malformed packets and packets of other clusters are counted and dropped.
 ///
-/// The result only helps to choose the nodes that get requests. Members are known by node id. The
-/// epoch alone says which nodes own data.
+/// Gossip's view of who is alive only helps to choose the nodes that get requests. The epoch alone
+/// says which nodes own data. Members are known by node id.
 class Gossip {
  public:
   struct Options {
@@ -52,8 +52,8 @@ class Gossip {
   Gossip(const Gossip&) = delete;
   Gossip& operator=(const Gossip&) = delete;
 
-  /// Exchanges tables with each seed. A seed that fails is tried again until a living member has
-  /// its address. This node's own address is skipped. At most limits::gossip_seeds are kept.
+  /// Exchanges member tables with each seed, except this node's own address. A seed that fails is
+  /// tried again until a living member has its address. Keeps at most limits::gossip_seeds seeds.
   void join(Instant now, const std::vector<Address>& seeds, Outbox& out);
   /// Announces that this node leaves, so that other nodes do not think that it has failed. Keep
   /// calling on_timer() and on_packet() until may_stop() returns true, or until you do not want to
@@ -69,8 +69,8 @@ class Gossip {
   /// Handles a packet that came from the address `from`, and sends answers there. `wall` is this
   /// node's wall clock. It is only sent to members that ping this node.
   void on_packet(Instant now, WallTime wall, const Address& from, BytesView bytes, Outbox& out);
-  /// Handles an exchange of tables that another node started. Returns the answer, or an error that
-  /// says why the exchange is refused.
+  /// Handles an exchange of member tables that another node started. Returns the answer, or an
+  /// error that says why the exchange is refused.
   [[nodiscard]] Result<Bytes> on_stream_request(Instant now, BytesView bytes, Outbox& out);
   /// Handles the answer to an exchange that this node started.
   void on_stream_reply(Instant now, const Address& from, BytesView bytes, Outbox& out);
@@ -93,8 +93,8 @@ class Gossip {
   [[nodiscard]] std::vector<const Member*> members() const;
   /// Returns the number of members that are neither dead nor left, including this node.
   [[nodiscard]] std::size_t living() const;
-  /// Returns the factor by which this node stretches the times of its probes. It is 1 if this node
-  /// keeps up well, and higher if it does not.
+  /// Returns the factor by which this node stretches its probe interval and probe timeout. It is 1
+  /// if this node keeps up well, and higher if it does not.
   [[nodiscard]] std::uint32_t local_health_multiplier() const;
   /// Returns what this node knows about the wall clocks of other nodes.
   [[nodiscard]] const PeerClocks& clocks() const;

@@ -12,15 +12,15 @@
 
 namespace coterie::gossip {
 
-/// The state of a member. At the same incarnation, a later state in this list replaces an earlier
-/// one. The numbers are part of the wire protocol.
+/// The state of a member. At the same incarnation, the state with the higher number wins. The
+/// numbers are part of the wire protocol.
 enum class MemberState : std::uint8_t { alive = 1, suspect = 2, dead = 3, left = 4 };
 
 /// Returns the state's name for tables and JSON.
 [[nodiscard]] std::string_view name(MemberState state);
 
-/// The number and the hash of the newest epoch that a node knows. From this, a node that has an
-/// older epoch learns that there is a later one.
+/// The number and the hash of the newest epoch that a node knows. Other nodes see from this whether
+/// their own epoch is outdated.
 struct EpochMark {
   EpochNumber number;
   std::uint64_t hash = 0;
@@ -40,7 +40,7 @@ struct Member {
   /// Bytes that the member attaches to its entry, at most limits::gossip_meta_bytes. Gossip does
   /// not interpret them.
   Bytes meta;
-  /// The epoch in its last packet to this node, or zero before the first packet.
+  /// The epoch in the member's last packet to this node, or zero before the first packet.
   EpochMark epoch;
   /// When the member's first packet with `epoch` arrived. Set only while `epoch` differs from this
   /// node's own epoch.

@@ -16,9 +16,9 @@ struct OutPacket {
   Bytes bytes;
 };
 
-/// An exchange of tables to start over TCP. The caller of Gossip sends `request` and passes the
-/// answer to Gossip::on_stream_reply, or calls Gossip::on_stream_failed. Each message has at most
-/// limits::gossip_state_bytes. The caller adds the framing.
+/// An exchange of member tables to start over TCP. The caller puts `request` in a frame and sends
+/// it. It passes the answer to Gossip::on_stream_reply(), or calls Gossip::on_stream_failed(). Each
+/// message has at most limits::gossip_state_bytes.
 struct OutExchange {
   Address to;
   Bytes request;
@@ -40,8 +40,8 @@ enum class EventKind : std::uint8_t {
   /// Another member believes that this node has a different address, which is in `member`. Either
   /// this node had that address before, or a copy of its data directory runs there.
   elsewhere,
-  /// `member` knows a later epoch than the one given to set_epoch(). Its `epoch` is that later
-  /// epoch, and its `address` is where to ask for it. Repeated at most once a second.
+  /// `member` knows a newer epoch than the one given to set_epoch(). `member.epoch` names that
+  /// epoch, and `member.address` is where to ask for it. Repeated at most once a second.
   epoch_ahead,
   /// `member` has the same epoch number as this node but another hash, which must never happen.
   /// Reported at most once a second.
@@ -56,8 +56,8 @@ struct Event {
   Member member;
 };
 
-/// The work that the caller of Gossip must do. Each call of Gossip adds to it. After the call, the
-/// caller sends the packets, starts the exchanges, handles the events, and then calls clear().
+/// The work that class Gossip leaves to its caller. Its methods add to the outbox. After each call,
+/// the caller sends the packets, starts the exchanges, handles the events, and calls clear().
 struct Outbox {
   std::vector<OutPacket> packets;
   std::vector<OutExchange> exchanges;

@@ -106,7 +106,7 @@ struct ClockShown {
 using Message = std::variant<Ping, Ack, Nack, PingRequest, AliveClaim, SuspectClaim, DeadClaim,
                              LeftClaim, ClockShown>;
 
-/// One member in an exchange of tables.
+/// One entry in a member table that nodes exchange.
 struct TableEntry {
   AliveClaim member;
   MemberState state = MemberState::alive;

@@ -17,8 +17,8 @@
 
 namespace coterie::gossip {
 
-/// The objects of which class Gossip consists. Those below `core` hold references to it, so this
-/// object is never moved.
+/// The parts of a Gossip object. Never move this struct: the fields after `core` hold references to
+/// `core`.
 struct Gossip::Parts {
   Parts(Instant now, Options options, const PacketSeal& seal, Random seeded);
 
@@ -39,7 +39,7 @@ struct Gossip::Parts {
   void note_sender(Instant now, const Header& header, const Address& from, Outbox& out);
   void receive(Instant now, WallTime wall, const Address& from, const Header& header,
                const std::vector<Message>& messages, Outbox& out);
-  /// Returns false if the table is malformed.
+  /// Returns false if the member table in `envelope` is malformed.
   [[nodiscard]] bool merge_table(Instant now, const Envelope& envelope, const Address& from,
                                  Outbox& out);
 

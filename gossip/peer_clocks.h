@@ -19,10 +19,12 @@ struct ClockReading {
 };
 
 /// The wall clocks of other nodes, read from the answers to pings (Cristian 1989, "Probabilistic
-/// clock synchronization"). The other node read its clock at some moment between the ping and the
-/// answer, so the error is at most half of the round trip. If several readings agree, the most
-/// exact one is kept. Its error grows with its age. A reading whose error is above
-/// limits::clock_error_most is ignored. Readings stay valid when their node dies.
+/// clock synchronization"). The other node read its clock between the ping and the answer, so a new
+/// reading's error is at most half of the round trip.
+///
+/// The error grows as the reading ages. Above limits::clock_error_most, the reading is ignored. If
+/// several readings of a clock agree, the most exact one is kept. Readings stay valid when their
+/// node dies.
 class PeerClocks {
  public:
   /// Notes that a ping was sent. If the same ping is sent again, the time of the first one counts.

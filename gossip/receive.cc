@@ -32,14 +32,14 @@ struct Asked {
   std::optional<PingRequest> request;
 };
 
-/// Returns the address of the node that sent a table. Its own entry is the first one in the table.
+/// Returns the address of the node that sent a member table. The sender's own entry comes first.
 Address address_in(const Envelope& exchange) {
   const auto entries = decode_table(exchange.body);
   return entries ? entries->front().member.address : Address{};
 }
 
-/// The number of messages with another cluster name or key, from all senders together, at which
-/// this node reports the sender. A few such messages may be damaged ones.
+/// This node reports a stranger after this many messages with another cluster name or key, counted
+/// over all senders. Fewer such messages could just be damaged ones.
 constexpr std::uint64_t strangers_told = 10;
 constexpr auto double_pause = std::chrono::seconds(1);
 
@@ -72,8 +72,8 @@ void Gossip::Parts::count(EnvelopeFault fault) {
   }
 }
 
-/// Reports once that a node with another cluster name or key sends messages. If the name or key is
-/// a mistake, the other node cannot find out by itself: it only sees that nobody answers.
+/// Reports once that a node with another cluster name or key sends messages. That node cannot
+/// notice a mistake in its name or key: it only sees that nobody answers.
 void Gossip::Parts::note_fault(EnvelopeFault fault, const Address& from, Outbox& out) {
   if (fault != EnvelopeFault::other_cluster && fault != EnvelopeFault::unverified) return;
   if (core.counters.dropped_other_cluster + core.counters.dropped_unverified != strangers_told) {

@@ -6,8 +6,7 @@
 #include "base/error.h"
 #include "gossip/packet.h"
 
-/// The errors with which a node refuses an exchange of tables. One function makes such an error,
-/// another one recognizes it.
+/// Makes and recognizes the errors with which a node refuses an exchange of member tables.
 namespace coterie::gossip {
 
 /// Returns the error with which this node answers an exchange that has this fault.
@@ -17,9 +16,9 @@ namespace coterie::gossip {
 /// message text alone identifies the fault, so these texts must never change.
 [[nodiscard]] std::optional<EnvelopeFault> fault_in(const Error& error);
 
-/// Returns an exchange request without a table. With it, a node can ask another one whether it
-/// accepts packets of this cluster name and key. The other node always answers with an error. If
-/// fault_in() of that error is `other_cluster` or `unverified`, it does not accept them.
+/// Returns an exchange request that tests whether another node accepts this cluster name and key.
+/// The request has no member table, so the answer is always an error. The test has failed if
+/// fault_in() returns `other_cluster` or `unverified` for that error.
 [[nodiscard]] Bytes exchange_to_check_seal(const Header& header, const PacketSeal& seal);
 
 }  // namespace coterie::gossip

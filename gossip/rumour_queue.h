@@ -12,7 +12,7 @@
 
 namespace coterie::gossip {
 
-/// Returns how often a rumour is sent in a cluster of `members`: factor * ceil(log10(members + 1)).
+/// Returns how many times a rumour is sent: factor * ceil(log10(members + 1)).
 [[nodiscard]] std::uint32_t retransmit_limit(std::uint32_t factor, std::size_t members);
 
 /// The news to spread: at most one rumour about each member. Rumours travel in every packet that
@@ -23,10 +23,9 @@ class RumourQueue {
   /// encode_message().
   void add(const NodeId& subject, Bytes message);
   void remove(const NodeId& subject);
-  /// Adds as many rumours as fit into a packet for the node `reader`. The rumours that were sent
-  /// least often go first. Among rumours that were sent equally often, the newest go first. Drops
-  /// rumours that have now been sent `limit` times. Leaves out the rumour about `reader`, because
-  /// Sender adds that one itself.
+  /// Adds as many rumours as fit into a packet for the node `reader`. Rumours that were sent least
+  /// often go first, and among those the newest. A rumour is dropped once it was sent `limit`
+  /// times. The rumour about `reader` is left out, because class Sender adds it.
   void fill(EnvelopeWriter& packet, const NodeId& reader, std::uint32_t limit);
 
   [[nodiscard]] bool contains(const NodeId& subject) const { return rumours_.contains(subject); }

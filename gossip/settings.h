@@ -9,7 +9,7 @@ namespace coterie::gossip {
 
 using namespace std::chrono_literals;
 
-/// The times and numbers of gossip. docs/configuration.md lists the same defaults, and
+/// Gossip's intervals, timeouts and counts. docs/configuration.md lists the same defaults, and
 /// tests/unit/gossip checks what they achieve. Below, n is the number of members that are neither
 /// dead nor left, including this node.
 struct Settings {
@@ -21,13 +21,13 @@ struct Settings {
   std::uint32_t indirect_probes = 3;
 
   /// How long a suspect has to refute the suspicion before it is declared dead (Lifeguard, section
-  /// IV-B). The shortest time is suspicion_least, or suspicion_factor * log10(n) * probe_interval
-  /// if that is longer. The longest time is suspicion_most_factor times as long. A suspect has the
-  /// longest time at first. Each member that confirms the suspicion shortens it.
+  /// IV-B). The timeout begins at `longest`, and each confirmation moves it towards `shortest`:
+  ///   shortest = max(suspicion_least, suspicion_factor * log10(n) * probe_interval)
+  ///   longest = suspicion_most_factor * shortest
   Duration suspicion_least = 1s;
   double suspicion_factor = 2.5;
   double suspicion_most_factor = 6;
-  /// After this many confirmations, the suspect has only the shortest time.
+  /// After this many other members have confirmed a suspicion, the shortest timeout applies.
   std::uint32_t confirmations = 3;
   /// When a suspect has only this much time left to refute the suspicion, it is pinged in every
   /// gossip interval.
@@ -38,15 +38,15 @@ struct Settings {
   Duration gossip_interval = 100ms;
   std::uint32_t gossip_fanout = 3;
   std::uint32_t retransmit_factor = 4;
-  /// For this long, a dead member still gets rumours. Also, one dead member in each
-  /// `reconnect_interval` is asked whether it is back, as long as it is in the table.
+  /// How long a dead member still gets rumours.
   Duration gossip_to_the_dead = 30s;
+  /// In each such interval, one dead member is asked whether it is back.
   Duration reconnect_interval = 1s;
-  /// Members that have been dead or left for this long are dropped from the table.
+  /// Members that have been dead or left for this long are dropped from the member table.
   Duration forget_after = 24h;
 
-  /// How often this node exchanges whole tables with a random member. Above 32 members the interval
-  /// grows with log2(n).
+  /// How often this node exchanges member tables with a random member. Above 32 members the
+  /// interval grows with log2(n).
   Duration push_pull_interval = 30s;
   /// A seed is tried again until a living member has its address. The pause between two tries
   /// doubles each time, from join_retry_least up to join_retry_most.

@@ -16,16 +16,15 @@ namespace coterie::gossip {
 struct SuspicionTerms {
   Duration least{};
   Duration most{};
-  /// If this many further members accuse the suspect after the first one, it has only the time
-  /// `least`.
+  /// The number of accusers, not counting the first, at which the timeout has shrunk to `least`.
   std::uint32_t confirmations = 0;
 };
 
 [[nodiscard]] SuspicionTerms suspicion_terms(const Settings& settings, std::size_t living);
 
 /// Returns how long a suspect has to refute the suspicion once `confirmed` further members have
-/// accused it, as in Lifeguard, section IV-B: max(least, most - (most - least) * log(confirmed + 1)
-/// / log(confirmations + 1)).
+/// accused it (Lifeguard, section IV-B):
+///   max(least, most - (most - least) * log(confirmed + 1) / log(confirmations + 1))
 [[nodiscard]] Duration suspicion_timeout(const SuspicionTerms& terms, std::uint32_t confirmed);
 
 /// The suspicion against one member that did not answer, with its accusers.
