@@ -11,9 +11,8 @@ namespace coterie {
 /// Size of the blocks from which an arena serves small allocations: one huge page.
 inline constexpr std::size_t arena_block_bytes = std::size_t{2} << 20;
 
-/// Keeps the memory blocks of the last arena that was destroyed, so that the next arena can reuse
-/// them. The first write to new memory takes many times longer than a later one. Any thread may
-/// call the methods.
+/// Keeps the memory blocks of the last destroyed arena for the next one, because writing to new
+/// memory is many times slower than writing to used memory. Any thread may call the methods.
 class SpareBlocks {
  public:
   struct Block {

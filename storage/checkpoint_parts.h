@@ -36,9 +36,11 @@ class CheckpointParts {
  public:
   struct Options {
     std::uint32_t partitions = 0;
-    /// A part ends once it has this many entries. If the overlay has fewer than two records for
-    /// each page of the table, parts have only half as many. Then nearly every record changes
-    /// another page, and a commit holds all changed pages in memory.
+    /// A part ends once it has this many entries.
+    ///
+    /// The limit is halved if the overlay has fewer than two records for each LMDB page. This saves
+    /// memory: nearly every record then changes a different page, and a commit holds all changed
+    /// pages in memory.
     std::size_t part_entries = 0;
     /// A part also ends once its entries have this many bytes.
     std::size_t part_bytes = limits::checkpoint_part_bytes;

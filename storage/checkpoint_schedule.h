@@ -42,10 +42,9 @@ class CheckpointSchedule {
   void make_due() { is_overdue_ = !data_.active().is_empty(); }
 
   [[nodiscard]] Backlog backlog() const;
-  /// Returns true if writers must wait. This is so if the active overlay is over half full, and
-  /// fills faster than the running checkpoint empties the frozen one. The store then writes nothing
-  /// to the log for a moment. Without these short waits, the overlay would become full, and writers
-  /// would have to wait for the end of the whole checkpoint.
+  /// Returns true if the active overlay is over half full, and fills faster than the running
+  /// checkpoint empties the frozen one. The store then pauses its writes to the log. These short
+  /// pauses keep the overlay from filling up, which would block writers until the checkpoint ends.
   [[nodiscard]] bool holds_writers() const;
   /// Call this at the end of each turn of the loop. It notes for has_released_writers() whether
   /// writers must wait now.

@@ -38,8 +38,8 @@ bool Checkpointer::may_begin() const {
 
 void Checkpointer::log_synced(LogPosition synced) {
   synced_ = synced;
-  // If the last commit found no room for a part, commit everything at once now. Erasures in later
-  // parts may make enough room.
+  // If the last commit found no room, commit everything as one part. Erasures in the remaining data
+  // may then make enough room.
   if (may_begin() && frozen_->position <= synced_) begin(full_.has_value());
 }
 

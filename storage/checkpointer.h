@@ -32,19 +32,22 @@ class Checkpointer {
   Checkpointer& operator=(const Checkpointer&) = delete;
 
   /// Takes over the data for the next checkpoint. Until the data is in the table, reads find it in
-  /// frozen(). Call this only if frozen() is null or can_join() is true. can_join() is true if the
-  /// last data found no room in the table. The new data is then merged with it, because erasures in
-  /// the new data may make room.
+  /// frozen().
+  ///
+  /// Call this only if frozen() is null or can_join() is true. In the second case the previous data
+  /// found no room. The new data is merged with it, because new erasures may make room.
   void freeze(Frozen frozen);
   /// Call this when the log has been synced through `synced`. The commit begins once all frozen
   /// data is synced.
   void log_synced(LogPosition synced);
   /// Call this when the log is synced through `synced` and has no room for its next batch. The
-  /// commit then begins at once, because it may free log segments. Some of the frozen data is not
-  /// in the log yet, so everything is committed in one part. With several parts, a crash between
-  /// two of them could leave half of an append in the table. The table stores `synced` as its
-  /// position. The rest of the frozen data is written to the log later. If a replay applies it to
-  /// the table again, that changes nothing.
+  /// commit then begins at once, because it may free log segments.
+  ///
+  /// Some frozen data is not in the log yet, so everything is committed in one part. Otherwise a
+  /// crash between two parts could leave half of an append in the table.
+  ///
+  /// The table stores `synced` as its position. So a replay may apply the appends after `synced` a
+  /// second time, which changes nothing.
   void log_waits_for_room(LogPosition synced);
 
   [[nodiscard]] const Overlay* frozen() const { return frozen_ ? &frozen_->overlay : nullptr; }

@@ -126,9 +126,9 @@ void Committer::start_sync_timer() {
   });
 }
 
-/// Writes a batch without appends, which records how far the log is synced. If the last appends of
-/// the log cannot be read at the next start, this record shows that they had been synced, so the
-/// log is damaged. Without it, they could also be a write that a crash cut off.
+/// Writes a batch without appends, which records how far the log is synced. The next start needs
+/// this if it cannot read the last appends. If they were synced, the log is damaged. If not, a
+/// crash may just have cut them off.
 void Committer::note_sync() {
   if (batches_.noted() == synced_ || failure_) return;
   if (is_busy()) return start_sync_timer();  // a running sync may not include the new batch

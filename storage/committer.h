@@ -20,10 +20,11 @@
 
 namespace coterie {
 
-/// The loop's side of the log. It collects appends in batches, and writes a batch itself if that
-/// does not block. The commit thread does the work that blocks: syncs, new segments and, for a
-/// while after writes were slow, all writes. The committer also knows how far the log is written
-/// and synced. All methods are called on the loop.
+/// The loop's side of the log. It collects appends in batches, and tracks how far the log is
+/// written and synced. All methods are called on the loop.
+///
+/// The loop writes a batch itself if that does not block. The commit thread syncs and begins new
+/// segments. After slow writes, that thread also takes over all writes for a while.
 class Committer {
  public:
   struct Options {
@@ -51,8 +52,8 @@ class Committer {
   /// Makes the next flush() begin a sync of everything added so far.
   void request_sync();
   /// Writes the waiting batches and begins the requested sync. If another sync is running, the new
-  /// one waits for it on the commit thread. It then includes everything that was written before it
-  /// begins. This call does not call `on_progress`, so check written() and failure() afterwards.
+  /// one waits on the commit thread, and also covers what is written meanwhile. flush() does not
+  /// call `on_progress`, so check written() and failure() afterwards.
   void flush();
   /// Frees the log segments that have no appends after `position`, because the table holds
   /// everything through `position`.

@@ -11,10 +11,9 @@ namespace coterie {
 
 namespace {
 
-/// Makes the file in memory and returns its descriptor, with a high number if the system's limit
-/// allows it. lock.mdb is a link to /proc/PID/fd/NUMBER. If this process dies, the link stays, and
-/// a later process may get the same PID. But that process hardly has a file with such a high
-/// number, so the link leads nowhere.
+/// Makes the file in memory and returns its descriptor, with a high number if the system allows it.
+/// The number matters because lock.mdb links to /proc/PID/fd/NUMBER, and the link outlives a crash.
+/// Another process may get the same PID, but is unlikely to have such a high descriptor open.
 int make_file_in_memory() {
   constexpr int high_number = 900;
   const int file = ::memfd_create("lock.mdb", MFD_CLOEXEC);

@@ -4,10 +4,10 @@
 
 namespace coterie {
 
-/// LMDB needs a lock file beside each table that it opens, maps it into memory and writes to it. On
-/// a full disk such a write would end the process (SIGBUS). So while this object lives, lock.mdb is
-/// a link to a file in memory. The file need not be on the disk, because only one process at a time
-/// opens a table. If the system does not support files in memory, LMDB makes its own lock file.
+/// Makes lock.mdb a link to a file in memory while this object lives. LMDB writes to this lock file
+/// through a memory map, which would end the process (SIGBUS) on a full disk. The file need not be
+/// on disk, because only one process at a time opens a table. If the system does not support files
+/// in memory, LMDB makes its own lock file.
 class LmdbLockInMemory {
  public:
   explicit LmdbLockInMemory(const std::string& directory);

@@ -24,15 +24,14 @@ inline constexpr std::size_t alignment = 8;
 
 struct Header {
   std::uint16_t version = log_format::version;
-  /// True for the first batch that a run of the process writes. If this run has found damage in the
-  /// log, the position of its first append may leave a gap after the last append of the batch
-  /// before.
+  /// True for the first batch that a run of the process writes. If the run found the log damaged,
+  /// positions may skip ahead between the previous batch and this one.
   bool is_opening = false;
   /// True if the batch has writes that do not belong to a single partition, such as votes.
   bool has_other_spaces = false;
   std::uint64_t log_id = 0;
-  /// How often the log had been opened when the batch was written. A later batch never has a lower
-  /// number.
+  /// How many times the log had been opened when the batch was written. It never falls from one
+  /// batch to the next.
   std::uint64_t run = 0;
   /// The position of the first append. The others follow without gaps.
   LogPosition first;

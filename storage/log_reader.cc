@@ -154,8 +154,8 @@ class Replayer {
     return {};
   }
 
-  /// Looks for batches after the end of the chain. Only their headers are checked. They prove that
-  /// the log continued, even if the rest is damaged.
+  /// Looks for batches after the end of the chain. An intact header is enough to prove that the log
+  /// continued, so the rest of a batch may be damaged.
   Result<void> find_later() {
     for (const auto& found : found_) {
       const auto from = std::min(found.replayed_bytes, found.segment.size_bytes);

@@ -95,8 +95,8 @@ Result<Store::Stored> LogStore::read(Space space, BytesView key) const {
   auto stored = data_.read(space, key);
   const bool is_from_overlay = stored && stored->rests_on != LogPosition{};
   if (is_from_overlay) return stored;
-  // Let the pool notice if this read had to wait for the disk. Later reads of the same turn can
-  // then go to its threads.
+  // Let the page pool check whether this read waited for the disk. If so, the remaining reads of
+  // this turn can go to the pool's threads.
   if (parts_.pages != nullptr) parts_.pages->look();
   arm_turn_end();
   return stored;
@@ -281,8 +281,8 @@ void LogStore::close(std::move_only_function<void()> done) {
   close_timer_.start(Duration::zero());
 }
 
-/// Completes close() once all data is in the table. If the table cannot take it now, that does no
-/// harm, because the data is in the log.
+/// Completes close() once all data is in the table. If the table cannot take the data, closing is
+/// still safe, because the log has it.
 void LogStore::continue_close() {
   if (!close_done_ || close_timer_.is_running()) return;
   if (committer_->is_busy() || checkpointer_.is_busy()) return;

@@ -49,8 +49,8 @@ struct LogStoreOptions {
   std::size_t batch_writes = limits::batch_writes;
   std::size_t batch_bytes = limits::batch_bytes;
   std::size_t overlay_bytes = limits::overlay_bytes;
-  /// The most records in the overlay. The limit is lower if the shard has few partitions: it is
-  /// then limits::overlay_partition_records for each of them.
+  /// The most records in the overlay. The store lowers this to at most
+  /// limits::overlay_partition_records for each partition of the shard.
   std::size_t overlay_records = limits::overlay_records;
   Duration overlay_age = limits::overlay_age;
   std::size_t checkpoint_part = limits::checkpoint_part_entries;
@@ -63,9 +63,10 @@ struct LogStoreOptions {
   Duration slow_pause = limits::slow_log_pause;
   std::size_t fill_bytes = limits::log_fill_bytes;
   Duration fill_pause = limits::log_fill_pause;
-  /// The store accepts only erasures while the table has less free room than this, or less than the
-  /// data in the overlays will need. So all accepted writes fit into the table. For a small table,
-  /// an eighth of its size is enough in place of this number.
+  /// The room to keep free in the table. With less free room, the store accepts only erasures. Two
+  /// rules adjust this reserve, in this order:
+  /// - It is lowered to at most an eighth of the table's capacity.
+  /// - It is raised to at least what the overlays' data will need, so that all accepted writes fit.
   std::uint64_t table_reserve_bytes = limits::map_reserve_bytes;
 };
 

@@ -70,9 +70,9 @@ Result<void> LogWriter::begin() {
   return recycle(table_);
 }
 
-/// Returns the segment in which the new run begins. If there is room, keeps the last segment of the
-/// earlier run until the new one is written. Otherwise, a crash during the first write would leave
-/// a log that ends before the table's position, as if an old copy of the log had been restored.
+/// Returns the segment in which the new run begins. If there is room, keeps the previous run's last
+/// segment until the new one is written. Without that segment, a crash during the first write would
+/// leave a log that ends before the table's position. That would look like a restored old log.
 Result<LogSegment> LogWriter::take_first_segment() {
   if (auto done = recycle_full(1); !done) return std::unexpected(std::move(done).error());
   if (auto done = drop_odd_spares(); !done) return std::unexpected(std::move(done).error());

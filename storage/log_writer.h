@@ -48,10 +48,10 @@ struct SegmentState {
 };
 
 /// Writes batches into segments that are preallocated and used again. The methods block, so they
-/// run on the commit thread, one at a time. (In LogStore::open() they run on the loop, before that
-/// thread has work.) There is one exception: the loop may call write() itself if the batch fits()
-/// into the current segment, because that only writes to the page cache. It must not do so while
-/// the commit thread is in write(). The commit thread may be in any other method meanwhile.
+/// run on the commit thread, one at a time. There are two exceptions:
+/// - LogStore::open() calls them on the loop, before the commit thread has work.
+/// - The loop may call write() if fits() is true, because that only writes to the page cache.
+///   Meanwhile the commit thread may be in any method except write().
 class LogWriter {
  public:
   struct Options {
@@ -68,16 +68,16 @@ class LogWriter {
   LogWriter(FileSystem& files, Options options, LogEnd end);
 
   /// Begins the new run of the log in a new segment: writes a batch without appends and syncs it.
-  /// An earlier run may have left bytes after its last batch. Because of the new batch, a reader
-  /// cannot take these bytes for a part of this run. Then recycles the segments that are not
-  /// needed, because the table holds everything through `table`. If the disk has no room for all
-  /// this, the first write() that finds room begins the run.
+  /// This batch keeps a reader from taking an earlier run's leftover bytes for a part of this run.
+  /// Then recycles the segments that have no appends after `table`, the table's log position.
+  ///
+  /// If the disk has no room for this, the first write() that finds room begins the run.
   [[nodiscard]] Result<void> start(LogPosition table);
 
-  /// Writes a batch to the log. The error read_only means that the disk has no room. The batch can
-  /// then be written again later. This error is possible even in a preallocated segment, if the
-  /// file system copies on write. Any other error is final, because the content of the file is
-  /// unknown.
+  /// Writes a batch to the log. Errors:
+  /// - read_only: the disk has no room, and the caller may try the batch again. On a file system
+  ///   that copies on write, this can happen even in a preallocated segment.
+  /// - Any other error is final, because the content of the file is unknown.
   [[nodiscard]] Result<void> write(LogBatch& batch);
   /// True if the current segment has room for the batch. Must not be called during write().
   [[nodiscard]] bool fits(const LogBatch& batch) const;
@@ -94,8 +94,8 @@ class LogWriter {
   /// Makes new spare segments until there are reserve_segments of them. Errors: read_only, io.
   [[nodiscard]] Result<void> replenish();
 
-  /// Takes a spare segment that has bytes that were never written, writes zeros to the next `bytes`
-  /// of them, and syncs. If this fails, the segment is removed. Errors: read_only, io.
+  /// Writes up to `bytes` zeros to the never-written part of a spare segment, and syncs. If this
+  /// fails, the segment is removed. Errors: read_only, io.
   [[nodiscard]] Result<void> fill(std::size_t bytes);
 
   [[nodiscard]] SegmentState state() const;

@@ -17,7 +17,7 @@ void PagePool::look() {
     known_faults_ = faults;
     note_faults();
   }
-  // The pool stops being cold after this time, even if a fetch still waits for the disk. When that
+  // The pool stops being cold at cold_until_, even if a fetch still waits for the disk. When that
   // fetch ends, is_cold_ becomes true again.
   if (is_cold_ && now >= cold_until_) is_cold_ = false;
 }

@@ -27,8 +27,8 @@ struct Sibling {
   bool operator==(const Sibling&) const = default;
 };
 
-/// A field that a later version of the format has added. This version keeps it unchanged. A
-/// record's fields are sorted by (type, bytes) and have no duplicates.
+/// A field that a newer version of the format has added. This build keeps it unchanged. A record's
+/// fields are sorted by (type, bytes) and have no duplicates.
 struct OptionalField {
   std::uint8_t type = 0;
   BytesView bytes;

@@ -35,7 +35,7 @@ struct RegisterEntry {
   std::uint64_t revision = 0;    ///< the register's revision after the change that wrote the entry
   std::uint64_t expires_ms = 0;  ///< wall-clock milliseconds since 1970; 0 if it never expires
   BytesView value;
-  /// If this is not empty, all records whose sort keys begin with it expire with this record.
+  /// A prefix of sort keys: all records with this prefix expire with this record. Empty for none.
   BytesView owns;
 
   bool operator==(const RegisterEntry&) const = default;
@@ -105,8 +105,8 @@ struct RegisterClient {
 /// the key with an empty sort key. A large one is the root of a B-tree. Each other page of the tree
 /// is stored in the same format under page_key(), with page_ballot() in place of a ballot.
 struct Register {
-  /// The highest ballot that the owner has promised. Empty (is_none()) unless that ballot is higher
-  /// than the successor of `accepted`, which is promised in any case.
+  /// The highest ballot that the owner has promised. Accepting a ballot already promises its
+  /// successor, so this is empty (is_none()) unless it is higher than accepted.successor().
   Ballot promised;
   /// The ballot under which the owner accepted the contents below. Empty if the owner has only
   /// promised.
@@ -124,10 +124,10 @@ struct Register {
   bool operator==(const Register&) const = default;
 };
 
-/// Returns the stored key of a page of the register with this stored key.
+/// Returns the stored key for page `number`. `key` is the register's own stored key.
 [[nodiscard]] Bytes page_key(BytesView key, std::uint64_t number);
-/// Returns what a page has as its accepted ballot. No configuration has the number 0, so owners do
-/// not vote on a page: they keep its highest version.
+/// Returns the value that a page has in `accepted`. Its configuration is 0, which no real ballot
+/// has. Owners do not vote on such a record: they keep its highest version.
 [[nodiscard]] constexpr Ballot page_ballot(std::uint64_t version) {
   return {.configuration = {}, .counter = version, .coordinator = {}};
 }
@@ -137,7 +137,7 @@ struct Register {
 
 /// Returns the number of records in a register or page, and in all pages below it.
 [[nodiscard]] std::uint64_t records_in(const Register& value);
-/// Returns when the first of these records expires, or 0 if none does.
+/// Returns the earliest expiry among the records that records_in() counts, or 0 if none expires.
 [[nodiscard]] std::uint64_t first_expiry_ms(const Register& value);
 /// Returns true if the register has expired records or unused pages. A round of votes removes them.
 [[nodiscard]] bool needs_tidying(const Register& value, std::uint64_t now_ms);

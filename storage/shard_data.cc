@@ -41,9 +41,9 @@ void ShardData::apply(LogPosition position, const Write& write) {
   if (is_damaged) recount(write.key);
 }
 
-/// Computes the tree leaf of `key` again from all records of the leaf. If they cannot be read now,
-/// the leaf stays wrong until the store computes it again. Until then anti-entropy compares more
-/// records than necessary, but misses no difference.
+/// Recomputes the tree leaf of `key` from all its records. If reading them fails, the leaf stays
+/// wrong until the store next recomputes it. Meanwhile anti-entropy compares more records than
+/// necessary, but misses no difference.
 void ShardData::recount(BytesView key) {
   (void)trees_.recount(key, [this](BytesView from, BytesView to, const Store::Visitor& visit) {
     return scan(Space::records, from, to, visit);

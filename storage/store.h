@@ -114,10 +114,11 @@ class Store {
  public:
   virtual ~Store() = default;
 
-  /// The value of a key after the last append, and the position of the append that wrote this
-  /// value. An answer that shows the value must wait until synced() reaches the position. (In a
-  /// bucket with interval durability, until written() reaches it.) The position is 0 once a
-  /// checkpoint holds the value. Errors of read(): io, corrupt.
+  /// A key's current value, and the position of the append that wrote it. The position is 0 once a
+  /// checkpoint has stored the value. Errors of read(): io, corrupt.
+  ///
+  /// An answer that shows the value must wait until synced() reaches the position. With interval
+  /// durability, it waits for written() instead.
   struct Stored {
     /// Valid until the next call or the end of the loop's turn. nullopt if the key is absent or was
     /// erased at `rests_on`.

@@ -19,9 +19,9 @@ class StoreHealth {
   StoreHealth(const Table& table, const ShardData& data, std::uint64_t table_reserve_bytes)
       : table_(table), data_(data), table_reserve_bytes_(table_reserve_bytes) {}
 
-  /// Updates state() and reason(). Returns true if only the table's lack of room makes the store
-  /// read_only. The caller must then call this again after some time: writes that need room are
-  /// refused, so no other event would notice that there is room again.
+  /// Updates state() and reason(). Returns true if the store is read_only just because the table
+  /// lacks room. The caller must then call update() again after a pause. Nothing else would notice
+  /// new room, because the store refuses the writes that need it.
   bool update(const Committer& committer, const Checkpointer& checkpointer);
   /// Stops the store for good.
   void stop(std::string reason) { enter(StoreState::stopped, std::move(reason)); }

@@ -122,8 +122,8 @@ Result<std::unique_ptr<LogWriter>> begin_run(const LogStoreParts& parts,
   return writer;
 }
 
-/// Creates the log, and stores the log's id in the table after that. So if the table has the id of
-/// a log that does not exist, that log was lost.
+/// Creates the log first, and then stores its id in the table. Because of this order, an id without
+/// a log always means that the log was lost.
 Result<RecoveredLog> create(const LogStoreParts& parts, const LogStoreOptions& options) {
   auto position = parts.table.position();
   if (!position) return std::unexpected(std::move(position).error());

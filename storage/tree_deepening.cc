@@ -33,8 +33,8 @@ void TreeDeepening::fetch(Wanted page) {
 }
 
 void TreeDeepening::deepen() {
-  // After an error, do not try again now. The next append will notice again that the tree is too
-  // small.
+  // After an error, do not retry here. The next append will notice that the tree is still too
+  // shallow.
   if (trees_.deepen(scan_)) on_change();
   if (pages_ != nullptr) pages_->look();
 }

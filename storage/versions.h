@@ -12,11 +12,13 @@ namespace coterie {
 /// Tracking for Eventually Consistent Stores" (2014). All functions are pure. They do not copy
 /// values: the values in a result point to the same bytes as those in the arguments.
 
-/// Returns the record after a put: `write` replaces the siblings that `seen` covers. The write's
-/// dot must be new, and `record` must reflect every earlier dot that the same actor created for
-/// this key. In an lww bucket the write's timestamp must exceed greatest_timestamp(record) and the
-/// `greatest` of the client's context; a delete is a write with is_delete. In a siblings bucket a
-/// delete is not a write: see remove().
+/// Returns the record after a put: `write` replaces the siblings that `seen` covers. Requirements:
+/// - The write's dot is new.
+/// - `record` reflects every earlier dot that the same actor created for this key.
+/// - In an lww bucket, the write's timestamp exceeds both greatest_timestamp(record) and
+///   ClientContext::greatest.
+///
+/// To delete in an lww bucket, put a write with is_delete. In a siblings bucket, use remove().
 [[nodiscard]] Record put(const Record& record, const VersionVector& seen, const Sibling& write,
                          Resolver resolver);
 
