@@ -48,10 +48,9 @@ class Admission {
   /// Counts a request of `bytes` that came in at `arrived` and is about to start. If the request is
   /// refused, returns `overloaded` with a time after which to retry. A request that is alone on its
   /// connection is not refused for its size.
-  /// The longest possible wait (since Arrival::earliest) decides whether there is a standing queue.
-  /// The shortest possible wait (since Arrival::latest) decides whether this request is refused. So
-  /// a request is refused only if it has certainly waited too long, and even a slow event loop
-  /// still serves some requests.
+  /// The wait since Arrival::earliest decides whether there is a standing queue. The wait since
+  /// Arrival::latest decides whether this request is refused. So only requests that have certainly
+  /// waited too long are refused, and even a slow event loop still serves some.
   [[nodiscard]] Result<void> start(Connection& connection, std::size_t bytes,
                                    const Arrival& arrived, Instant now);
   /// Removes a started request from the counts. Call this when the reply is on its way.

@@ -127,7 +127,7 @@ void Applies::look_at_watches(const Now& now) {
 }
 
 void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
-  // The next comparison or purge round finds the registers that get no turn now.
+  // A register that is skipped here is found again by the next comparison or purge round.
   if (repairs_ >= limits::scan_page_records) return;
   add(partition, key, {.deadline = now.time + limits::request_deadline_default},
       {.only_reads = true, .repairs = true}, now);
@@ -338,9 +338,9 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
     parts_.outbox.seek_epoch(from, error.epoch);
   }
-  // An owner refuses an order whose generation is below that of the owner's last purge, and names
-  // the generation of that purge. If this node cannot read its own copy, it learns the generation
-  // only in this way. The next round reads the register again.
+  // An owner refuses orders from before its last purge, and names that purge's generation. Keep it
+  // for the next round, which reads the register again. If this node cannot read its own copy, it
+  // has no other way to learn the generation.
   if (error.code == ErrorCode::stale_configuration) {
     active->heard = std::max(active->heard, Generation{error.generation});
   }

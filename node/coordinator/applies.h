@@ -64,7 +64,7 @@ class Applies {
     Instant deadline;
     // The client waits until the register has this revision. 0 if it does not wait.
     std::uint64_t until_revision = 0;
-    // Used only if the client waits: the call is made again when the register has changed.
+    // The call to repeat when the register has changed. Used only if the client waits.
     const registers::Function* function = nullptr;
     Bytes arguments;
   };
@@ -84,8 +84,8 @@ class Applies {
     // This node's own answer to a prepare or a read, while it waits for the disk.
     Bytes own_record;
     std::uint64_t own_digest = 0;
-    // During a round, this is when the round has taken too long. Between two rounds, it is when the
-    // next one may begin.
+    // During a round: the time at which it times out. Between rounds: the earliest start of the
+    // next.
     Instant late_at;
     unsigned rounds_lost = 0;  // number of rounds that were lost since the last success
     std::string last_error;

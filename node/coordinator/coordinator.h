@@ -85,9 +85,9 @@ class Coordinator {
   /// answered.
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
 
-  /// Call this when the ring has changed. Requests that an owner refused for their configuration
-  /// continue under the partition's new one. A put keeps the dot that it has, and sends the record
-  /// again. Votes from the earlier configuration do not count under the new one.
+  /// Call this when the ring has changed. Requests that were refused for an outdated configuration
+  /// continue under the new one. A put keeps its dot and sends its record again, because votes from
+  /// the old configuration no longer count.
   void on_ring(const Now& now);
 
   /// Returns when on_time() should be called next, or nullopt if there is no need. The time may be

@@ -123,7 +123,7 @@ void Gets::advance(std::uint64_t id, Operation& operation, const Now& now) {
   }
 }
 
-/// Finds versions of which only the digest is known, and asks one owner of each for the record.
+/// For each version that is known only by its digest, asks one owner for the record.
 void Gets::fetch_unsettled(std::uint64_t id, Operation& operation, const Now& now) {
   const auto asked_for = [&](std::uint64_t digest) {
     return std::any_of(operation.answers.begin(),

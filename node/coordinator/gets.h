@@ -22,9 +22,8 @@ namespace coterie::coordinator {
 /// part of the result are repaired. Then the client is answered. Last, if the answers differed, the
 /// owners that were not asked are repaired, too.
 ///
-/// An owner that fails or is late is replaced by another one. A sloppy read asks fallbacks last.
-/// These are the nodes that accept writes in place of the same owners. They answer from their
-/// hints, and are not repaired.
+/// An owner that fails or is late is replaced by another one. A sloppy read may also ask fallbacks,
+/// after the owners. They answer from their hints, and are not repaired.
 class Gets {
  public:
   explicit Gets(Parts& parts) : parts_(parts) {}
@@ -47,8 +46,8 @@ class Gets {
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
   void on_hedge(std::uint64_t id, const Now& now);
-  /// Call this when the ring has changed. Reads that an owner refused for their configuration begin
-  /// again.
+  /// Call this when the ring has changed. Reads that were refused for an outdated configuration
+  /// begin again.
   void on_ring(const Now& now);
 
   [[nodiscard]] std::size_t size() const { return operations_.size(); }

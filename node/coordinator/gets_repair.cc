@@ -20,9 +20,9 @@ bool Gets::mixes_purges(const Operation& operation) const {
   return differs && is_old;
 }
 
-/// Reads again as a new operation, so that late answers to the old one do not count. All owners had
-/// reached the purge's generation before any of them applied the purge. So an owner that still
-/// shows a lower generation was restored from an old state, and is left out.
+/// Reads again as a new operation, so that late answers to the old one do not count. An owner that
+/// is still below the purge's generation is left out. It must have been restored from an old state,
+/// because all owners reach that generation before any of them purges.
 void Gets::restart(std::uint64_t id, Operation& operation, const Now& now) {
   if (operation.restarts >= limits::restarts_a_read) {
     return fail(id, operation, ErrorCode::unavailable,

@@ -7,9 +7,9 @@
 
 namespace coterie::coordinator {
 
-/// Estimates the 95th percentile of recent latencies, with an error of at most a sixth. Latencies
-/// are counted in a histogram, with eight steps from each latency to its double. All counts are
-/// halved from time to time, so that the last few thousand samples decide.
+/// Estimates the 95th percentile of recent latencies, with an error of at most a sixth. It uses a
+/// histogram with eight steps for each doubling of the latency. All counts are halved from time to
+/// time, so the estimate follows the last few thousand samples.
 class LatencyTracker {
  public:
   void add(Duration latency);

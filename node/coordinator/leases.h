@@ -26,9 +26,9 @@ class Leases {
     place.key = key;
     place.ballot = ballot;
   }
-  /// Must be called before the coordinator asks for votes under the next ballot. If that attempt
-  /// fails, this node's own copy may still be as it was, and a second attempt would use the same
-  /// ballot for other contents.
+  /// Call this before asking for votes under the next ballot. A failed attempt may leave this
+  /// node's copy unchanged. If the key were still remembered then, a second attempt would use the
+  /// same ballot for other contents.
   void forget(BytesView key) {
     if (!of(key).is_none()) note(key, {});
   }

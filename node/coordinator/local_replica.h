@@ -119,10 +119,10 @@ class LocalReplica {
   /// Returns the stored bytes of a page of a register, or empty bytes. The caller checks the page's
   /// version, so the state of the copy does not matter.
   [[nodiscard]] virtual Bytes stored_page(BytesView /*key*/) { return {}; }
-  /// Reads a key from a copy that is not erased yet, although this node no longer owns the
-  /// partition. This is needed for a put that began while this node was still an owner. The result
-  /// has the generation of the last purge that was applied to this copy. So an owner that has
-  /// applied a later purge refuses the record. Errors: not_owner, and those of the store.
+  /// Reads a key from a partition that this node no longer owns but has not erased yet. A put needs
+  /// this if it began while this node was an owner. The result has the generation of this copy's
+  /// last purge, so an owner that has purged since then refuses the record. Errors: not_owner, and
+  /// those of the store.
   [[nodiscard]] virtual Result<LocalRead> read_left(PartitionId partition, BytesView /*key*/) {
     return fail(ErrorCode::not_owner,
                 "this node has left partition " + std::to_string(partition.value));

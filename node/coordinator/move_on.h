@@ -7,14 +7,12 @@
 
 namespace coterie::coordinator {
 
-/// Continues an operation under a later configuration of its partition. Call this if an owner has
-/// refused the operation because that owner knows a later configuration. Returns false if this node
-/// does not know the later configuration yet.
+/// Continues an operation that an owner has refused for an outdated configuration. Returns false if
+/// this node does not know a newer configuration yet.
 ///
-/// The operation becomes a new one, so that answers under the earlier configuration do not count.
-/// `go_on(id, again, later)` gets the new operation, which has a copy of the client's request. It
-/// must end the earlier operation. If there is no room for another operation, `give_up()` must end
-/// the earlier one.
+/// A new operation replaces the old one, so that answers under the old configuration do not count.
+/// `go_on(id, again, later)` gets the new operation, with a copy of the client's request. If there
+/// is no room for a new one, `give_up()` is called instead. Both must end the old operation.
 template <class Operation, class GoOn, class GiveUp>
 [[nodiscard]] bool move_on(Parts& parts, Slab<Operation>& operations, const Operation& operation,
                            Kind kind, const GoOn& go_on, const GiveUp& give_up) {

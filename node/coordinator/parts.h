@@ -169,10 +169,9 @@ struct Later {
 
 using PlaceOrder = std::array<std::uint8_t, places_most>;
 
-/// Returns the places in the order in which a read asks them. Only the first Owners::readable
-/// entries are set. This node comes first. Then come the other owners, the ones with the best Reach
-/// first. Among owners with equal Reach, the one with the fewest unanswered requests comes first.
-/// The fallbacks come last.
+/// Returns the places in the order in which a read asks them: this node, the other owners, the
+/// fallbacks. The other owners are sorted by best `Reach`, then by fewest unanswered requests. Only
+/// the first Owners::readable entries are set.
 [[nodiscard]] PlaceOrder read_order(const Placement& placement, const Owners& owners,
                                     const PeerLoad& load);
 

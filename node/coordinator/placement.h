@@ -24,8 +24,8 @@ enum class Reach : std::uint8_t {
   good,  ///< gossip says that the owner is alive, and messages can be sent to it now
   /// Gossip does not say that the owner is alive, but there is a connection to it.
   doubtful,
-  /// No message can be sent to the owner now, or gossip does not say that it is alive and there is
-  /// no connection to it. Such an owner is asked last, and no answer is expected from it.
+  /// Either no message can be sent to the owner now, or it is neither connected nor alive according
+  /// to gossip. Such an owner is asked last, and no answer is expected from it.
   none,
 };
 

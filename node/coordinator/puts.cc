@@ -196,10 +196,10 @@ bool Puts::join_running(const Start& start, std::uint32_t w, const RequestMemory
   return true;
 }
 
-/// Handles a repeated put. If enough owners are known to hold the write, answers the client at
-/// once. Otherwise sends the stored record to the owners again. That record holds the write, or a
-/// later one that replaced it. If this node has lost the record, the client gets back the context
-/// that it sent. So the client's next put replaces only what the client has seen.
+/// Handles a repeated put. If enough owners are known to hold the write, answers at once. Otherwise
+/// sends the owners the stored record, which holds the write or one that replaced it.
+/// If this node has lost the record, the client gets its own context back, so that its next put
+/// replaces only what it has seen.
 void Puts::send_again(const Start& start, const Owners& owners, std::uint32_t w,
                       RequestMemory::Entry& known, const Now& now) {
   const std::optional<std::uint64_t> id = begin(start, owners, w);

@@ -37,7 +37,7 @@ class Puts {
   /// Counts a refusal: a replica did not take the write, or its answer will not come.
   void on_refusal(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
-  /// Call this when the ring has changed. Puts that an owner refused for their configuration
+  /// Call this when the ring has changed. Puts that were refused for an outdated configuration
   /// continue under the new one. Defined in puts_moves.cc.
   void on_ring(const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);

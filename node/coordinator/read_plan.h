@@ -19,9 +19,9 @@ struct AskedRead {
   bool is_sloppy = false;
   bool is_weak = false;
 
-  /// Raises `r` to the bucket's present R, if that is higher. Call this when the read continues
-  /// under a later configuration. If the bucket's R was raised since the read began, its W may have
-  /// been lowered. A read with the old R could then miss writes.
+  /// Raises `r` to the bucket's current R, if that is higher. Call this when the read continues
+  /// under a newer configuration. A bucket that got a higher R may also have got a lower W, so a
+  /// read with the old R could miss writes.
   void raise_r(const Outbox& outbox);
 };
 

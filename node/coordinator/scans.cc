@@ -66,7 +66,8 @@ void Scans::start(const Start& start, const Now& now) {
     return refuse({.code = ErrorCode::not_owner,
                    .message = "this node does not own the partition; fetch the ring again"});
   }
-  // A register that only a minority shows may never be decided.
+  // Linearizable buckets need a majority, because contents that fewer owners hold may never be
+  // chosen.
   const wire::Quorum asked =
       start.bucket.is_linearizable() ? wire::Quorum{wire::Quorum::quorum} : start.scan.r;
   const Result<std::uint32_t> r = resolve(asked, start.bucket.r, owners.replicas);
@@ -147,11 +148,10 @@ void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
   }
 }
 
-/// Looks for pages that were read before a purge while another page was read after it. Merging them
-/// could bring back deleted values, so the owners are asked for these pages again. Returns true if
-/// there were such pages.
-/// All owners had reached the purge's generation before any of them applied the purge. So an owner
-/// that shows a lower generation a second time was restored from an old state, and is left out.
+/// Asks again for each page that was read before a purge, if another page was read after it.
+/// Merging such pages could bring back deleted values. Returns true if there were any.
+/// An owner that is below the purge's generation a second time is left out. It must have been
+/// restored from an old state, because all owners reach that generation before any of them purges.
 bool Scans::ask_again(std::uint64_t id, Operation& operation) {
   Generation purged;
   for (const Page& page : operation.pages) {

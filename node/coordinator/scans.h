@@ -42,8 +42,8 @@ class Scans {
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   void on_deadline(std::uint64_t id);
   void on_hedge(std::uint64_t id, const Now& now);
-  /// Call this when the ring has changed. Scans that an owner refused for their configuration begin
-  /// again.
+  /// Call this when the ring has changed. Scans that were refused for an outdated configuration
+  /// begin again.
   void on_ring(const Now& now);
 
   [[nodiscard]] std::size_t size() const { return operations_.size(); }

@@ -15,9 +15,8 @@ namespace coterie::coordinator {
 
 namespace {
 
-/// Roughly the bytes that an entry adds to a frame besides its data: offsets, lengths, numbers and
-/// padding. This value also keeps the number of siblings in a page well below
-/// limits::siblings_a_frame.
+/// Roughly the overhead of one entry or sibling in a frame: offsets, lengths, numbers and padding.
+/// Even an empty sibling counts this much, so a full page stays below limits::siblings_a_frame.
 constexpr std::size_t table_bytes = 48;
 static_assert(limits::scan_page_bytes / table_bytes < limits::siblings_a_frame);
 

@@ -42,7 +42,7 @@ class TimerWheel {
   std::array<std::uint64_t, slots / 64> occupied_{};
   std::vector<Entry> moved_;  // used only within advance(); a member so that its memory is kept
   std::int64_t current_ = 0;  // the last tick whose timers have been handed out
-  // The stored result of next_tick(), which is needed after each event.
+  // Caches next_tick(), because its result is needed after each event.
   std::optional<std::int64_t> next_;
 };
 

@@ -75,7 +75,7 @@ bool Batch::advance(Bytes& out) {
     for (Part& part : command) reply_bytes_ -= std::exchange(part.reply, {}).size();
     written_ += command.size();
   }
-  // While many answers wait for their turn, only the lane that they wait for goes on.
+  // If the buffered answers are too large, only the lane with the first unanswered part may send.
   while (!ready_.empty() && in_flight_ < limits::redis_batch_requests &&
          (reply_bytes_ < limits::redis_waiting_reply_bytes || ready_.front()->first == answered_)) {
     std::ranges::pop_heap(ready_, std::greater(), &Lane::first);
@@ -148,7 +148,8 @@ void Batch::end_request(Lane& lane) {
   on_progress_();
 }
 
-/// Without this, a long pipeline would wait for absent owners many times in a row.
+/// Fails the remaining commands of all ready lanes. Otherwise a long pipeline would wait for absent
+/// owners many times in a row.
 void Batch::refuse_ready_lanes() {
   const Bytes error = error_reply(
       "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "

@@ -14,7 +14,7 @@ namespace coterie::redis {
 /// lanes run at the same time. The answers come in the order of the commands.
 class Batch : public std::enable_shared_from_this<Batch> {
  public:
-  /// `on_progress` is called in later events, whenever advance() has something to do.
+  /// `on_progress` is called whenever advance() has work, always in a later event of the loop.
   Batch(Context& context, const Database& database, Version version,
         std::move_only_function<void()> on_progress)
       : context_(context),
@@ -36,9 +36,9 @@ class Batch : public std::enable_shared_from_this<Batch> {
  private:
   static constexpr std::size_t none = SIZE_MAX;
 
-  /// A command, or its share for one key if it was split.
+  /// A whole command or, if the command was split by key, the piece for one key.
   struct Part {
-    std::size_t at = 0;  // its place in commands_
+    std::size_t at = 0;  // its offset in commands_
     std::size_t size = 0;
     std::size_t next = none;  // the next part of its lane
     std::size_t shares = 1;   // the number of parts that the command has
@@ -73,9 +73,9 @@ class Batch : public std::enable_shared_from_this<Batch> {
   std::vector<Lane*> ready_;  // a heap of the lanes that can send, the earliest part on top
   std::size_t in_flight_ = 0;
   std::size_t answered_ = 0;  // all parts before this one have an answer
-  std::size_t written_ = 0;   // advance() has handed out the answers before this one
+  std::size_t written_ = 0;   // the first part whose answer advance() has not handed out
   std::size_t reply_bytes_ = 0;
-  bool has_given_up_ = false;  // true once a request has used all its time in vain
+  bool has_given_up_ = false;  // true once a request has run out of time for retries
 };
 
 }  // namespace coterie::redis

@@ -15,7 +15,7 @@ void Blocked::start(const Command& command, Words words, Done done) {
   command_ = &command;
   done_ = std::move(done);
   if (const auto planned = plan(words); !planned) return finish(error_reply(planned.error()));
-  // The command's function refuses a wrong timeout. One of more than 30 years needs no timer.
+  // An invalid timeout is refused when the command runs. A timeout above 30 years gets no timer.
   const double seconds =
       read_number(command.keys.counted_at != 0 ? words[1] : words.back()).value_or(0);
   if (seconds > 0 && seconds < 1e9) {
@@ -124,7 +124,7 @@ void Blocked::put_back(BytesView reply) {
   const bool is_left = command_->name == "blpop";
   if ((!is_left && command_->name != "brpop") || !reply.starts_with('*'))
     return finish(Bytes(reply));
-  // The reply is an array of the key and the element, so it has the form of a command.
+  // The reply is an array of the key and the element, so the parser for commands can read it.
   Reader reader;
   reader.feed(reply);
   const Words popped = reader.peek().value_or(Words());

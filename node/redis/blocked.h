@@ -9,8 +9,8 @@
 namespace coterie::redis {
 
 /// One command that may wait for data, such as BLPOP. It tries its keys in their order. If none has
-/// data, it waits until one of their registers changes, and tries again. Waiting only reads, so a
-/// client that leaves meanwhile takes nothing with it.
+/// data, it waits until one of their registers changes, and tries again. Waiting only reads, so no
+/// element is lost if the client disconnects meanwhile.
 class Blocked : public std::enable_shared_from_this<Blocked> {
  public:
   Blocked(Context& context, Waits& waits, const Database& database, Version version)
@@ -20,9 +20,9 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
         version_(version),
         ticket_(waits.next_ticket()) {}
 
-  /// Calls `done` once, at once or later.
+  /// Calls `done` exactly once, during this call or after it.
   void start(const Command& command, Words words, Done done);
-  /// Stops waiting. Unless the current try finds data, the answer has no bytes.
+  /// Stops waiting. `done` gets empty bytes, unless a try that is under way finds data.
   void interrupt();
   /// Like interrupt(), for a client that has gone. If the current try takes an element from a list,
   /// the element is put back.
@@ -36,7 +36,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
     Bytes command = {};
     std::uint64_t seen = 0;  // the revision at which the command found no data
   };
-  /// The reasons to stop waiting. A later one overrides an earlier one.
+  /// The reasons to stop waiting. If several apply, the one with the highest value counts.
   enum class End : std::uint8_t { none, interrupted, timed_out, abandoned };
 
   [[nodiscard]] Refusable<void> plan(Words words);

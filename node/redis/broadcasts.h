@@ -26,7 +26,7 @@ class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
     Topic topic;
     std::vector<Bytes> words;
   };
-  /// Numbers by name. Names that would not fit into a frame are left out.
+  /// A counter for each name. Names that would not fit into a frame are left out.
   class Counts {
    public:
     void add(BytesView name, std::uint64_t count);
@@ -40,7 +40,7 @@ class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
   using Listener = std::function<void(const Message&, Counts&)>;
   using Then = std::move_only_function<void(const Refusable<Counts>&)>;
 
-  /// The objects of all shards of a node. Each is used only through its mailbox.
+  /// The `Broadcasts` objects of a node, one for each shard. Use each only through its mailbox.
   struct Shards {
     struct Entry {
       std::shared_ptr<Mailbox> mailbox;
@@ -60,8 +60,8 @@ class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
   void join(std::shared_ptr<Mailbox> mailbox);
   /// The listener gets the messages of all topics, and adds this shard's answer to the counts.
   void listen(Listener listener) { listeners_.push_back(std::move(listener)); }
-  /// Calls `then`, if it is given, when all have answered or limits::redis_broadcast_patience has
-  /// passed. It gets an error only if nothing was sent.
+  /// Sends a message. Calls `then`, if given, once all shards have answered or
+  /// limits::redis_broadcast_patience has passed. `then` gets an error only if nothing was sent.
   void send(Message message, Then then = {}) { spread(std::move(message), true, std::move(then)); }
   /// Serves the broadcast of another node. `answer` gets the frame for that node.
   void on_frame(std::uint64_t request_id, BytesView body,

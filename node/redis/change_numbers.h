@@ -11,14 +11,14 @@
 
 namespace coterie::redis {
 
-/// Numbers the changes of all connections of a shard, which registers know as one client. A
-/// register stores the outcome of a change until that change and all earlier ones are answered.
-/// Partition keys are divided into groups that count for themselves, so that one slow change does
-/// not make all registers keep their outcomes.
+/// Numbers the changes that a shard sends. To a register, all its connections are one client.
+/// A register keeps a change's outcome until that change and all with lower numbers are answered.
+/// With a single counter, one slow change would make all registers keep their outcomes. So the
+/// partition keys are divided into groups, each with its own counter.
 class ChangeNumbers {
  public:
-  /// Returns nullopt if the change must wait. Otherwise later changes could fill the register with
-  /// outcomes, and leave no room for the next try of the oldest one.
+  /// Returns the next number, or nullopt if the group's oldest open change is too far behind.
+  /// Without this limit, newer outcomes could fill the register and leave no room to retry it.
   [[nodiscard]] std::optional<std::uint64_t> take(BytesView partition_key) {
     const std::size_t index = hash64(partition_key) % group_count;
     Group& group = groups_[index];
@@ -39,7 +39,7 @@ class ChangeNumbers {
 
   struct Group {
     std::uint64_t next = 1;
-    std::vector<std::uint64_t> open;  // ascending
+    std::vector<std::uint64_t> open;  // the numbers of the unfinished changes, ascending
   };
   std::vector<Group> groups_{group_count};
 };

@@ -31,7 +31,7 @@ struct SlotMap {
   }
 };
 
-/// Clients expect 40 digits.
+/// Returns the node's id with 40 digits, as clients expect it.
 Bytes cluster_name_of(NodeId node) {
   return to_hex(node) + "00000000";
 }

@@ -134,7 +134,7 @@ void client_info(Call& call) {
   const Caller& caller = call.caller;
   const auto age =
       std::chrono::floor<std::chrono::seconds>(call.context.clock.now() - caller.since);
-  // Clients expect the fields that are always 0 here.
+  // Some fields are always 0. They are included because clients expect them.
   call.reply.bulk("id=" + std::to_string(caller.id) + " addr=" + caller.from.text() +
                   " laddr=" + caller.to.text() + " fd=0 name=" + caller.name +
                   " age=" + std::to_string(age.count()) + " idle=0 flags=N db=" +

@@ -18,7 +18,7 @@
 
 namespace coterie::redis {
 
-/// Takes the answer to a command, as Reply has written it.
+/// Takes the answer to a command, encoded in RESP.
 using Done = std::move_only_function<void(Bytes answer)>;
 
 /// A value, or the text of an error for the client, such as "ERR syntax error".
@@ -34,7 +34,7 @@ struct Caller {
   Instant since;
   Version version = Version::resp2;
   std::size_t database = 0;
-  /// The number of channels and patterns. While there are any, RESP2 allows only a few commands.
+  /// The number of subscribed channels and patterns. Above 0, RESP2 allows only a few commands.
   std::size_t subscriptions = 0;
   Bytes name = {};
   Bytes library = {};
@@ -64,7 +64,7 @@ struct alignas(64) Counters {
   std::atomic<std::uint64_t> bytes_out = 0;
 };
 
-/// The surroundings of the commands on one shard.
+/// The state and the services that all commands on one shard use.
 struct Context {
   const Clock& clock;
   Timers& timers;
@@ -74,7 +74,7 @@ struct Context {
   ShardIndex shard;
   std::span<Counters> counters;  ///< one for each shard of the node
   Random random;
-  /// The result is valid until the current event has been handled.
+  /// Returns this shard's view of the ring. It is valid until the current event has been handled.
   std::function<const RingView&()> view;
   /// Sends a client bytes that answer no command. No connection ends within this call.
   std::function<void(ConnectionId, BytesView)> push = {};
@@ -82,11 +82,11 @@ struct Context {
   std::function<void(BytesView)> publish = [](BytesView) {};
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
-  /// If the bucket is missing or unfit, the error says what to do.
+  /// Returns the database. If its bucket is missing or unsuitable, the error says what to do.
   [[nodiscard]] Refusable<Database> database(std::size_t number) const;
 };
 
-/// These functions return an error as the client gets it.
+/// These functions encode an error in RESP.
 [[nodiscard]] Bytes error_reply(BytesView text);
 [[nodiscard]] Bytes error_reply(const Error& error);
 

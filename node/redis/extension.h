@@ -18,10 +18,10 @@ class Extension {
  public:
   virtual ~Extension() = default;
 
-  /// Gets the commands without a function (Command::run), with the right number of words. Returns
-  /// false if the command belongs to another family. Otherwise it calls `done` once, at once or
-  /// later. All earlier commands of the connection have ended, and later ones wait. `words` is
-  /// valid during the call, `caller` until forget(). `done` may outlive the connection.
+  /// Executes a command that has no Command::run. Its number of words is already checked. Returns
+  /// false if it belongs to another family. Otherwise calls `done` exactly once, during this call
+  /// or after it. No other command of the connection runs meanwhile.
+  /// `words` is valid during the call, `caller` until forget(). `done` may outlive the connection.
   virtual bool execute(const Command& command, Words words, Caller& caller, Done& done) = 0;
 
   /// Gets each command whose name begins with "eval" before it is executed, and may replace its
@@ -34,8 +34,8 @@ class Extension {
 
 using Extensions = std::vector<std::unique_ptr<Extension>>;
 
-/// Makes the extensions of one shard, on its thread. Other threads reach this thread through the
-/// mailbox. It runs no task after the extensions have been destroyed.
+/// Makes the extensions of one shard, on its thread. Other threads reach that thread through the
+/// mailbox, which runs no task after the extensions have been destroyed.
 using MakeExtensions = std::function<Extensions(Context&, Shard&, const std::shared_ptr<Mailbox>&)>;
 
 /// Call this once for a node. The result holds the state that its shards share.

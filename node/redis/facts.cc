@@ -87,7 +87,7 @@ void Facts::info(Words sections, const Caller& caller, Reply& reply) const {
            {"evicted_clients", total(&Counters::cut_off)},
            {"evicted_keys", "0"}});
   section("replication", "Replication", {{"role", "master"}, {"connected_slaves", "0"}});
-  // Plain clients look at redis_mode and cluster clients at this field. A node serves both.
+  // A node serves plain clients, which read redis_mode, and cluster clients, which read this field.
   section("cluster", "Cluster", {{"cluster_enabled", "1"}});
   reply.bulk(text);
 }

@@ -9,9 +9,9 @@
 
 namespace coterie::redis {
 
-/// Serves SCRIPT, and turns EVALSHA into EVAL. Each shard keeps the scripts in memory, and tells
-/// all others of a new one. If they take too much room, it forgets those that were used longest
-/// ago.
+/// Serves SCRIPT, and turns EVALSHA into EVAL. Each shard keeps the scripts in memory, and sends
+/// each new script to all other shards. When a shard runs out of room for scripts, it forgets the
+/// least recently used ones.
 class KnownScripts final : public Extension {
  public:
   explicit KnownScripts(std::shared_ptr<Broadcasts> broadcasts);
@@ -32,7 +32,7 @@ class KnownScripts final : public Extension {
   const Bytes* use(BytesView hash);
 
   std::shared_ptr<Broadcasts> broadcasts_;
-  std::list<Known> by_use_;  // the last one was used last
+  std::list<Known> by_use_;  // the scripts, least recently used first
   std::map<BytesView, std::list<Known>::iterator> by_hash_;
   std::size_t bytes_ = 0;
   Bytes rewritten_;

@@ -84,7 +84,8 @@ void PartitionWalk::go_on() {
   page_cursor_ && !gives_up ? read_page() : end();
 }
 
-/// A cursor cannot tell the registers of one stretch apart. So a page visits all of them.
+/// Returns true if the walk ends before `stretch`. It never ends between two registers of one
+/// stretch, because a cursor cannot tell them apart.
 bool PartitionWalk::stops_before(std::uint64_t stretch) const {
   if (stretch == current_.stretch) return false;
   if (outcome_.is_too_large()) return true;
@@ -124,7 +125,7 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
   page_cursor_.reset();
   if (!page.cursor.empty()) {
     page_cursor_ = Bytes(page.cursor);
-    // Deleted records and those of other buckets take time too, so SCAN must not pass too many.
+    // Skipping deleted records and those of other buckets takes time, so it counts as work of SCAN.
     if (ahead_.empty() && task_.purpose == Purpose::page) outcome_.seen += page_records_ / 100;
     ahead_.push_back({.kind = Sight::Kind::end_of_page,
                       .stretch = stretch_of(coordinator::token_at(page.cursor))});

@@ -11,9 +11,9 @@
 
 namespace coterie::redis {
 
-/// A cursor of SCAN names a place on the ring, so it works at any node. It consists of a *stretch*,
-/// which is the upper half of a token, and the cursor within the registers of that stretch. These
-/// are 53 bits, so JavaScript can keep a cursor in a number.
+/// A cursor of SCAN names a place on the ring, so it works at any node. It has two parts: the upper
+/// half of a token (a *stretch*), and a position within that stretch's registers. Together they
+/// take 53 bits, so a cursor fits into a JavaScript number.
 inline constexpr unsigned stretch_bits = 32;
 inline constexpr unsigned cursor_bits = stretch_bits + register_cursor_bits;
 
@@ -38,11 +38,11 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   };
   struct Outcome {
     std::vector<Bytes> keys;
-    std::size_t bytes = 0;  ///< of `keys`
-    /// The number of keys, also of those that do not match. For a page it is only an estimate.
+    std::size_t bytes = 0;  ///< the total size of `keys`
+    /// The number of keys visited, matching or not. With Purpose::page it is only an estimate.
     std::size_t seen = 0;
     std::uint64_t next = 0;  ///< the cursor at which a page has stopped; 0 at the partition's end
-    Bytes failure;           ///< an error as the client gets it
+    Bytes failure;           ///< an error, encoded in RESP
 
     [[nodiscard]] bool is_too_large() const;
   };
@@ -56,7 +56,7 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   [[nodiscard]] Outcome& outcome() { return outcome_; }
 
  private:
-  /// One thing that a scan has shown.
+  /// One item of a scan's result: a key, a register that is still unread, or the end of the page.
   struct Sight {
     enum class Kind : std::uint8_t { key, unread_register, end_of_page };
     Kind kind{};

@@ -18,7 +18,7 @@ struct PortState {
   MakeExtensions make_extensions = extensions_of_node();
 };
 
-/// Clients know both of these errors, and connect again later.
+/// Returns the error for a refused connection. Clients recognize both texts and try again.
 Bytes refuse_connection(const Error& why) {
   return error_reply(why.code == ErrorCode::overloaded ? "ERR max number of clients reached"
                                                        : "LOADING " + why.message);

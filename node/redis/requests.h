@@ -8,7 +8,7 @@
 
 namespace coterie::redis {
 
-/// Sends requests to the owners of the data, and repeats them after errors that may pass. An
+/// Sends requests to the owners of the data, and repeats them after temporary errors. An
 /// apply() is executed at most once. Each callback is called once, in a later event, unless the
 /// shard ends first. The views in an answer are valid during the callback.
 class Requests {

@@ -8,7 +8,7 @@
 /// Turns commands on data into calls of the register function "redis".
 namespace coterie::redis {
 
-/// Returns true if the command's row names keys. A call of it may still have none.
+/// Returns true if the command can have keys. A particular call may still have none.
 [[nodiscard]] inline bool takes_keys(const Command& command) {
   return command.keys.first != 0 || command.keys.counted_at != 0;
 }
@@ -19,8 +19,8 @@ namespace coterie::redis {
 
 /// Says where the keys of a command lie.
 struct Route {
-  /// The first key. A command without keys, or with a wrong number of keys, runs on the register of
-  /// the empty key, and its function gives the answer or the error.
+  /// The first key. If there is none, or the number of keys is wrong, the command runs on the empty
+  /// key's register. Its function then gives the answer or the error.
   std::optional<BytesView> key;
   bool is_spread = false;  ///< true if the keys lie in several registers
 };
@@ -30,10 +30,10 @@ struct Route {
 [[nodiscard]] Requests::Call call_for(Context& context, const Database& database,
                                       Bytes partition_key, Request request);
 
-/// The result points into `reply`.
+/// Decodes the answer of the register function. The result points into `reply`.
 [[nodiscard]] Result<Answer> answer_in(const Result<wire::ApplyReply>& reply);
 
-/// Returns the elements of an array that Reply has written, without the array's head.
+/// Returns the elements of a RESP array, without the array's head.
 [[nodiscard]] inline BytesView elements_in(BytesView array) {
   return array.substr(array.find('\n') + 1);
 }

@@ -10,7 +10,7 @@ namespace coterie::redis {
 namespace {
 
 constexpr auto silence_look = std::chrono::seconds(1);
-/// While a command is in progress, earlier answers wait for its answer unless they are larger.
+/// While a command is in progress, earlier answers are held back until they exceed this size.
 constexpr std::size_t gathered_bytes = 16U << 10;
 
 }  // namespace
@@ -131,7 +131,7 @@ void Server::run_session(ConnectionId id, Connection& connection) {
     return streams_.close(id);
   }
   const std::size_t waiting = session.input().waiting_bytes();
-  // Only reading shows that a blocked client has gone.
+  // Keep reading from a blocked client, because only a read shows that it has disconnected.
   streams_.set_reading(id, waiting < limits::redis_window_bytes || step == Step::needs_input ||
                                step == Step::blocked);
   connection.is_within_command = step == Step::needs_input && waiting > 0;
@@ -149,7 +149,7 @@ void Server::push(ConnectionId id, BytesView bytes) {
   if (connection == nullptr || connection->session == nullptr || connection->has_lost_message)
     return;
   serve_later(id);
-  // One message may go to thousands of clients before serve() applies the limits.
+  // Check the memory here too: a message may go to thousands of clients before serve() checks it.
   connection->has_lost_message = held_bytes_ + bytes.size() > 2 * limits::redis_shard_bytes;
   if (connection->has_lost_message) return;
   connection->session->output() += bytes;

@@ -95,7 +95,8 @@ void ServiceRequests::serve(std::uint64_t id, const Pending& pending) {
           ? limits::redis_watch_time
           : std::max<Duration>(limits::redis_try_time,
                                std::min<Duration>(age, limits::redis_retry_time - age));
-  // Each request counts as a connection, because sessions have their own limits.
+  // Each request gets its own connection id, so that the service's limits for one connection do not
+  // apply. Sessions have their own limits.
   const service::Service::Call from{
       .protocol = protocol_,
       .connection = ConnectionId{id},
@@ -133,7 +134,7 @@ void ServiceRequests::send(ConnectionId /*connection*/, std::uint64_t request_id
   const Pending* pending = pending_.find(request_id);
   if (pending == nullptr) return;
   if (pending->call.only_reads && arrived_bytes_ > limits::redis_arrived_bytes) {
-    // Assigning a short text would keep the memory of the long one.
+    // swap() frees the large answer's memory, which an assignment would keep.
     encode(no_room_for("large answers in progress")).swap(answer);
   }
   arrived_bytes_ += answer.size();
@@ -174,7 +175,7 @@ void ServiceRequests::on_error(std::uint64_t id, Error error) {
     pending.pause = parts_.timers.start(pause, [this, id] { try_once(id); });
     return;
   }
-  // A register answers too_large only if no earlier try has been executed.
+  // too_large is a certain outcome: a register returns it only if no earlier try was executed.
   if (pending.may_have_run && error.code != ErrorCode::too_large) {
     error.code = ErrorCode::unknown_outcome;
   }

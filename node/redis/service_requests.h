@@ -12,8 +12,8 @@
 
 namespace coterie::redis {
 
-/// Hands Requests to the Service of the shard. It does for all Redis connections what the SDK does
-/// for one program: it gives each change an id, and repeats requests when an owner fails.
+/// Implements `Requests` with the shard's `Service`. It does for all Redis connections what the SDK
+/// does for one program: it gives each change an id, and repeats requests when an owner fails.
 class ServiceRequests final : public Requests, public service::ClientProtocol {
  public:
   explicit ServiceRequests(const Port::Parts& parts);

@@ -12,8 +12,8 @@
 
 namespace coterie::redis {
 
-/// Executes the commands of one connection in their order. Commands on data that follow each other
-/// form a Batch. Every other command runs alone. The Server moves the bytes in and out.
+/// Executes the commands of one connection in their order. Consecutive commands on data run
+/// together in a `Batch`. Every other command runs alone. `Server` reads and writes the socket.
 class Session : public std::enable_shared_from_this<Session> {
  public:
   /// All sessions of a shard share these.
@@ -21,7 +21,7 @@ class Session : public std::enable_shared_from_this<Session> {
     Context& context;
     Waits& waits;
     Extensions& extensions;
-    /// These functions ask for calls of step(): within the call, or in a later event.
+    /// Both make `Server` call step(): `resume` immediately, `resume_later` in a later event.
     std::function<void(ConnectionId)> resume;
     std::function<void(ConnectionId)> resume_later;
   };
@@ -30,13 +30,14 @@ class Session : public std::enable_shared_from_this<Session> {
   Session(const Parts& parts, Caller caller) : parts_(parts), caller_(std::move(caller)) {}
 
   [[nodiscard]] Reader& input() { return input_; }
-  /// Holds only whole answers, so the Server may append a message of a channel at any time.
+  /// The bytes to send. They are whole answers, so a published message may be appended at any time.
   [[nodiscard]] Bytes& output() { return output_; }
   [[nodiscard]] std::size_t held_bytes() const;
 
   /// Does the next piece of work, or says why there is none.
   [[nodiscard]] Step step();
-  /// The client sends nothing more. Its complete commands still run, up to the first blocking one.
+  /// Call this when the client sends nothing more. Its complete commands still run, up to the first
+  /// blocking one.
   void end_input();
   /// Ends the session after the commands that have begun.
   void stop();
@@ -62,7 +63,7 @@ class Session : public std::enable_shared_from_this<Session> {
     return transaction_ != nullptr && transaction_->phase() == phase;
   }
   void pop_command();
-  /// Pauses the session until the result is called.
+  /// Pauses the session until the returned callback is called.
   [[nodiscard]] Done await();
   void answer(Bytes bytes);
 

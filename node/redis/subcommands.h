@@ -13,7 +13,7 @@ struct Subcommand {
 };
 
 /// Returns the name of the subcommand in the second word. If there is nothing to execute, the error
-/// is the whole answer: a refusal, or the list for HELP.
+/// value holds the answer for the client: a refusal, or the text of HELP.
 [[nodiscard]] std::expected<std::string_view, Bytes> choose_subcommand(
     const Command& command, Words words, std::initializer_list<Subcommand> known);
 

@@ -18,17 +18,17 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
 
-  /// Executes WATCH. Calls `done` once, at once or later.
+  /// Executes WATCH. Calls `done` exactly once, during this call or after it.
   void watch(const Database& database, const Command& command, Words words, Done done);
   void begin() { phase_ = Phase::queueing; }
   /// Copies a command, and returns the answer: QUEUED or an error.
   [[nodiscard]] Bytes queue(const Database& database, const Command& command, Words words);
   /// Queues a command whose answer is already known to be this error.
   [[nodiscard]] Bytes queue_failed(BytesView error);
-  /// Returns the error as an answer, and lets EXEC fail.
+  /// Returns the error as an answer, and makes EXEC fail.
   [[nodiscard]] Bytes refuse(BytesView error);
 
-  /// Executes the commands on data. Then calls `done` without bytes, at once or later.
+  /// Executes the commands on data. Then calls `done` with empty bytes, perhaps during this call.
   void execute(const Database& database, Version version, Done done);
   /// Returns the next command that the connection must execute, or no words if none is left.
   [[nodiscard]] std::vector<BytesView> next_command();

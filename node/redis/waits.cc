@@ -9,7 +9,7 @@ namespace coterie::redis {
 void Waits::add(const Register& where, std::uint64_t ticket, std::uint64_t seen,
                 std::function<void()> wake) {
   Watch& watch = watches_[where];
-  // If a client has several keys in this register, the revision of its first look counts.
+  // If a client waits for several keys of this register, keep the revision that it saw first.
   watch.waiters.try_emplace(ticket, Waiter{.seen = seen, .wake = std::move(wake)});
   if (watch.request == 0 || seen < watch.seen) ask(where, watch, seen);
 }

@@ -78,8 +78,8 @@ void WholeDatabase::begin_task(Tour& tour) {
   start_walks(tour);
 }
 
-/// Starts twice as many walks as last time. A page of a large database needs only one partition,
-/// and a page of a small one needs hundreds.
+/// Starts twice as many walks as last time, because the number needed is unknown. One partition
+/// fills a page in a large database, but a small database needs hundreds.
 void WholeDatabase::start_walks(Tour& tour) {
   const Task& task = tour.tasks.back();
   const auto width = std::clamp<std::size_t>(2 * tour.walks.size(), 1, limits::redis_walks);

@@ -24,10 +24,10 @@ class WholeDatabase final : public Extension {
   /// One command in progress.
   struct Tour {
     const Caller* caller = nullptr;
-    bool draws_key = false;  // RANDOMKEY
+    bool draws_key = false;  // true for RANDOMKEY
     Done done = {};
     std::vector<Task> tasks = {};  // the last one is in progress
-    std::uint32_t partition = 0;   // the first one whose outcome is not in `sum`
+    std::uint32_t partition = 0;   // the first partition whose outcome is not in `sum`
     std::vector<std::shared_ptr<PartitionWalk>> walks = {};
     std::size_t walking = 0;
     PartitionWalk::Outcome sum = {};

@@ -69,8 +69,9 @@ bool Calls::run(Draft& draft) {
   std::size_t answer_bytes = 0;
   for (std::size_t i = 0; i < in_round_ && !draft.is_stuck(); ++i) {
     const Call& call = calls_[i];
-    // Held pages can be stored apart only after a proposal. A change waits for that if it finds
-    // too many of them, and so does a read that could add to them by removing expired records.
+    // If the register holds too many pages, a change waits for the next round. The pages can be
+    // stored separately only after a proposal. A read waits too if the draft has changed, because
+    // removing expired records could add more pages.
     const bool holds_too_much = draft.pages().held_bytes() > limits::register_round_bytes &&
                                 (!call.only_reads || draft.is_changed());
     must_propose = must_propose || holds_too_much || call.repairs;

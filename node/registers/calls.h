@@ -19,13 +19,12 @@ struct Call {
   /// Names the call if it may change something. `high` names the client, `low` is the number that
   /// it gave to the call. Every attempt has the same id.
   RequestId id;
-  /// The client has the answers of all its calls through this number.
+  /// The client has the answers to all its calls up to and including this number.
   std::uint64_t answered_through = 0;
   std::uint64_t default_time_to_live_ms = 0;
   bool only_reads = false;
-  /// True if an earlier attempt may have been executed. The answer to this attempt is then stored
-  /// even if it changes nothing. Otherwise the earlier attempt could still take effect after this
-  /// answer.
+  /// True if an earlier attempt may have been executed. This attempt's answer is then stored even
+  /// if it changes nothing, so that the earlier attempt cannot take effect afterwards.
   bool is_retry = false;
   /// True if all owners shall get the newest contents, although nothing changes. `function` may be
   /// null then.
@@ -46,7 +45,7 @@ class Calls {
   /// Forgets a call. Returns true if it may have been executed, or may still be executed.
   bool drop(RequestNumber request);
   [[nodiscard]] bool empty() const { return calls_.empty(); }
-  /// The bucket's default time to live, as the newest call that may write has stated it.
+  /// Returns the bucket's default time to live, taken from the newest call that may write.
   [[nodiscard]] std::uint64_t default_time_to_live_ms() const;
 
   /// Takes all calls into a new round.

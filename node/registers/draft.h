@@ -15,8 +15,8 @@
 
 namespace coterie::registers {
 
-/// A register to which changes are applied. Functions read and write the records through it. It
-/// exists only while one event is handled, and the views that it returns are valid as long.
+/// A working copy of a register. Each `Function` reads and writes the records through it. The draft
+/// and the views that it returns are valid only while one event is handled.
 class Draft {
  public:
   struct Options {
@@ -46,7 +46,8 @@ class Draft {
   /// Returns the index of the first record whose sort key is not less than this one.
   [[nodiscard]] std::size_t position(BytesView sort_key);
 
-  /// If `owns` is given, all records whose sort keys begin with it expire with this record.
+  /// Stores a record. `owns` is an optional prefix of sort keys: all records with that prefix
+  /// expire together with this one.
   void put(BytesView sort_key, BytesView value, std::uint64_t expires_ms, BytesView owns = {});
   /// Returns false if there was no such record.
   bool remove(BytesView sort_key);
@@ -71,7 +72,7 @@ class Draft {
   /// The revision after the last finished change.
   [[nodiscard]] std::uint64_t revision() const { return register_.revision; }
 
-  // The functions below are for the code that runs the functions.
+  // The methods below are for the caller of a `Function`, not for the function itself.
 
   /// Returns true if there is anything to store: a write, an expired record, or an outcome.
   [[nodiscard]] bool is_changed() const;

@@ -20,7 +20,7 @@ struct Function {
   bool (*only_reads)(BytesView arguments);
 };
 
-/// Returns null if there is no such function. The table is in functions.cc.
+/// Returns null if there is no such function. functions.cc lists all of them.
 [[nodiscard]] const Function* find_function(std::string_view name);
 
 }  // namespace coterie::registers

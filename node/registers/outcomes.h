@@ -27,13 +27,13 @@ class Outcomes {
 
   /// Returns the outcome of a change that was executed before.
   [[nodiscard]] std::optional<Outcome> find(RequestId id) const;
-  /// Forgets the outcomes through this number, because the client has received them.
+  /// Forgets the outcomes up to and including this number, because the client has received them.
   void forget(std::uint64_t client, std::uint64_t answered_through);
   void forget_silent_clients();
   /// Returns true if the client already has the answer to this change. The request is then a late
   /// copy, and must not be executed.
   [[nodiscard]] bool is_answered(RequestId id) const;
-  /// Returns false if the register remembers too many clients, outcomes of this client, or bytes.
+  /// Returns false if a limit is reached: on clients, on this client's outcomes, or on bytes.
   [[nodiscard]] bool has_room(RequestId id) const;
   void remember(RequestId id, std::uint64_t revision, const Result<Bytes>& result);
   /// Returns true if remember() was called.

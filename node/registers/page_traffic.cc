@@ -14,7 +14,7 @@ std::vector<PageOrder> PageFetch::begin(BytesView key, std::span<const PageName>
   wanted_.clear();
   std::vector<PageOrder> orders;
   for (const PageName& page : missing.first(std::min(missing.size(), limits::register_step))) {
-    // If the page was fetched and is still missing, it does not fit into the tree.
+    // A page that is still missing after a fetch does not match the tree, so it counts as lost.
     if (fetched_.contains(page)) gone_.insert(page);
     wanted_.push_back({.page = page});
     orders.push_back({.key = page_key(key, page.number)});

@@ -32,15 +32,15 @@ class PageFetch {
   [[nodiscard]] State on_page(BytesView key, std::size_t place, std::size_t index,
                               BytesView record);
   [[nodiscard]] State on_refused(std::size_t place);
-  /// Returns a fetched page, or empty bytes. Errors: corrupt, if no owner has this version. The
-  /// register may just have moved on, so the error counts only if a later round needs the page too.
+  /// Returns a fetched page, or empty bytes. Errors: corrupt, if no owner has this version. A newer
+  /// version may just have replaced it, so the error counts only if another round needs it too.
   [[nodiscard]] Result<Bytes> find(const PageName& page) const;
   void describe(ByteWriter& writer) const;
 
  private:
   struct Wanted {
     PageName page;
-    transition::Places lacking = 0;  // the owners that have answered with something else
+    transition::Places lacking = 0;  // the owners that have answered without this version
   };
   [[nodiscard]] State state() const;
 
@@ -51,8 +51,8 @@ class PageFetch {
   std::set<PageName> gone_;
 };
 
-/// Has the held pages of a register stored as records of their own. The contents that hold them
-/// must be chosen, because each page replaces its earlier version.
+/// Makes the owners store a register's held pages as separate records. Each page overwrites its
+/// earlier version, so the register's contents must already be chosen.
 class PageStoring {
  public:
   PageStoring() = default;
@@ -62,7 +62,7 @@ class PageStoring {
   [[nodiscard]] std::vector<PageOrder> next_step();
   /// Returns true if this owner has now stored all pages of the step.
   [[nodiscard]] bool on_stored(std::size_t place, std::size_t index);
-  /// No page has a higher version.
+  /// Returns an upper bound for the versions of these pages.
   [[nodiscard]] std::uint64_t through() const { return through_; }
   void describe(ByteWriter& writer) const;
 

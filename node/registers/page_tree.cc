@@ -39,7 +39,7 @@ std::vector<Item> cut_off(std::vector<Item>& items, std::size_t bytes, std::size
   return rest;
 }
 
-/// Returns the shortest beginning of `high` that is greater than `low`.
+/// Returns the shortest prefix of `high` that is greater than `low`.
 BytesView separator(BytesView low, BytesView high) {
   const auto common = std::ranges::mismatch(low, high).in2 - high.begin();
   return high.substr(0, static_cast<std::size_t>(common) + 1);

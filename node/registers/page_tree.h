@@ -37,7 +37,7 @@ class PageTree {
   [[nodiscard]] const Page* top() const { return pages_.is_stuck() ? nullptr : &pages_.root(); }
   [[nodiscard]] const Page* below(const Page& page, std::size_t link);
   void put(Page& page, const RegisterEntry& entry);
-  /// An end of a range. None stands for the end of the page.
+  /// One end of a range. nullopt means that the range reaches the edge of the page.
   using Bound = std::optional<BytesView>;
   void remove(Page& page, Bound from, Bound to);
   void mend_link(Page& page, std::size_t link);
@@ -45,7 +45,7 @@ class PageTree {
 
   Pages& pages_;
   std::size_t page_bytes_;
-  // The page of the last at() and the index of its first record. Neighbours are often read next.
+  // Caches the page of the last at() and its first record's index, to read neighbours faster.
   const Page* last_leaf_ = nullptr;
   std::size_t last_leaf_index_ = 0;
 };

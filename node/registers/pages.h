@@ -33,24 +33,24 @@ class Pages {
   struct Options {
     BytesView key;            ///< the register's stored key
     std::uint64_t floor = 0;  ///< new pages get numbers and versions above this
-    /// Most owners have stored the held pages up to this version, so the register gives them up.
+    /// A majority has stored the held pages up to this version, so the register stops holding them.
     std::uint64_t stored_through = 0;
     PageSource source;
   };
 
   /// Takes the tree out of `from`.
   Pages(Register& from, Options options);
-  /// Puts the tree into `to`, with all changed pages as held ones. Call nothing else afterwards.
+  /// Moves the tree into `to`. Changed pages become its held pages. Call nothing else afterwards.
   void move_into(Register& to);
 
   [[nodiscard]] const Page& root() const { return root_.page; }
-  /// Returns null if the page cannot be loaded. The pages are stuck then.
+  /// Returns null if the page cannot be loaded. is_stuck() is true then.
   [[nodiscard]] const Page* read(const PageName& name, std::uint8_t height);
   /// Returns a page that was read before, so that the caller can change it.
   [[nodiscard]] Page& change(std::uint64_t number);
   [[nodiscard]] PageName add(Page page);
-  /// Leaves a wide gap before the next page number. If the owners have lost changes of the
-  /// register, they may have pages with numbers that it does not know.
+  /// Leaves a wide gap before the next page number, so that no number is used twice. After changes
+  /// were lost, owners may still have pages whose numbers the register does not know.
   void skip_numbers() { last_number_ += 1U << 24; }
   /// Erases one page, but not the pages below it.
   void erase(std::uint64_t number) { change(number) = {}; }
@@ -79,7 +79,7 @@ class Pages {
   [[nodiscard]] std::size_t change_bytes() const;
   /// Returns the size of the pages that the register would hold after the finished changes.
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
-  /// Returns the size of all that finished changes have loaded and written.
+  /// Returns how many bytes the finished changes have loaded and written.
   [[nodiscard]] std::size_t work_bytes() const { return earlier_work_; }
 
  private:

@@ -51,7 +51,7 @@ Orders Proposer::begin(Situation situation) {
 
 Orders Proposer::on_read(std::size_t place, std::uint64_t digest) {
   if (phase_ != Phase::reading) return {};
-  // The remaining owners might agree with this node, but they might also be dead.
+  // If one owner differs, do not wait for the others: they might agree, but they might be dead.
   if (digest != (base_.empty() ? 0 : digest_of_encoded(base_))) return prepare();
   if (!take_answer(place)) return {};
   return has_answers_ ? finish() : decide(Basis::read);
@@ -117,7 +117,7 @@ Orders Proposer::decide(Basis basis) {
   if (must_propose) draft.pages().erase_dropped();
   const bool may_be_old = basis == Basis::guessed || basis == Basis::leased;
   if (draft.is_stuck()) {
-    // The pages of old contents may exist nowhere any more.
+    // Check first that the contents are the newest. Pages of outdated contents may be gone.
     if (may_be_old) return read(false);
     await(Phase::fetching);
     const auto owners = situation_.groups.old_owners | situation_.groups.new_owners;
@@ -155,7 +155,8 @@ Orders Proposer::propose(const Register& contents, std::uint64_t now_ms) {
   std::size_t held_bytes = 0;
   for (const HeldPage& held : contents.held) held_bytes += held.record.size();
   storing_.reset();
-  // Without held pages, this round has made no progress with tidying, and the next would make none.
+  // Store the held pages separately if they are too large, or if the register needs tidying.
+  // Tidying stops if no page is held: this round made no progress, and neither would the next.
   if (held_bytes > (needs_tidying(contents, now_ms) ? 0 : situation_.held_bytes)) {
     storing_.emplace(key_, contents);
   }
@@ -192,7 +193,7 @@ Orders Proposer::finish() {
 Orders Proposer::give_up() {
   if (phase_ == Phase::idle) return {};
   phase_ = Phase::idle;
-  is_tidying_ = false;  // The next change goes on with it.
+  is_tidying_ = false;  // The next change resumes the tidying.
   return {.ask = Orders::Ask::rest};
 }
 

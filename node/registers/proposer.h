@@ -55,13 +55,14 @@ struct Orders {
 /// Decides, for one coordinator, the changes and reads of one register. It does no I/O: each
 /// function takes an event and returns what to do. Calls that wait are decided together.
 ///
-/// A change takes two round trips: most owners promise a ballot, then they accept the new contents
-/// under it. Then the change is chosen. A coordinator whose last change was chosen may use the next
-/// ballot without asking for promises, so further changes take one round trip. A read takes one,
-/// unless owners differ; then it first completes what another coordinator may have left unfinished.
+/// A change takes two round trips: a majority of the owners promises a ballot, then accepts the new
+/// contents under it. The change is then *chosen*. After that, the same coordinator may use the
+/// next ballot without promises, so further changes take one round trip.
+/// A read takes one round trip if the owners agree. Otherwise it first completes any change that
+/// another coordinator has left unfinished.
 ///
-/// The pages that a change of a large register touches are part of the new contents. When these are
-/// chosen and hold many pages, the proposer has most owners store the pages apart. The next
+/// In a large register, the new contents include the changed pages (*held* pages). Once contents
+/// with many held pages are chosen, a majority stores these pages as separate records. The next
 /// contents then leave them out.
 class Proposer {
  public:
@@ -109,7 +110,7 @@ class Proposer {
  private:
   enum class Phase : std::uint8_t { idle, reading, preparing, fetching, accepting, storing };
 
-  /// Says how sure it is that the contents on which the calls run are the newest.
+  /// How certain the proposer is that the calls run on the newest contents.
   enum class Basis : std::uint8_t {
     guessed,  ///< this node's copy; others may have a newer one
     /// This node's copy, which has the last change of this coordinator. So the coordinator may use

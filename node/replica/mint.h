@@ -24,8 +24,8 @@ struct MintRequest {
   std::uint64_t expires_ms = 0;
   Resolver resolver = Resolver::siblings;
   WallTime now;
-  /// The sequence number of the last dot that the copy's actor is known to have created for this
-  /// key. mint() checks that the local record knows it.
+  /// The last sequence number that the copy's actor is known to have used for this key. mint()
+  /// checks that the local record knows that dot.
   std::uint64_t minted_before = 0;
 };
 

@@ -44,10 +44,9 @@ class PartitionCopy {
   /// Returns the purge generation. Every message that carries a record of this copy also carries
   /// this number.
   [[nodiscard]] Generation generation() const { return generation_; }
-  /// Returns the generation of the last purge that was applied here. It is never above
-  /// generation(). Before that purge, all owners had durably raised their generation to this one.
-  /// If an owner's message still has a lower generation, its record was read earlier, or the owner
-  /// was restored from an old state.
+  /// Returns the generation of the last purge applied here. It is never above generation(). All
+  /// owners durably reached it before that purge. So a message with a lower generation has a record
+  /// that was read before the purge, or comes from an owner that was restored from an old state.
   [[nodiscard]] Generation purged() const { return purged_; }
   [[nodiscard]] CopyState state() const { return state_; }
   /// Returns true if the node's machine has lost power, so that the copy may lack writes to buckets

@@ -14,8 +14,8 @@
 /// CASPaxos (D. Rystsov, 2018). docs/architecture.md, Linearizable buckets, explains the rules.
 namespace coterie::replica {
 
-/// Returns a number above all ballot counters and revisions of the registers that purges up to this
-/// generation have erased. New registers begin above it. So no number is used twice, although
+/// Returns the number above which new registers begin their ballot counters and revisions. Purges
+/// up to `generation` have erased only registers below it. So no number is used twice, although
 /// nothing is left of an erased register.
 [[nodiscard]] constexpr std::uint64_t register_floor(Generation generation) {
   return generation.value << 32;

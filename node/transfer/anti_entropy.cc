@@ -40,8 +40,7 @@ AntiEntropy::AntiEntropy(const Environment& environment, const Options& options,
                 .owners = [this](PartitionId partition) { return other_owners(partition); },
                 .quorum = [this](PartitionId partition) { return quorum(partition); }}),
       verified_(env_.store) {
-  // If the stored times of the last verification cannot be read, continue without them. Later
-  // comparisons set new ones.
+  // Ignore an error: the next comparisons find out again up to when each partition is verified.
   (void)verified_.load();
 }
 
@@ -82,8 +81,8 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
   pump();
 }
 
-/// Drops the stored times of the last verification (VerifiedThrough) for partitions that another
-/// node compares now, or that this node no longer holds.
+/// Removes from verified_ the partitions that another node compares now, or that this node no
+/// longer holds.
 void AntiEntropy::forget_verified() {
   std::vector<PartitionId> stale;
   for (const auto& [partition, through] : verified_.all()) {
@@ -424,7 +423,7 @@ void AntiEntropy::on_refilled_from(const RoundResult& result) {
     if (!state.unsure.contains(node)) ++full;
   }
   if (!quorum(partition).is_reached(full, definite)) return;
-  // The store may fail to write this now. Then the next round tries again.
+  // If the store cannot record the refill, the next round tries again.
   if (!env_.copies.refilled(partition)) {
     state.passes.clear();
     return;

@@ -51,9 +51,8 @@ class AntiEntropy {
     /// Returns the owners that are known to lack writes at the time `now`. If this function is not
     /// set, there are none.
     std::function<std::vector<NeedsRepair>(Instant now)> marks;
-    /// Called when a comparison that began because of a mark has brought this node writes that it
-    /// lacked. It is called for each owner that took no part in the comparison, because `other` may
-    /// lack the same writes.
+    /// Reports that the owner `other` may lack writes. This happens when a comparison for a mark
+    /// has brought this node new writes. It is called for each owner outside that comparison.
     std::function<void(PartitionId, NodeId other)> may_lack;
   };
   struct Options {
@@ -121,8 +120,8 @@ class AntiEntropy {
     bool is_alive = false;
     Instant due;
     RepairReason reason = RepairReason::started;
-    /// A new round for this peer's marks may begin only after this time. The pause after such a
-    /// round is as long as the round itself, within bounds.
+    /// The earliest start of the next round for this peer's marks. Each such round is followed by a
+    /// pause as long as the round, within bounds.
     Instant marks_rest;
   };
   struct Refill {

@@ -93,8 +93,8 @@ struct AntiEntropyStatus {
   std::optional<Round> running;
   std::optional<RepairCommand> command;  ///< the latest command, which may have ended
   std::size_t waiting_rounds = 0;
-  /// For each partition, a point in time. All writes that any owner held at that time are held by
-  /// all owners now. Only the owner with the lowest node id knows this time, because it compares
+  /// For each partition, the time up to which it is verified: all owners have every write that any
+  /// of them held then. Only the owner with the lowest node id knows this time, because it compares
   /// its copy with all others.
   std::map<PartitionId, WallTime> verified;
   std::vector<PartitionId> refilling;  ///< partitions whose copy on this node may lack data

@@ -26,8 +26,7 @@ bool is_covered(BytesView key, const wire::RangeDigestsReply& reply) {
   return reply.covered_to.empty() || key < reply.covered_to;
 }
 
-/// Returns the XOR of the hashes of this copy's records that the other copy has, too, according to
-/// the reply.
+/// Returns the XOR of the record hashes that both copies have, according to the reply.
 std::uint64_t rest_of(const RangeContents& ours, const wire::RangeDigestsReply& reply) {
   std::uint64_t rest = 0;
   for (const auto& entry : ours.entries) {

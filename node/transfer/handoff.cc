@@ -103,10 +103,9 @@ void Handoff::on_view(std::shared_ptr<const Epoch> epoch) {
   wake_at(env_.clock.now());
 }
 
-/// Drops hints and marks that are useless after a change of owners. They are useless if their
-/// target or this node no longer owns the partition. Nothing is lost, because the new owner's copy
-/// is compared with all others (Upkeep::on_gained()). Hints that hold records were counted towards
-/// W, so they are not dropped but moved to another owner.
+/// Drops hints and marks if their target or this node no longer owns the partition. Nothing is
+/// lost, because the new owner's copy is compared with all others (Upkeep::on_gained()). Hints that
+/// hold records were counted towards W, so they are moved to another owner instead.
 void Handoff::forget_moved(const Epoch* before) {
   for (const auto& [target, groups] : book_.counts().targets()) {
     for (const auto& [partition, tally] : groups) {

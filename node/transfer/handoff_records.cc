@@ -146,10 +146,9 @@ void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
   const bool is_outdated = answer.error().code == ErrorCode::stale_configuration &&
                            answer.error().generation > kept.generation.value;
   if (is_outdated) {
-    // The owner has applied a purge that is newer than this hint. A purge ends only after this node
-    // has confirmed that it keeps no hints of the partition. So this hint was erased before,
-    // because enough owners held its record. It exists again only because this node was restored
-    // from an old copy.
+    // The owner has applied a purge that is newer than this hint, so the hint can be dropped. For
+    // that purge, this node confirmed that it had delivered and erased all hints of the partition.
+    // This one is back only because this node was restored from an old state.
     settle_record(stream, hint, false);
     env_.records.erase(hint, RecordHints::Why::outdated);
   } else if (owner != target && send_on(target, hint, sent)) {

@@ -9,7 +9,7 @@
 namespace coterie::transfer {
 namespace {
 
-/// Roughly the disk space that a hint takes in the log and in the table, besides its key.
+/// Roughly the disk space that a hint takes in the log and in LMDB, besides its key.
 constexpr std::size_t hint_overhead_bytes = 48;
 
 std::size_t bytes_of(BytesView hint_key) {

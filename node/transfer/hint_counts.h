@@ -31,7 +31,7 @@ class HintCounts {
   struct Tally {
     std::uint64_t hints = 0;
     std::uint64_t bytes = 0;
-    // The time of the oldest hint. It may stay the same after that hint was erased.
+    // When the oldest hint was written. Erasing that hint may leave this value unchanged.
     WallTime oldest = WallTime::max();
   };
   /// One tally for each partition in which a target has hints.

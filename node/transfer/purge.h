@@ -26,8 +26,8 @@ class PurgePort {
   using Done = std::move_only_function<void(Result<T>)>;
   virtual void list(NodeId owner, PartitionId partition, BytesView from,
                     Done<PurgeListing> done) = 0;
-  /// The values that a node needs to raise its generation. They come from the functions of
-  /// PurgeRound with the same names.
+  /// The values that a node needs to raise its generation. Each comes from the `PurgeRound` method
+  /// with the same name.
   struct Raise {
     Generation generation;
     Generation purged;
@@ -56,7 +56,7 @@ struct PurgeStatus {
   /// several owners are away, the records are counted for only one of them.
   struct Waiting {
     std::uint64_t records = 0;
-    WallTime since;  ///< since then, each pass has found records that wait for this owner
+    WallTime since;  ///< when records began to wait for this owner, without a break
   };
   std::map<NodeId, Waiting> waiting;
   /// Tombstones and expired values that are not the same at all owners yet.

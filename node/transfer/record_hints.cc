@@ -142,7 +142,7 @@ Result<RecordHints::Keys> RecordHints::keys(PartitionId partition, BytesView fro
                                             std::size_t most) const {
   check(is_counted(), "hints are read once all are counted");
   std::set<Bytes> found;
-  // The lowest key up to which all hints were listed, if a target had too many.
+  // Set if a target has more than `most` hints. The list is then complete only up to this key.
   std::optional<Bytes> reach;
   for (const auto& [target, groups] : counts_.targets()) {
     if (!groups.contains(partition)) continue;

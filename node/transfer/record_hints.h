@@ -87,9 +87,9 @@ class RecordHints {
   /// Moves the target's hints for the partition to the owner `to`, because the target is not an
   /// owner any more.
   void move(NodeId target, PartitionId partition, NodeId to);
-  /// Sets the handler that is called when a hint of a partition has been erased. This node must
-  /// then create its dots for the partition under a new actor. Only its hints showed which dots it
-  /// had created under the old one.
+  /// Sets the handler that is called when a hint of a partition has been erased. This node then
+  /// needs a new actor for the partition, because only its hints showed which dots the old actor
+  /// had created.
   void on_erased(std::function<void(PartitionId)> handler) { on_erased_ = std::move(handler); }
   /// Sets the handler that is called when a hint has been stored, so that its record is sent soon.
   void on_kept(std::function<void()> handler) { on_kept_ = std::move(handler); }

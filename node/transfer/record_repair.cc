@@ -109,8 +109,8 @@ void RecordRepair::ask(std::vector<Suspect> suspects) {
 }
 
 void RecordRepair::take(std::vector<Suspect> suspects, const wire::ReplicaRecordsReply& reply) {
-  // A reply may answer only the first keys. The other keys are asked for again. If the reply
-  // answers no key at all, all keys fail. Otherwise the same question would be repeated for ever.
+  // A reply may answer only the first keys; the rest are asked for again. If it answers none, all
+  // keys fail, so that the same question is not repeated for ever.
   const auto answered = std::min(suspects.size(), reply.answers.size());
   for (std::size_t i = 0; i < answered; ++i) {
     take(std::move(suspects[i]), reply.answers[i], reply.generation);

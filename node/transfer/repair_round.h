@@ -25,9 +25,9 @@ struct RoundResult {
 };
 
 /// Compares this node's copies of some partitions with those of one other owner, and repairs what
-/// differs. Comparison finds the keys that differ, and handles as many partitions at a time as fit
-/// into a frame. RecordRepair compares these keys a second time and repairs them. Both work at the
-/// same time. The caller drives the round with step(). Used by one thread.
+/// differs. A `Comparison` finds the differing keys, for as many partitions at a time as fit into a
+/// frame. Meanwhile, a `RecordRepair` compares these keys again and repairs them. The caller drives
+/// the round with step(). Used by one thread.
 class RepairRound {
  public:
   struct Options {

@@ -87,9 +87,9 @@ void Scrub::begin() {
   wake_at(due_);
 }
 
-/// Continues a walk that was interrupted when the process ended. The walk itself may have been the
-/// cause: if the disk cannot read a page of the mapped table, the system ends the process. If this
-/// has happened too often in one partition, that partition is left out.
+/// Continues a walk that was interrupted when the process ended. Skips a partition in which that
+/// has happened too often, because the walk may be the cause: the system ends the process if the
+/// disk cannot read a page of the mapped LMDB file.
 void Scrub::go_on_after_stop() {
   auto& walk = *state_.walk;
   is_careful_ = true;
@@ -331,10 +331,9 @@ Result<bool> Scrub::read_leaf(PartitionId partition, Turn& turn) {
 /// Compares a leaf of the hash tree with the records that were read for it. Returns false if the
 /// leaf must be read again.
 ///
-/// If a record is damaged, the leaf is not compared, because the repair of that record corrects it.
-/// If reading took several turns of the loop, records may have been added and removed in between,
-/// and the tree looks as if nothing had happened. Then the leaf counts as wrong only if two
-/// readings had the same result.
+/// A leaf with a damaged record is not compared, because repairing the record corrects the leaf.
+/// A leaf that was read over several turns is wrong only if two readings agree. A single reading
+/// may have seen a record that was added and removed meanwhile, leaving no trace in the tree.
 bool Scrub::compare_leaf(PartitionId partition) {
   auto& leaf = *leaf_;
   if (leaf.found.damaged > 0) return true;
@@ -386,8 +385,8 @@ void Scrub::end_partition(PartitionId partition) {
                    "partition " + std::to_string(partition.value) + ": " + text(found) + why);
   }
   walk.stops = 0;
-  // Save the state at once if leaves were corrected. They reach the disk with the next checkpoint,
-  // and a checkpoint is made only after something was written to the log, such as this state.
+  // If leaves were corrected, save the state at once. They reach the disk only with a checkpoint,
+  // and a checkpoint happens only after a write to the log.
   const bool is_due = env_.clock.now() - saved_at_ >= limits::scrub_saved_every;
   if (!is_clean(found) || is_careful_ || is_due) save();
 }

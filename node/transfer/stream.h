@@ -29,8 +29,8 @@ namespace coterie::transfer {
 /// owners). StreamSource is the other side, and explains why no record is missed.
 ///
 /// While a change is open, the new owner copies the records of the owner that it displaces. If that
-/// owner is gone or may lack data, it copies from several others. It needs so many of them that
-/// every write quorum has a member among them (ring/transition/sources.h).
+/// owner is gone or may lack data, several others are the sources instead. They must include a
+/// member of every write quorum (ring/transition/sources.h).
 ///
 /// Records come in batches, sorted by key, and are merged into the local copy. The cursor says how
 /// far the stream has come. It is written to the log after the records, so that a stream can

@@ -10,8 +10,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration of_late = 2min;
-/// A stream may have to pause for clients for up to this long. Such a pause counts as streaming
-/// time. A longer one does not, because its reason must be that no source could be asked.
+/// The longest pause that counts as streaming time. A stream never pauses longer for clients, so a
+/// longer pause means that no source could be asked.
 constexpr Duration pause_most = yields_most + 1s;
 
 }  // namespace

@@ -6,8 +6,7 @@
 
 namespace coterie::transfer {
 
-/// After a pause, the bytes of a tenth of a second may be sent at once (a burst). The size of the
-/// burst is the number of bytes a second, divided by this constant.
+/// After a pause, (bytes a second / this constant) bytes may be sent at once. This is a burst.
 inline constexpr std::uint64_t burst_part = 10;
 
 /// Limits how many bytes are sent in a second (a token bucket). After a pause, a short burst may be

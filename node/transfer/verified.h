@@ -13,8 +13,8 @@
 
 namespace coterie::transfer {
 
-/// For each partition, stores a point in time. All writes that any owner held at that time are held
-/// by all owners now. This node knows the time only for partitions that it compares with all other
+/// Stores the time up to which each partition is verified: all owners have every write that any of
+/// them held then. This node knows that time only for partitions that it compares with all other
 /// owners. It uses its own wall clock.
 ///
 /// A pass is a complete comparison with every other owner. If all copies were equal in a pass, the
@@ -22,13 +22,13 @@ namespace coterie::transfer {
 /// this node gets the writes that it lacks, and in the second one, the other owners get theirs from
 /// this node. The stored time is then the beginning of the first pass.
 ///
-/// The times are kept in Space::meta, which is not updated at every change:
+/// Each partition's time is saved in Space::meta, but not at every change:
 ///   'r' 'v' | partition u32, big-endian -> milliseconds u64
 class VerifiedThrough {
  public:
   explicit VerifiedThrough(Store& store) : store_(store) {}
 
-  /// Loads the stored times. Errors: corrupt, those of the store.
+  /// Loads up to when each partition is verified. Errors: corrupt, those of the store.
   [[nodiscard]] Result<void> load();
 
   struct Comparison {

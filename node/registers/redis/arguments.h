@@ -12,7 +12,7 @@ namespace coterie::redis {
 // Arguments and answers that the commands of several types have in common. A function that finds a
 // wrong argument lets the command fail.
 
-/// Neighbouring indexes.
+/// A range of consecutive indexes.
 struct Slice {
   std::size_t first = 0;
   std::size_t count = 0;
@@ -22,9 +22,9 @@ struct Slice {
 
 /// Returns the indexes from `start` through `stop` that exist. Negative ones count from the end.
 [[nodiscard]] Slice slice_of(std::int64_t start, std::int64_t stop, std::size_t size);
-/// The same for the bytes or bits of a string. There a `stop` before the first index means 0.
+/// Like slice_of(), for the bytes or bits of a string. A `stop` before the first index counts as 0.
 [[nodiscard]] Slice string_slice_of(std::int64_t start, std::int64_t stop, std::size_t size);
-/// Returns the absolute value, even of the least number.
+/// Returns the absolute value. This also works for INT64_MIN.
 [[nodiscard]] std::size_t magnitude(std::int64_t value);
 
 /// The four ways to say when a key expires, named after the options of SET.
@@ -56,11 +56,11 @@ struct MultiPop {
 [[nodiscard]] std::optional<BytesView> key_to_pop(Invocation& call, Words keys, Type type,
                                                   bool blocks);
 
-// These add for INCRBY and its relatives, and fail if the sum cannot be stored.
+// Addition for INCRBY and similar commands. The command fails if the sum cannot be stored.
 [[nodiscard]] std::int64_t add_integers(Invocation& call, std::int64_t left, std::int64_t right);
 [[nodiscard]] Bytes add_numbers(Invocation& call, long double left, long double right);
 
-/// Fails if values of this total size, some of which may be repeated, are too much for one answer.
+/// Fails if `bytes` is too much for one answer. Count a value as often as the answer repeats it.
 void check_answer_size(Invocation& call, std::size_t bytes);
 /// Answers with an array of values and nulls, unless it is too large.
 void answer_values(Invocation& call, std::span<const std::optional<BytesView>> values);

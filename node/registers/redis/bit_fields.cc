@@ -51,7 +51,7 @@ struct BitField {
     if ((!is_lost && wrapped == value) || overflow == BitOverflow::wrap) return wrapped;
     if (overflow == BitOverflow::refuse) return std::nullopt;
     const auto most = static_cast<std::int64_t>((1ULL << (is_signed ? width - 1 : width)) - 1);
-    // SET takes a negative operand for a large one if the field has no sign.
+    // In an unsigned field, SET treats a negative operand as a large positive one.
     if (operand > 0 || (action == BitAction::set && !is_signed)) return most;
     return is_signed ? -most - 1 : 0;
   }

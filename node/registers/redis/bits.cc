@@ -13,7 +13,7 @@ namespace coterie::redis {
 namespace {
 namespace on_bits {
 
-/// Reads the optional last word, BYTE or BIT. Returns the bits in that unit.
+/// Reads the optional last word, BYTE or BIT. Returns the size of that unit in bits.
 std::size_t read_unit(Invocation& call, std::size_t index) {
   if (call.is(index, "bit")) return 1;
   if (index < call.words.size() && !call.is(index, "byte")) call.fail(syntax_error);

@@ -48,7 +48,8 @@ class Combiner {
     if (call_.has_failed) return {};
     Order order;
     for (const Source& source : sources_) order.push_back(&source);
-    // An intersection walks only the smallest source. Sums are also rounded as in Redis this way.
+    // Sort by size, so that an intersection walks only the smallest source. Redis adds scores in
+    // this order too, so sums are rounded alike.
     if (combination != Combination::subtract) std::ranges::stable_sort(order, {}, &Source::size);
     if (combination == Combination::unite) return unite(order);
     return filter(order, combination == Combination::intersect, limit);
@@ -73,7 +74,7 @@ class Combiner {
     return takes_greatest_ ? std::max(so_far, score) : nan_to_zero(so_far + score);
   }
 
-  /// Counts one look at a member. Fails and returns false if that is one too many.
+  /// Counts one visit to a member. Above the limit, fails the command and returns false.
   bool may_look_at(BytesView name) {
     bytes_ += name.size();
     if (++looks_ <= limits::redis_combined_elements && bytes_ <= limits::redis_combined_bytes) {
@@ -100,7 +101,7 @@ class Combiner {
     return all;
   }
 
-  /// Keeps the members of the first source that are in all others, or else in none of them.
+  /// Keeps the first source's members that are in all other sources, or in none if `!is_in_all`.
   std::vector<Scored> filter(const Order& order, bool is_in_all, std::size_t limit) {
     std::vector<Scored> kept;
     const Source& first = *order.front();

@@ -16,9 +16,9 @@ namespace coterie::redis {
 /// The name of a command and its arguments, as the client sent them.
 using Words = std::span<const BytesView>;
 
-/// What the commands of one request leave behind, besides data and answers.
+/// The side effects of one request's commands, besides changed data and answers.
 struct Effects {
-  Bytes published;                 ///< see Answer
+  Bytes published;                 ///< see Answer::published
   std::uint64_t script_steps = 0;  ///< the work that scripts have done so far
   /// If a command sets this, the whole request fails with this text and changes nothing.
   std::string_view abort_reason;
@@ -42,10 +42,10 @@ struct Invocation {
   Words words;
   Reply& reply;
   Random& random;
-  /// A command that waits for data, such as BLPOP, sets this if there is none yet, and answers like
-  /// a command whose time has passed. The caller may then execute it again later.
+  /// Set by a blocking command, such as BLPOP, that finds no data. The command answers as if it had
+  /// timed out, and the caller may execute it again.
   bool must_wait = false;
-  bool is_whole_database = false;  ///< see Request
+  bool is_whole_database = false;  ///< see Request::is_whole_database
   Effects* effects = nullptr;      ///< shared by the commands of a request
   bool has_failed = false;
 
@@ -58,7 +58,7 @@ struct Invocation {
   [[nodiscard]] bool is(std::size_t index, std::string_view lower_case) const;
   /// Like is(), but a value must follow the option.
   [[nodiscard]] bool has_value(std::size_t index, std::string_view lower_case) const;
-  // These read the word with this index. If it is no such number, they fail and return 0.
+  // These parse the word with this index. If it is invalid, they fail the command and return 0.
   std::int64_t integer(std::size_t index, BytesView error = not_an_integer);
   std::size_t at_least(std::size_t index, std::int64_t least, BytesView error);
   double number(std::size_t index, BytesView error = not_a_number);
@@ -103,7 +103,7 @@ enum Flags : std::uint32_t {
 
 struct Command {
   std::string_view name;  ///< in lower case
-  /// The number of words, with the name. If this is negative, at least so many words are needed.
+  /// The number of words, including the name. A negative value -n means at least n words.
   int arity = 0;
   std::uint32_t flags = 0;
   Keys keys;
@@ -117,7 +117,7 @@ inline constexpr Keys one_key{.first = 1, .last = 1};
 inline constexpr Keys two_keys{.first = 1, .last = 2};
 inline constexpr Keys only_keys{.first = 1, .last = -1};
 
-/// Makes the row of a command on data.
+/// Makes the entry in the command table for a command on data.
 constexpr Command data_row(std::string_view name, int arity, std::uint32_t flags,
                            void (*function)(Invocation&), std::string_view help,
                            Keys keys = one_key, Split split = Split::never) {

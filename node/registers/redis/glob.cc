@@ -12,7 +12,7 @@ namespace {
 /// The result of comparing one byte with the part of a pattern that stands for one byte.
 struct GlobStep {
   bool fits = false;
-  std::size_t length = 1;  // of that part
+  std::size_t length = 1;  // the length of that part of the pattern
 };
 
 /// The pattern begins with '['. If the bracket is never closed, it ends with the pattern.

@@ -114,7 +114,7 @@ void other_subcommand(Invocation& call, const Bytes& name, const Bytes& usage) {
   call.reply.status(name + ' ' + usage);
 }
 
-/// Returns the name that Redis has for a new string, or for a large collection.
+/// Returns the encoding that Redis would report for a new string or a large collection.
 BytesView encoding_of(const Value& value) {
   if (value.type == Type::list) return "quicklist";
   if (value.type == Type::sorted_set) return "skiplist";

@@ -26,12 +26,13 @@ Bytes head_key(BytesView key) {
   return head_prefix(Keyspace::key_hash(key)).append(key);
 }
 
-/// Returns the rest of a sort key. A draft that is stuck shows empty sort keys.
+/// Returns the sort key without its prefix. Accepts the empty sort keys of a stuck draft.
 BytesView without_prefix(BytesView sort_key, std::size_t prefix_bytes) {
   return sort_key.substr(std::min(prefix_bytes, sort_key.size()));
 }
 
-/// Numbers of collections are written with as few bytes as possible, in an order that sorts.
+/// Returns the prefix of a collection's sort keys. It encodes `object` in as few bytes as possible,
+/// and sorts like that number.
 Bytes element_prefix(std::uint64_t object) {
   const auto bytes = static_cast<std::uint8_t>((std::bit_width(object) + 7) / 8);
   Bytes out(1, element_mark);

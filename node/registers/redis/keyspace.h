@@ -27,13 +27,12 @@ struct Value {
   std::uint64_t revision = 0;    ///< the register's revision after the key's last change
   std::uint64_t expires_ms = 0;  ///< wall-clock milliseconds since 1970; 0 if it never expires
   BytesView text;                ///< the value of a string
-  std::uint64_t object = 0;      ///< of all other types: the number under which the elements lie
+  std::uint64_t object = 0;      ///< a collection's number, used in its elements' sort keys
 };
 
-/// The elements of one list, set, hash or sorted set, ascending by their element keys. An element
-/// key and its value are whatever the commands of the type choose. The key of the whole collection
-/// appears with the first element, and disappears with the last one. Views into it are valid as
-/// long as the draft.
+/// The elements of one list, set, hash or sorted set, sorted by element key. Each type defines its
+/// own element keys and values. The collection's Redis key exists only while there are elements.
+/// Returned views are valid as long as the draft.
 class Elements {
  public:
   struct Element {
@@ -82,8 +81,8 @@ class Keyspace {
 
   [[nodiscard]] std::optional<Value> find(BytesView key) const;
 
-  // Keys are numbered in the order of their hashes. An expired key may still have a number. find()
-  // removes such a key, and the keys after it move up.
+  // Keys are indexed in the order of their hashes. An expired key may still have an index. When
+  // find() removes it, the indexes of the following keys fall by one.
   [[nodiscard]] static std::uint64_t key_hash(BytesView key);
   [[nodiscard]] std::size_t key_count() const;
   [[nodiscard]] BytesView key_at(std::size_t index) const;

@@ -9,7 +9,7 @@
 namespace coterie::redis {
 namespace {
 
-/// Bytes of the subsequence that are neighbours in both strings.
+/// A part of the common subsequence that is contiguous in both strings.
 struct CommonRun {
   std::size_t left = 0;   // the offset in the first string
   std::size_t right = 0;  // the offset in the second string

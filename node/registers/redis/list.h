@@ -24,7 +24,7 @@ class List {
   [[nodiscard]] BytesView at(std::size_t index) const { return elements_.at(index).value; }
 
   void set(std::size_t index, BytesView value) { elements_.put(elements_.at(index).key, value); }
-  /// Gives the value this index, which may be size().
+  /// Inserts the value at `index`, which may be size().
   void insert(std::size_t index, BytesView value);
   void push(End end, BytesView value) { insert(end == End::front ? 0 : size(), value); }
   void remove(Slice slice) {

@@ -23,7 +23,7 @@ void pushx(Invocation& call) {
   call.data.find(call.words[1]) ? push<end>(call) : call.reply.integer(0);
 }
 
-/// Removes elements and writes them: an array of at most `wanted`, or else a single one.
+/// Pops up to `wanted` elements and answers with an array. Without `wanted`, answers with one.
 void take(Reply& reply, List list, End end, std::optional<std::size_t> wanted) {
   const std::size_t size = list.size();
   const std::size_t count = std::min(wanted.value_or(1), size);

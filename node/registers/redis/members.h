@@ -36,7 +36,7 @@ class Members {
   [[nodiscard]] std::optional<BytesView> find(BytesView name) const {
     return elements_.find(member_key(name));
   }
-  /// Chooses `count` different members at random, or all if there are no more.
+  /// Chooses `count` different members at random, or all members if there are at most `count`.
   [[nodiscard]] std::vector<Entry> sample(std::size_t count, Random& random) const;
 
   void put(BytesView name, BytesView value = {}) { elements_.put(member_key(name), value); }

@@ -37,7 +37,7 @@ BytesView tag_of(BytesView key) {
 Bytes partition_key_of(BytesView key) {
   const BytesView tag = tag_of(key);
   if (!tag.empty() && tag.size() <= longest_plain_tag) return Bytes(tag);
-  // Two tags with the same hash only share a register, which holds the whole text of each key.
+  // A hash collision is harmless: the two tags share a register, which stores each key in full.
   Bytes out(1, '{');
   out += short_tag_in(slot_of(key));
   out += '}';

@@ -74,7 +74,7 @@ std::optional<OpenedRange> open_range(Invocation& call, std::size_t key_index, R
   return OpenedRange{.set = std::move(*set), .ranks = ranks};
 }
 
-/// The options of ZRANGE. `by` and `from` can be chosen once, by the name or by an option.
+/// The options of ZRANGE. `by` and `from` can each be set once, by the command's name or an option.
 struct RangeQuery {
   std::optional<RangeBy> by;
   std::optional<End> from;

@@ -7,7 +7,7 @@
 
 namespace coterie::redis {
 
-/// What the two ends of a range of a sorted set are.
+/// Says whether a range in a sorted set is given by ranks, scores or names.
 enum class RangeBy : std::uint8_t { rank, score, name };
 
 // The commands on ranges of sorted sets.

@@ -45,8 +45,7 @@ void Reply::head(char type, std::size_t size) {
   line(type, std::to_string(size));
 }
 
-/// Writes a line. The text may hold parts of a user's command, so that a line end in it must not
-/// end the answer.
+/// Writes one line. The text may quote a user's command, so line ends in it must not end the line.
 void Reply::line(char type, BytesView text) {
   out_ += type;
   const std::size_t begin = out_.size();

@@ -12,8 +12,8 @@ namespace coterie::redis {
 /// with HELLO.
 enum class Version : std::uint8_t { resp2 = 2, resp3 = 3 };
 
-/// Writes the answers to commands, as the client gets them. If RESP2 has no such type, the class
-/// writes what Redis writes in its place.
+/// Encodes the answers to commands in RESP. For a type that RESP2 lacks, it writes the same
+/// substitute as Redis.
 class Reply {
  public:
   explicit Reply(Version version) : version_(version) {}

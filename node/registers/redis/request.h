@@ -21,13 +21,14 @@ struct Request {
   };
 
   Version version = Version::resp2;
-  /// True if the answer is an array with the answers of all commands (EXEC). If a watched key has
-  /// changed, no command is executed and the answer is null. Otherwise the commands are a pipeline:
-  /// the function may stop after any of them, and the caller sends the rest again.
+  /// True for EXEC: the answer is an array with the answers of all commands. If a watched key has
+  /// changed, no command is executed and the answer is null.
+  /// False for a pipeline: the function may stop after any command, and the caller resends the
+  /// rest.
   bool is_transaction = false;
   /// True if no command changes data.
   bool only_reads = false;
-  /// True if commands may take the register for the whole database, as in an atomic one. Otherwise
+  /// True if commands may treat the register as the whole database, as in an atomic one. If false,
   /// scripts may only use keys with one hash tag, and commands such as DBSIZE are refused.
   bool is_whole_database = false;
   std::uint64_t seed = 0;  ///< for commands that choose at random
@@ -52,10 +53,10 @@ struct Answer {
   bool must_wait = false;
   /// True if a watched key has changed.
   bool is_aborted = false;
-  BytesView reply;  ///< for the client, as Reply has written it
+  BytesView reply;  ///< the answer for the client, encoded in RESP
   /// The answer to each command that was executed. Together they are the end of `reply`.
   SmallVector<BytesView, 1> replies;
-  /// Channels and messages in turn, each with its size. The caller must publish them.
+  /// Pairs of a channel and a message, each text with its size. The caller must publish them.
   BytesView published = {};
 
   /// Fills `replies`. Returns false if the sizes do not fit `reply`.

@@ -22,7 +22,7 @@ void evaluate(Invocation& call) {
                          .only_reads = OnlyReads});
 }
 
-/// The node to which the client is connected turns EVALSHA into EVAL if it knows the script.
+/// Answers EVALSHA for an unknown script. For a known one, the client's node sends EVAL instead.
 void miss_script(Invocation& call) {
   call.reply.error(lua::no_script);
 }

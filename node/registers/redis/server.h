@@ -10,7 +10,7 @@
 /// registers. This file has what both need.
 namespace coterie::redis {
 
-/// The cursor within a register is this many of the highest bits of the next key's hash.
+/// The width of a cursor within a register. The cursor holds the top bits of the next key's hash.
 inline constexpr unsigned register_cursor_bits = 21;
 
 inline constexpr BytesView too_many_keys = "ERR there are too many keys for one answer; use SCAN";

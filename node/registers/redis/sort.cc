@@ -74,7 +74,7 @@ std::vector<Scored> elements_to_sort(Invocation& call) {
 
 void sort_elements(Invocation& call) {
   const SortOptions options = read_sort_options(call);
-  // The command is routed by its first key, and nobody would find another tag in this register.
+  // SORT runs on its first key's register. A key with another tag would never be found there.
   if (options.destination && !call.is_whole_database &&
       tag_of(*options.destination) != tag_of(call.words[1])) {
     return call.fail("CROSSSLOT Keys in request don't hash to the same slot");

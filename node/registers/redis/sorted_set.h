@@ -23,8 +23,8 @@ struct Scored {
 /// Reads a stored score from the first eight bytes.
 [[nodiscard]] double decode_score(BytesView bytes);
 
-/// A sorted set. Each member has two elements. The first half of all elements is ordered by hash
-/// (Members), and the second half by score and name, so an index there gives a rank.
+/// A sorted set. Each member is stored as two elements. The first half of the elements is ordered
+/// by hash (see `Members`). The second half is ordered by score and name, which gives the ranks.
 class SortedSet {
  public:
   explicit SortedSet(Elements elements) : elements_(std::move(elements)) {}

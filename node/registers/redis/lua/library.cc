@@ -16,7 +16,7 @@ namespace coterie::redis::lua {
 namespace {
 
 constexpr std::uint64_t steps_a_call = 8;
-constexpr std::uint64_t steps_a_number = 40;  // to print it
+constexpr std::uint64_t steps_a_number = 40;  // the cost of printing one number
 constexpr std::uint64_t steps_an_error = 1000;
 
 // A price is the number of steps that a function will need for the arguments on the stack.
@@ -51,7 +51,7 @@ std::uint64_t by_sorting(lua_State* state) {
   return steps_a_call * size * static_cast<std::uint64_t>(std::bit_width(size));
 }
 
-/// For functions that move all elements after the position in their second argument.
+/// The price of a function that shifts a Lua table's elements. Argument 2 is the start position.
 template <int Arguments>
 std::uint64_t by_moves(lua_State* state) {
   if (lua_gettop(state) < Arguments) return 0;
@@ -60,7 +60,8 @@ std::uint64_t by_moves(lua_State* state) {
       std::abs(static_cast<std::int64_t>(size) - int_at(state, 2, size)));
 }
 
-/// For functions that take a range of a table. This also refuses ranges whose size would overflow.
+/// The price of a function on a range of a Lua table. A range whose size would overflow costs too
+/// much, and so is refused.
 template <int First>
 std::uint64_t by_range(lua_State* state) {
   const auto size = int_at(state, First + 1, size_at(state, 1)) - int_at(state, First, 1);
@@ -109,7 +110,7 @@ std::uint64_t by_all_matches(lua_State* state) {
       .pattern = text_at(state, 2),
       .may_anchor = Replaces,
       .matches = Replaces ? static_cast<std::uint64_t>(int_at(state, 4, all)) : all};
-  // References to empty captures take time for each match, but add nothing to the result.
+  // Charge for each reference to a capture: it takes time in every match, even if it adds no bytes.
   const auto references = static_cast<std::uint64_t>(std::ranges::count(text_at(state, 3), '%'));
   return by_size(state) + references * all + pattern_steps(search, Sandbox::of(state).steps_left());
 }
@@ -146,7 +147,7 @@ int limited_pcall(lua_State* state) {
   return lua_gettop(state);
 }
 
-/// Lua's own xpcall may run the handler within the hook, where no instructions are counted.
+/// Replaces Lua's xpcall, which may run the handler within the hook, where no steps are counted.
 int limited_xpcall(lua_State* state) {
   luaL_checkany(state, 2);
   lua_settop(state, 2);
@@ -162,8 +163,8 @@ int limited_xpcall(lua_State* state) {
   return lua_gettop(state);
 }
 
-/// Counts steps for the JSON of the value on top of the stack. cjson writes into memory of its own,
-/// and a small table can contain another one very many times.
+/// Counts the steps to encode the top of the stack as JSON. The memory limit does not cover cjson's
+/// buffer, and a small Lua table can give a huge text if it contains another one many times.
 void weigh_json(lua_State* state, std::size_t depth) {
   const bool is_table = lua_istable(state, -1);
   Sandbox::of(state).spend(steps_a_call + (is_table ? steps_a_number : 2 * size_at(state, -1)));
@@ -194,7 +195,7 @@ int limited_json(lua_State* state) {
   return is_ok ? 1 : lua_error(state);
 }
 
-/// The library negates the number of digits, which overflows for the least number.
+/// Guards bit.tohex, which negates the number of digits and so overflows for INT32_MIN.
 int limited_tohex(lua_State* state) {
   const lua_Number digits = luaL_optnumber(state, 2, 8);
   lua_settop(state, 1);

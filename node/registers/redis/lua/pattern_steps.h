@@ -14,9 +14,9 @@ struct Search {
   std::uint64_t matches = 1;  ///< the search ends after this many
 };
 
-/// Returns the steps that Lua will need for a search, or more than `most` if it needs more or would
-/// recurse too deeply. Lua's matcher backtracks and cannot be interrupted, and a short pattern can
-/// keep it busy for years. So this function goes the same way first, and counts.
+/// Returns the steps that Lua will need for a search. The result is above `most` if the search is
+/// too long or recurses too deeply. Lua's matcher cannot be interrupted, and a short pattern can
+/// make it backtrack for years. So this function simulates the search first.
 [[nodiscard]] std::uint64_t pattern_steps(const Search& search, std::uint64_t most);
 
 }  // namespace coterie::redis::lua

@@ -12,8 +12,8 @@ namespace {
 
 constexpr int instructions_a_hook = 100;
 constexpr std::uint64_t steps_an_allocation = 8;
-/// One instruction can compare or join whole strings. So each instruction costs one more step for
-/// each so many bytes of the largest value.
+/// Each instruction costs (size of the largest value / this constant) extra steps, because one
+/// instruction can compare or join whole strings.
 constexpr std::size_t large_value_bytes = 32U << 10;
 
 }  // namespace

@@ -136,7 +136,8 @@ int drop_log(lua_State* state) {
                                : 0;
 }
 
-/// Older scripts ask that their effects are replicated, and not their text. That is always so.
+/// Always returns true. Older scripts call this to have their effects replicated instead of their
+/// text, which is the only mode here.
 int confirm_replication(lua_State* state) {
   lua_pushboolean(state, 1);
   return 1;

@@ -6,7 +6,7 @@
 /// Turns the answers of commands into Lua values and back, by the rules of Redis.
 namespace coterie::redis::lua {
 
-/// Pushes the first answer in `written`, and removes it from there. A Reply must have written it.
+/// Moves the first answer from `written` to the Lua stack. `written` must be output of a `Reply`.
 void push_answer(lua_State* state, BytesView& written);
 /// Replaces the value on top of the stack by a table that has it under this name, as in {ok="OK"}.
 void wrap_as(lua_State* state, const char* name);
