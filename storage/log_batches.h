@@ -54,8 +54,8 @@ class LogBatches {
 
   /// The position of the last append.
   [[nodiscard]] LogPosition last() const { return last_; }
-  /// Returns how far the log is synced according to the batches that are in it. After a crash, the
-  /// next start reads this position from the log.
+  /// Returns the highest synced position that the header of a written batch states. After a crash,
+  /// the next start reads this position from the log.
   [[nodiscard]] LogPosition noted() const { return noted_; }
 
  private:

@@ -38,7 +38,7 @@ class LifeMarks {
   /// Returns the contents of the file "marks" (docs/storage-formats.md). Afterwards, has_changed()
   /// returns false until a mark changes again.
   [[nodiscard]] Bytes encode();
-  /// Replaces all marks by those in the file "marks". Errors: corrupt, unsupported_version.
+  /// Replaces this object's contents by bytes from encode(). Errors: corrupt, unsupported_version.
   [[nodiscard]] Result<void> decode(BytesView bytes);
 
  private:

@@ -74,7 +74,7 @@ class Draft {
 
   // The methods below are for the caller of a `Function`, not for the function itself.
 
-  /// Returns true if there is anything to store: a write, an expired record, or an outcome.
+  /// Returns true if a record was written or removed, or a new answer must be remembered.
   [[nodiscard]] bool is_changed() const;
   /// Returns true if the current change has written anything.
   [[nodiscard]] bool has_written() const { return has_written_; }

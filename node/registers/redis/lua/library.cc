@@ -51,7 +51,8 @@ std::uint64_t by_sorting(lua_State* state) {
   return steps_a_call * size * static_cast<std::uint64_t>(std::bit_width(size));
 }
 
-/// The price of a function that shifts a Lua table's elements. Argument 2 is the start position.
+/// Returns the script steps that shifting a Lua table's elements costs. Argument 2 is the start
+/// position.
 template <int Arguments>
 std::uint64_t by_moves(lua_State* state) {
   if (lua_gettop(state) < Arguments) return 0;
