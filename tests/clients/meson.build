@@ -7,7 +7,7 @@ test('process redis clients', find_program('/usr/bin/python3', 'python3'),
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, hiredis_client], suite: 'process', timeout: 400, is_parallel: false)
 
-test('process redis comparison', find_program('python3'),
+test('process redis comparison', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'comparison_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: coterie_node, suite: 'process', timeout: 400, is_parallel: false)

@@ -1,3 +1,5 @@
+# Debian's Python comes first, because another one on the PATH lacks Debian's modules.
+
 # Tests with real processes. Each is a unittest file, which finds the programs through COTERIE_BUILD.
 power_loss = shared_library('power_loss', 'power_loss.cc', dependencies: dependency('dl'),
   override_options: ['b_sanitize=none'])
@@ -6,17 +8,17 @@ wrong_clock = shared_library('wrong_clock', 'wrong_clock.cc', dependencies: depe
 load = executable('load', 'load.cc', implicit_include_directories: false,
   dependencies: [client, cli11])
 
-test('process install', find_program('python3'),
+test('process install', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'install_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_tool, cluster_admin, coterie_bench, libcoterie],
   suite: 'process', timeout: 300)
-test('process sdk', find_program('python3'),
+test('process sdk', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'sdk_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root(), 'COTERIE_CXX': ' '.join(cpp.cmd_array())},
   depends: libcoterie, suite: 'process', timeout: 300)
 
-test('process completions', find_program('python3'),
+test('process completions', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'completions_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_tool, cluster_admin, coterie_bench],
@@ -31,25 +33,25 @@ foreach name, suites : {
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],
     'election_faults': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}
-  test('process ' + name, find_program('python3'),
+  test('process ' + name, find_program('/usr/bin/python3', 'python3'),
     args: ['-B', meson.current_source_dir() / name + '_test.py'],
     env: {'COTERIE_BUILD': meson.project_build_root()},
     depends: [coterie_node, coterie_tool, cluster_admin, client_example, coordination_example, power_loss, load],
     suite: suites, timeout: 400,
     is_parallel: name in ['faults', 'owners', 'soak', 'first_session'])
 endforeach
-test('process surroundings', find_program('python3'),
+test('process surroundings', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'surroundings_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_tool, cluster_admin, coterie_bench],
   suite: 'process', timeout: 300)
-test('process admin', find_program('python3'),
+test('process admin', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'admin_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_tool, cluster_admin, wrong_clock],
   suite: 'process', timeout: 300, is_parallel: false)
 # This test measures speed, so nothing else may run beside it.
-test('process bench', find_program('python3'),
+test('process bench', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'bench_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_bench],
