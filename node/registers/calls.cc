@@ -16,7 +16,7 @@ Result<Bytes> run_function(Draft& draft, const Call& call) {
   if (!result || draft.is_stuck()) draft.undo();
   bool is_kept = !call.only_reads && (draft.has_written() || call.is_retry);
 #ifdef COTERIE_PLANT_FORGOTTEN_FAILURE  // a bug planted on purpose, which a test must find
-  is_kept = !call.only_reads && draft.has_written();
+  is_kept = is_kept && draft.has_written();
 #endif
   draft.finish();
   if (is_kept) draft.outcomes().remember(call.id, draft.revision(), result);

@@ -229,7 +229,7 @@ class Reporter {
       steps += (steps.empty() ? "\"" : ", \"") + std::string(name(step.step)) + "\"";
     }
     for (const auto& [trouble, steps] : steps_with) {
-      out_.problems.push_back("partitions " + trouble + " (at: " + steps + ")");
+      out_.problems.push_back(("partitions " + trouble).append(" (at: ").append(steps).append(")"));
     }
     if (out_.without_source != 0) {
       out_.problems.push_back(std::to_string(out_.without_source) +
