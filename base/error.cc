@@ -82,6 +82,10 @@ std::string_view name(ErrorCode code) {
       return "outbid";
     case ErrorCode::condition_failed:
       return "condition_failed";
+    case ErrorCode::unauthenticated:
+      return "unauthenticated";
+    case ErrorCode::forbidden:
+      return "forbidden";
   }
   return "unnamed";
 }

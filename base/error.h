@@ -63,8 +63,12 @@ enum class ErrorCode : std::uint8_t {
   outbid = 22,
   /// A condition of the change does not hold. Nothing was changed.
   condition_failed = 23,
+  /// The client has not logged in, or a password or certificate was not accepted.
+  unauthenticated = 24,
+  /// The user's roles do not allow the request.
+  forbidden = 25,
 };
-inline constexpr ErrorCode last_error_code = ErrorCode::condition_failed;
+inline constexpr ErrorCode last_error_code = ErrorCode::forbidden;
 
 /// Says if a failed request may have had an effect.
 enum class Executed : std::uint8_t { no, unknown };

@@ -7,6 +7,7 @@
 namespace coterie {
 
 enum class LogLevel : std::uint8_t { debug, info, warn, error };
+enum class LogFormat : std::uint8_t { text, json };
 
 /// Writes log lines for operators. Any thread may use it. A line says what happened, and what to do
 /// if an operator must act.

@@ -42,6 +42,21 @@ struct RetryOptions {
   std::chrono::milliseconds read_attempt{500};
 };
 
+/// The paths of PEM files for TLS.
+struct TlsOptions {
+  /// The authority that signed the nodes' certificates. If it is empty, the client uses no TLS.
+  std::string authority{};
+  /// A user's certificate and its private key, to log in without a password.
+  std::string certificate{};
+  std::string key{};
+};
+
+/// The client logs in with this name and password, unless the name is empty.
+struct Account {
+  std::string user{};
+  std::string password{};
+};
+
 /// Settings of a client.
 struct Options {
   /// Client addresses ("host:port") of any nodes of the cluster. One that answers is enough.
@@ -62,6 +77,8 @@ struct Options {
   /// client's thread. If false, the client works only while your thread is in Client::poll() or a
   /// blocking call.
   bool background_thread = false;
+  TlsOptions tls{};
+  Account account{};
 };
 
 /// Merges the concurrent values of a key into one. Returns nullopt to delete the key. The result

@@ -11,6 +11,8 @@
 #include "base/address.h"
 #include "base/error.h"
 #include "base/limits.h"
+#include "base/log.h"
+#include "base/security_modes.h"
 #include "node/transfer/anti_entropy_status.h"
 #include "ring/bucket.h"
 
@@ -61,7 +63,20 @@ struct Config {
     std::uint32_t replicas = 3;
     std::uint32_t partitions = limits::partitions_default;
     std::string gossip_key;  // 32 hexadecimal digits; empty if no key is used
+    std::string keys_file;
   } cluster;
+  /// The texts are paths of PEM files.
+  struct Tls {
+    std::string certificate;  // empty if the node uses no TLS
+    std::string key;
+    std::string authority;
+    std::string client_authority;
+    TlsVersion oldest_version = TlsVersion::v1_3;
+    TlsMode mode = TlsMode::require;
+  } tls;
+  struct Accounts {
+    AccountsMode mode = AccountsMode::off;
+  } accounts;
   struct Limits {
     std::uint64_t value_bytes = limits::value_bytes_default;
     std::uint64_t in_flight_bytes = limits::in_flight_bytes_a_shard;
@@ -95,6 +110,9 @@ struct Config {
   struct Log {
     std::string level = "info";
     std::string file;  // the path of the log file; empty for standard error
+    LogFormat format = LogFormat::text;
+    std::string audit_file;
+    std::uint32_t slow_ms = 500;
   } log;
   std::vector<Bucket> buckets;  // sorted by name; the ids are 1, 2, 3 and so on in this order
   /// The names of the settings that the file contains, such as "node.shards" or "bucket.NAME.w".

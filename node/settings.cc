@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/setting_values.h"
+#include "node/setting_rows.h"
 
 namespace coterie {
 namespace {
@@ -12,27 +12,6 @@ using Set = std::function<Result<void>(Config&, const SettingValue&)>;
 using Show = std::function<std::string(const Config&)>;
 
 using namespace values;
-
-/// Returns a function that sets one setting. It parses a value with `parse` and stores the result
-/// in the configuration, or returns the parser's error.
-template <class Parse, class Place>
-Set set_with(Parse parse, Place place) {
-  return [parse, place](Config& config, const SettingValue& value) -> Result<void> {
-    auto parsed = parse(value);
-    if (!parsed) return std::unexpected(parsed.error());
-    place(config) =
-        static_cast<std::remove_reference_t<decltype(place(config))>>(*std::move(parsed));
-    return {};
-  };
-}
-
-auto whole(std::int64_t least, std::int64_t most) {
-  return [least, most](const SettingValue& value) { return integer(value, least, most); };
-}
-
-std::string quoted(const std::string& text) {
-  return "\"" + text + "\"";
-}
 
 std::string list_of(const std::vector<Address>& list) {
   std::string out = "[";
@@ -317,6 +296,9 @@ void add_rest(std::vector<Setting>& out) {
                      whole(1 << 16, std::int64_t{1} << 40),
                      [](Config & c) -> auto& { return c.scrub.bytes_a_second; }),
                  [](const Config& c) { return std::to_string(c.scrub.bytes_a_second); }});
+}
+
+void add_log(std::vector<Setting>& out) {
   out.push_back({"log", "level", "",
                  "The least severe lines that the node logs: `debug`, `info`, `warn` or `error`.",
                  set_with(
@@ -328,6 +310,18 @@ void add_rest(std::vector<Setting>& out) {
                  set_with(
                      path, [](Config & c) -> auto& { return c.log.file; }),
                  [](const Config& c) { return quoted(c.log.file); }});
+  out.push_back(choice_row(
+      "log", "format", "`text`, or `json` for one JSON object on each line.", {"text", "json"},
+      [](auto& c) -> auto& { return c.log.format; }));
+  out.push_back(path_row(
+      "log", "audit_file",
+      "The file for the audit log. If it is empty, the audit lines go to the node's log.",
+      [](auto& c) -> auto& { return c.log.audit_file; }));
+  out.push_back({"log", "slow_ms", "ms",
+                 "A request that takes longer leaves a line in the log. With 0, none does.",
+                 set_with(
+                     whole(0, 3600000), [](Config & c) -> auto& { return c.log.slow_ms; }),
+                 [](const Config& c) { return std::to_string(c.log.slow_ms); }});
 }
 
 template <class Choice>
@@ -384,9 +378,11 @@ const std::vector<Setting>& all_settings() {
     add_redis(out);
     add_admin(out);
     add_cluster(out);
+    add_security_rows(out);
     add_anti_entropy(out);
     add_streams(out);
     add_rest(out);
+    add_log(out);
     return out;
   }();
   return settings;

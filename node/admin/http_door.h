@@ -21,12 +21,18 @@ struct HttpRequest {
   // limits::admin_request_bytes.
   std::string content_type;
   std::string body;
+  std::map<std::string, std::string> headers;  // the names are in lower case
+  Address from;
+  bool is_encrypted = false;
+  std::string certificate_user;  // the user that the client's verified certificate names, if any
+  std::string user;              // the user who has logged in, if any
 };
 
 struct HttpAnswer {
   int status = 200;
   std::string content_type = "application/json";
   std::string body;
+  std::map<std::string, std::string> headers = {};
 };
 
 /// An HTTP server for GET and POST, with its own threads. Each connection is closed after one
