@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 
 #include "base/address.h"
 #include "base/bytes.h"
@@ -8,10 +9,13 @@
 
 namespace coterie {
 
-/// The two addresses of an accepted connection.
+/// Describes the two ends of an accepted connection.
 struct StreamEnds {
   Address theirs;
   Address ours;
+  bool is_encrypted = false;
+  std::string
+      certificate_user{};  ///< the user that the client's verified certificate names, if any
 };
 
 /// Receives the events of a ByteStreams object, never from within one of that object's methods.

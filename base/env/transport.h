@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 #include "base/address.h"
 #include "base/bytes.h"
@@ -15,6 +16,13 @@ namespace coterie {
 /// The id of one connection of one transport. It is never used again within a run. 0 stands for no
 /// connection.
 using ConnectionId = Id<struct ConnectionTag, std::uint64_t>;
+
+/// Describes the other side of an accepted connection.
+struct Remote {
+  Address from{};
+  bool is_encrypted = false;
+  std::string certificate_user{};  ///< the user that its verified certificate names, if any
+};
 
 /// Receives the events of one Transport's connections, always on its loop's thread.
 class TransportHandler {
@@ -54,6 +62,8 @@ class Transport {
   /// Stops or resumes reading from a connection. Admission control slows the other side down in
   /// this way.
   virtual void pause_reading(ConnectionId connection, bool paused) = 0;
+  /// Describes the other side of an accepted connection, from on_open() on.
+  [[nodiscard]] virtual Remote remote(ConnectionId /*connection*/) const { return {}; }
 };
 
 }  // namespace coterie
