@@ -11,7 +11,7 @@ namespace coterie {
 /// The owners that a change gives to one partition.
 struct Handover {
   PartitionId partition;
-  /// As many nodes as there are old owners, all different, the preferred coordinator first.
+  /// All different, the preferred coordinator first. Only a resize changes the number of owners.
   std::vector<NodeId> new_owners;
 
   bool operator==(const Handover&) const = default;

@@ -50,6 +50,15 @@ struct EpochContents {
   std::vector<ConfigurationNumber> configurations;
   std::vector<Stage> stages;    ///< for each partition: the stage of its change, or `stable`
   std::vector<Change> changes;  ///< sorted by id
+  /// The highest id of all buckets that were deleted, or 0 if none was.
+  BucketId highest_deleted_bucket{};
+
+  /// The number of copies once the changes under way have finished. A change that gives another
+  /// number than `replicas` is called a resize. It includes all partitions.
+  [[nodiscard]] std::uint32_t new_replicas() const {
+    if (changes.empty() || changes.front().handovers.empty()) return replicas;
+    return static_cast<std::uint32_t>(changes.front().handovers.front().new_owners.size());
+  }
 
   bool operator==(const EpochContents&) const = default;
 };
@@ -67,6 +76,8 @@ class Epoch {
   [[nodiscard]] std::uint64_t hash_seed() const { return contents_.hash_seed; }
   [[nodiscard]] std::uint32_t partitions() const { return contents_.partitions; }
   [[nodiscard]] std::uint32_t replicas() const { return contents_.replicas; }
+  [[nodiscard]] std::uint32_t new_replicas() const { return contents_.new_replicas(); }
+  [[nodiscard]] bool is_resizing() const { return new_replicas() != replicas(); }
   [[nodiscard]] std::span<const Member> members() const { return contents_.members; }
   [[nodiscard]] std::span<const NodeId> voters() const { return contents_.voters; }
   [[nodiscard]] std::span<const Bucket> buckets() const { return contents_.buckets; }
@@ -120,6 +131,9 @@ class Epoch {
   [[nodiscard]] const Member* member(NodeId id) const;
   [[nodiscard]] const Bucket* bucket(BucketId id) const;
   [[nodiscard]] const Bucket* bucket(std::string_view name) const;
+  [[nodiscard]] bool was_deleted(BucketId id) const {
+    return id <= contents_.highest_deleted_bucket && bucket(id) == nullptr;
+  }
   /// The index of `id` in members(), or nullopt if it is not a member.
   [[nodiscard]] std::optional<std::size_t> member_index(NodeId id) const;
 

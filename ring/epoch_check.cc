@@ -156,7 +156,7 @@ Result<void> check_change(const EpochContents& c, const Change& change,
     if (!seen.insert(handover.partition).second) {
       return refuse("partition " + std::to_string(partition) + " is in two changes");
     }
-    if (handover.new_owners.size() != c.replicas) {
+    if (handover.new_owners.size() != c.new_replicas()) {
       return refuse(which + "new owners must be as many as replicas");
     }
     if (auto fine = check_owners(c, partition, handover.new_owners); !fine) return fine;
@@ -199,6 +199,12 @@ Result<void> check_leaving(const EpochContents& c, const Change& change) {
 
 Result<void> check_changes(const EpochContents& c) {
   if (!strictly_ascending(c.changes, &Change::id)) return refuse("changes must be sorted by id");
+  if (c.new_replicas() != c.replicas &&
+      (c.new_replicas() == 0 || c.new_replicas() > limits::replicas_most ||
+       c.changes.front().handovers.size() != c.partitions)) {
+    return refuse("new owners must be as many as replicas, unless all partitions get 1 to " +
+                  std::to_string(limits::replicas_most));
+  }
   std::set<PartitionId> seen;
   std::set<NodeId> leaving;
   for (const Change& change : c.changes) {
@@ -208,7 +214,7 @@ Result<void> check_changes(const EpochContents& c) {
       if (!leaving.insert(node).second) return refuse("node " + to_hex(node) + " leaves twice");
     }
   }
-  if (c.members.size() < leaving.size() + c.replicas) {
+  if (c.members.size() < leaving.size() + c.new_replicas()) {
     return refuse("fewer members than replicas would be left when all changes end");
   }
   const auto moving =

@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::uint16_t format_settled = 1;  // for epochs in which no owners change
 constexpr std::uint16_t format_changing = 2;
-constexpr std::uint16_t format = 3;  // for epochs after a bucket's R or W was raised
+constexpr std::uint16_t format_raised = 3;  // for epochs after a bucket's R or W was raised
+constexpr std::uint16_t format = 4;  // for epochs during a resize, or after a bucket was deleted
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -24,10 +25,12 @@ void write(ByteWriter& writer, const Id128<Tag>& id) {
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
+  const bool is_resizing = contents.new_replicas() != contents.replicas;
+  if (is_resizing || contents.highest_deleted_bucket != BucketId{}) return format;
   const bool has_least = std::ranges::any_of(contents.buckets, [](const Bucket& bucket) {
     return bucket.least_r != 0 || bucket.least_w != 0;
   });
-  if (has_least) return format;
+  if (has_least) return format_raised;
   return contents.changes.empty() ? format_settled : format_changing;
 }
 
@@ -94,6 +97,10 @@ Bytes encode_contents(const EpochContents& contents) {
   writer.u64(contents.hash_seed);
   writer.u32(contents.partitions);
   writer.u8(static_cast<std::uint8_t>(contents.replicas));
+  if (version == format) {
+    writer.u8(static_cast<std::uint8_t>(contents.new_replicas()));
+    writer.varint(contents.highest_deleted_bucket.value);
+  }
   writer.varint(contents.members.size());
   for (const Member& member : contents.members) {
     write(writer, member.id);
@@ -105,7 +112,7 @@ Bytes encode_contents(const EpochContents& contents) {
   writer.varint(contents.voters.size());
   for (const NodeId voter : contents.voters) places.write(voter);
   writer.varint(contents.buckets.size());
-  for (const Bucket& bucket : contents.buckets) write(writer, bucket, version == format);
+  for (const Bucket& bucket : contents.buckets) write(writer, bucket, version >= format_raised);
   for (std::size_t partition = 0; partition < contents.partitions; ++partition) {
     writer.u8(std::to_underlying(contents.stages[partition]));
     writer.varint(contents.configurations[partition].value);
@@ -167,6 +174,10 @@ class Decoder {
     out_.hash_seed = reader_.u64();
     out_.partitions = reader_.u32();
     out_.replicas = reader_.u8();
+    new_replicas_ = out_.replicas;
+    if (format_ < format) return;
+    new_replicas_ = reader_.u8();
+    out_.highest_deleted_bucket = BucketId{static_cast<std::uint32_t>(reader_.varint())};
   }
 
   Result<void> read_members() {
@@ -211,7 +222,7 @@ class Decoder {
     const std::uint8_t durability = reader_.u8();
     const std::uint8_t resolver = reader_.u8();
     const std::uint64_t ttl_ms = reader_.varint();
-    if (format_ == format) {
+    if (format_ >= format_raised) {
       bucket.least_r = reader_.u8();
       bucket.least_w = reader_.u8();
     }
@@ -234,7 +245,7 @@ class Decoder {
 
   Result<void> read_partitions() {
     if (!reader_.ok() || out_.partitions > limits::partitions_most ||
-        out_.replicas > limits::replicas_most) {
+        std::max(out_.replicas, new_replicas_) > limits::replicas_most) {
       return corrupt("too many partitions or replicas");
     }
     out_.owners.reserve(std::size_t{out_.partitions} * out_.replicas);
@@ -286,7 +297,7 @@ class Decoder {
       if (partition >= out_.partitions)
         return corrupt("a change names a partition that does not exist");
       handover.partition = PartitionId{static_cast<std::uint32_t>(partition)};
-      for (std::uint32_t n = 0; n < out_.replicas; ++n) handover.new_owners.push_back(read_place());
+      for (std::uint32_t n = 0; n < new_replicas_; ++n) handover.new_owners.push_back(read_place());
     }
     const std::uint64_t leaving = reader_.varint();
     if (!reader_.ok() || leaving > out_.members.size()) return corrupt("a malformed change");
@@ -296,6 +307,7 @@ class Decoder {
 
   ByteReader reader_;
   std::uint16_t format_ = 0;
+  std::uint32_t new_replicas_ = 0;
   EpochContents out_;
 };
 

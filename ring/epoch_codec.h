@@ -9,21 +9,23 @@
 namespace coterie {
 
 /// Encodes the epoch for disk and network. The format is 1, or 2 while owners change, or 3 once a
-/// bucket's R or W has been raised. Numbers are little-endian:
+/// bucket's R or W has been raised. It is 4 during a resize, and once a bucket has been deleted.
+/// Numbers are little-endian:
 ///   u16 format; u32 lineage; u64 number; u64 x 2 cluster id (high, low); u64 hash seed
 ///   u32 partitions; u8 replicas
+///   in format 4: u8 new replicas; varint highest id of a deleted bucket
 ///   members: varint count, then for each:
 ///     u64 x 2 id (high, low), text zone, varint weight, text address
 ///   voters: varint count, then for each: member index
 ///   buckets: varint count, then for each:
 ///     varint id, text name, u8 kind (0 eventual, 1 linearizable), u8 r, u8 w, u8 sloppy,
 ///     u8 durability, u8 resolver, varint default time to live (ms),
-///     in format 3 also: u8 least r, u8 least w (0: same as r, w)
+///     from format 3 on also: u8 least r, u8 least w (0: same as r, w)
 ///   for each partition: u8 stage, varint configuration, a member index for each replica
-///   changes, in formats 2 and 3: varint count (at least 1 in format 2), then for each:
+///   changes, from format 2 on: varint count (at least 1 in format 2), then for each:
 ///     varint id, u8 stage, u8 paused,
 ///     removed members: varint count, then for each: member index
-///     handovers: varint count, then for each: varint partition, a member index for each replica
+///     handovers: varint count, then for each: varint partition, a member index for each new owner
 ///     leaving members: varint count, then for each: member index
 ///   u64 XXH3-64 of all bytes before it
 /// A member index is a u8 if there are at most 256 members, else a u16. A text has its length as a

@@ -9,8 +9,11 @@ namespace coterie::wire {
 /// The program reads epochs that have linearizable buckets. Older programs refuse such an epoch.
 inline constexpr std::uint64_t linearizable_buckets_feature = 1;
 
+/// The node can take part in a resize, which changes the number of copies.
+inline constexpr std::uint64_t resize_feature = 128;
+
 /// What this build understands.
-inline constexpr std::uint64_t own_features = linearizable_buckets_feature;
+inline constexpr std::uint64_t own_features = resize_feature | linearizable_buckets_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

@@ -16,15 +16,19 @@ namespace coterie::transition {
 /// - open, aborting: writes need W of the old and W of the new owners. Reads need R of the old.
 /// - cut_over: writes need W of the old and W of the new owners. Reads need R of the new.
 ///
+/// In a resize, the new owners have an R and a W of their own (resize.h).
 /// docs/architecture.md, Changes of owners, says when the next stage begins.
 struct Configuration {
   ConfigurationNumber number;
   Stage stage = Stage::stable;
   std::span<const NodeId> old_owners;  ///< while the partition is stable, its only owners
-  /// Empty while the partition is stable. Otherwise there are as many new owners as old ones.
+  /// Empty while the partition is stable. Only a resize changes the number of owners.
   std::span<const NodeId> new_owners;
 
   [[nodiscard]] bool is_changing() const { return stage != Stage::stable; }
+  [[nodiscard]] bool is_resizing() const {
+    return is_changing() && new_owners.size() != old_owners.size();
+  }
 };
 
 /// Returns true if a replica may accept a request of `configuration`. `fenced` is the configuration
