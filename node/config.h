@@ -63,7 +63,6 @@ struct Config {
     std::uint32_t replicas = 3;
     std::uint32_t partitions = limits::partitions_default;
     std::string gossip_key;  // 32 hexadecimal digits; empty if no key is used
-    std::string keys_file;
   } cluster;
   /// The texts are paths of PEM files.
   struct Tls {

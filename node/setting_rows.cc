@@ -4,9 +4,6 @@ namespace coterie::values {
 
 void add_security_rows(std::vector<Setting>& out) {
   out.push_back(path_row(
-      "cluster", "keys_file", "The file with the keys that encrypt gossip packets.",
-      [](auto& c) -> auto& { return c.cluster.keys_file; }));
-  out.push_back(path_row(
       "tls", "certificate",
       "This node's certificate, as PEM. If it is empty, the node uses no TLS.",
       [](auto& c) -> auto& { return c.tls.certificate; }));

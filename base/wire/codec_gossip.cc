@@ -46,7 +46,9 @@ EpochReply read_epoch_reply(const fb::EpochReply& table, Fields& fields) {
 }  // namespace
 
 Bytes encode(const PushPull& message, Kind kind, const Envelope& envelope) {
-  check(kind == Kind::push_pull || kind == Kind::push_pull_reply, "a push-pull or its reply");
+  check(kind == Kind::push_pull || kind == Kind::push_pull_reply || kind == Kind::gossip_keys ||
+            kind == Kind::gossip_keys_reply,
+        "the body of this kind is a PushPull");
   FrameBuilder frame(message.state);
   return frame.finish(kind, envelope, fb::CreatePushPull(*frame, frame.bulk()));
 }

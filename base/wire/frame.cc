@@ -90,6 +90,8 @@ bool is_known(Kind kind) {
     case Kind::replica_records_reply:
     case Kind::push_pull:
     case Kind::push_pull_reply:
+    case Kind::gossip_keys:
+    case Kind::gossip_keys_reply:
     case Kind::birth_info:
     case Kind::birth_info_reply:
     case Kind::birth_accept:

@@ -58,6 +58,8 @@ enum class Kind : std::uint16_t {
   birth_accept = 54,  // answered by epoch_reply
   epoch_fetch = 56,
   epoch_reply = 57,
+  gossip_keys = 58,
+  gossip_keys_reply = 59,
 
   purge_list = 60,
   purge_list_reply = 61,

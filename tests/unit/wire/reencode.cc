@@ -152,6 +152,8 @@ Result<Bytes> reencode(Kind kind, BytesView body, const Envelope& envelope) {
       return again<ReplicaInspectReply>(body, envelope);
     case Kind::push_pull:
     case Kind::push_pull_reply:
+    case Kind::gossip_keys:
+    case Kind::gossip_keys_reply:
       return push_pull_again(kind, body, envelope);
     case Kind::birth_info:
       return again<BirthInfo>(body, envelope);

@@ -375,6 +375,9 @@ void add_gossip(std::vector<SampleFrame>& out) {
   out.push_back({"push_pull", encode(PushPull{.state = "members"}, Kind::push_pull, envelope)});
   out.push_back(
       {"push_pull_reply", encode(PushPull{.state = "members"}, Kind::push_pull_reply, envelope)});
+  out.push_back({"gossip_keys", encode(PushPull{.state = "members"}, Kind::gossip_keys, envelope)});
+  out.push_back({"gossip_keys_reply",
+                 encode(PushPull{.state = "members"}, Kind::gossip_keys_reply, envelope)});
   out.push_back({"birth_info", encode(BirthInfo{.configuration_hash = 0xc1}, envelope)});
   out.push_back({"birth_info_reply", encode(BirthInfoReply{.node = node_b,
                                                            .configuration_hash = 0xc1,
