@@ -40,6 +40,8 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command drain_command();
 // Defined in bucket_command.cc:
 [[nodiscard]] Command bucket_command();
+// Defined in certificates_command.cc:
+[[nodiscard]] Command certificates_command();
 // Defined in force_lineage_command.cc:
 [[nodiscard]] Command force_lineage_command();
 // Defined in transfers_command.cc:

@@ -5,8 +5,9 @@ admin_tool_lib = static_library('coterie_admin_tool',
   'stage_commands.cc', 'status_command.cc', 'status_merge.cc', 'status_view.cc', 'stream_views.cc', 'table.cc', 'talk.cc', 'transfer_views.cc',
   'transfers_command.cc', 'view_commands.cc', 'views.cc',
   'waiting.cc', 'watch.cc',
+  'certificates.cc', 'certificates_command.cc', 'pem_files.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: unhurried,
-  dependencies: [base, cli11, command_line, nlohmann_json, httplib, threads])
+  dependencies: [base, cli11, command_line, nlohmann_json, httplib, libcrypto, threads])
 admin_tool = declare_dependency(link_with: admin_tool_lib, include_directories: root,
   dependencies: [base, httplib])

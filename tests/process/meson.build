@@ -32,6 +32,7 @@ foreach name, suites : {
     'redis_server': ['process', 'tsan'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],
     'election_faults': ['process'],
+    'certificates': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}
   test('process ' + name, find_program('/usr/bin/python3', 'python3'),
     args: ['-B', meson.current_source_dir() / name + '_test.py'],
