@@ -21,6 +21,7 @@ using ConnectionId = Id<struct ConnectionTag, std::uint64_t>;
 struct Remote {
   Address from{};
   bool is_encrypted = false;
+  bool is_node = false;  ///< true if it has shown the certificate of a node of this cluster
   std::string certificate_user{};  ///< the user that its verified certificate names, if any
 };
 
