@@ -1,13 +1,21 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
+#include <variant>
 
 namespace coterie {
 
 enum class LogLevel : std::uint8_t { debug, info, warn, error };
 enum class LogFormat : std::uint8_t { text, json };
+
+/// A fact of a log line, in a form that programs can read.
+struct LogField {
+  std::string_view name;
+  std::variant<std::string_view, std::uint64_t, double, bool> value;
+};
 
 /// Writes log lines for operators. Any thread may use it. A line says what happened, and what to do
 /// if an operator must act.
@@ -15,6 +23,11 @@ class Log {
  public:
   virtual ~Log() = default;
   virtual void write(LogLevel level, std::string_view component, std::string_view line) = 0;
+  /// Writes a line with fields. Only a log in JSON shows them, so `line` must state them, too.
+  virtual void write_fields(LogLevel level, std::string_view component, std::string_view line,
+                            std::span<const LogField> /*fields*/) {
+    write(level, component, line);
+  }
 
   void debug(std::string_view c, std::string_view line) { write(LogLevel::debug, c, line); }
   void info(std::string_view c, std::string_view line) { write(LogLevel::info, c, line); }

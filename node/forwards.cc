@@ -124,6 +124,7 @@ bool Forwards::on_frame(const wire::FrameHeader& header, BytesView body) {
     if (error && ask_another(found->first, found->second, error->code)) return true;
   }
   const auto client = found->second.client;
+  last_owner_ = found->second.owner.node;
   timers_.cancel(found->second.timer);
   pending_.erase(found);
   answer_(client, header, body);
@@ -180,6 +181,7 @@ void Forwards::fail(std::uint64_t id, const char* why) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) return;
   const Pending pending = found->second;
+  last_owner_ = pending.owner.node;
   timers_.cancel(pending.timer);
   pending_.erase(found);
   failed_(pending.client,

@@ -53,6 +53,8 @@ class Forwards {
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
   [[nodiscard]] std::uint64_t passed_on() const { return passed_on_; }
+  /// Returns the owner that got the request which has ended last. The callbacks may call this.
+  [[nodiscard]] NodeId last_owner() const { return last_owner_; }
 
  private:
   struct Pending {
@@ -87,6 +89,7 @@ class Forwards {
   OnFailed failed_;
   std::uint64_t next_ = 1;
   std::uint64_t passed_on_ = 0;
+  NodeId last_owner_;
   std::map<std::uint64_t, Pending> pending_;
   std::unordered_map<RequestId, Asked> puts_;
   std::deque<std::pair<Instant, RequestId>> puts_by_end_;

@@ -98,6 +98,7 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   out.shard.build = options_.build;
   out.shard.value_bytes = config.limits.value_bytes;
   out.shard.admission.bytes_a_shard = config.limits.in_flight_bytes;
+  out.shard.slow = std::chrono::milliseconds(config.log.slow_ms);
   out.shard.upkeep = upkeep_of(config, options_.identity.shards);
   out.on_evidence = [this](ShardEvidence evidence) {
     // If this message is lost, the shard sends the evidence again.

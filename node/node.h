@@ -12,6 +12,8 @@
 #include "base/env/uv_worker.h"
 #include "base/log.h"
 #include "gossip/counters.h"
+#include "node/activity/process_use.h"
+#include "node/activity/survey.h"
 #include "node/config.h"
 #include "node/control/control.h"
 #include "node/doors.h"
@@ -47,6 +49,10 @@ struct NodeStatus {
   std::uint64_t resident_bytes = 0;
   std::uint64_t disk_free_bytes = 0;
   DescriptorUse descriptors;
+  std::uint64_t disk_total_bytes = 0;
+  WallTime started;
+  activity::ProcessUse process;
+  Traffic control_traffic;  // the TCP traffic of the control loop
 };
 
 /// Options for a node that starts without data under an existing node id. They are used when that
@@ -80,6 +86,11 @@ class Node {
   /// that have not answered by then are left out. It may be called from any thread. Returns false
   /// if the node is too busy or stopping.
   bool ask_status(std::function<void(NodeStatus)> done);
+  /// Sets the function that makes this node's activity report. Call this before run().
+  void report_activity_with(std::string (*describe)(const NodeStatus&));
+  /// Fetches the activity reports of all nodes, and calls `done` with them on the control loop. It
+  /// may be called from any thread. Returns false if the node is too busy or stopping.
+  bool ask_activity(activity::Survey::Done done);
   /// Calls Control::order() on the control loop, where `done` is called, too. It may be called from
   /// any thread. Returns false if the node is too busy or stopping.
   bool order(topology::Order order, Control::Answered done);
@@ -95,17 +106,19 @@ class Node {
        DirectoryLock lock);
   [[nodiscard]] Lifecycle::Parts lifecycle_parts();
   void look_at_machine();
-  void collect_status(std::function<void(NodeStatus)> done);
+  void collect_status(Duration patience, std::function<void(NodeStatus)> done);
 
   Log& log_;
   std::unique_ptr<PosixFileSystem> files_;
   DirectoryLock lock_;
   UvLoop loop_;
   Instant started_;
+  WallTime started_wall_ = loop_.clock().wall_now();
   UvWorker worker_;
   ShardThreads shards_;
   Lifecycle lifecycle_;
   Doors doors_;
+  activity::Survey survey_{lifecycle_.control().survey(), lifecycle_.options().identity.node};
 };
 
 }  // namespace coterie

@@ -1,6 +1,7 @@
 // The part of Node that reports its status and takes orders.
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "base/env/system.h"
@@ -15,8 +16,9 @@ constexpr auto status_patience = std::chrono::seconds(2);
 }  // namespace
 
 bool Node::ask_status(std::function<void(NodeStatus)> done) {
-  return loop_.mailbox().post(
-      [this, done = std::move(done)]() mutable { collect_status(std::move(done)); });
+  return loop_.mailbox().post([this, done = std::move(done)]() mutable {
+    collect_status(status_patience, std::move(done));
+  });
 }
 
 bool Node::order(topology::Order order, Control::Answered done) {
@@ -26,7 +28,20 @@ bool Node::order(topology::Order order, Control::Answered done) {
   });
 }
 
-void Node::collect_status(std::function<void(NodeStatus)> done) {
+void Node::report_activity_with(std::string (*describe)(const NodeStatus&)) {
+  lifecycle_.control().survey().set_activity([this, describe](const NodeSurvey::OnActivity& done) {
+    collect_status(limits::activity_patience / 2,
+                   [describe, done](const NodeStatus& status) { done(describe(status)); });
+  });
+}
+
+bool Node::ask_activity(activity::Survey::Done done) {
+  return loop_.mailbox().post([this, done = std::move(done)]() mutable {
+    survey_.ask(lifecycle_.control().look().get(), std::move(done));
+  });
+}
+
+void Node::collect_status(Duration patience, std::function<void(NodeStatus)> done) {
   const Control& control = lifecycle_.control();
   const Control::Options& options = lifecycle_.options();
   const auto status = std::make_shared<NodeStatus>();
@@ -47,14 +62,20 @@ void Node::collect_status(std::function<void(NodeStatus)> done) {
   status->resident_bytes = resident_bytes();
   status->disk_free_bytes = files_->free_bytes().value_or(0);
   status->descriptors = doors_.descriptors();
+  std::error_code unknown;
+  const auto space = std::filesystem::space(options.config.node.data_directory, unknown);
+  status->disk_total_bytes = unknown ? 0 : space.capacity;
+  status->started = started_wall_;
+  status->process = activity::measure_process();
+  status->control_traffic = thread_traffic();
   const auto finish = [status, done = std::move(done)](std::vector<ShardStatus> shards) {
     std::ranges::sort(shards, {}, &ShardStatus::shard);
     status->shards = std::move(shards);
     done(std::move(*status));
   };
   if (!lifecycle_.is_serving()) return finish({});
-  lifecycle_.ask_shards<ShardStatus>([](const Shard& shard) { return shard.status(); },
-                                     status_patience, finish);
+  lifecycle_.ask_shards<ShardStatus>([](const Shard& shard) { return shard.status(); }, patience,
+                                     finish);
 }
 
 }  // namespace coterie

@@ -22,7 +22,10 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       gate_(
           env_.store,
           [this](ConnectionId to, Bytes frame) { connections_.send(to, std::move(frame)); },
-          [this](coordinator::Tag tag) { coordinator_.on_local_durable(tag, now()); }),
+          [this](coordinator::Tag tag) {
+            const ClampedClock::Hold hold(clock_);
+            coordinator_.on_local_durable(tag, now());
+          }),
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
       parked_(env_.store, env_.timers, env_.clock),
       calls_(env_.timers, links_),
@@ -30,7 +33,8 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       service_(service_parts(), {.shard = options_.shard,
                                  .shards = options_.shards,
                                  .value_bytes = options_.value_bytes,
-                                 .admission = options_.admission}),
+                                 .admission = options_.admission,
+                                 .slow = options_.slow}),
       native_({.self = options_.node,
                .turns = env_.turns,
                .connections = connections_,
@@ -81,6 +85,7 @@ service::Service::Parts Shard::service_parts() {
           .parked = parked_,
           .placements = placements_,
           .coordinator = coordinator_,
+          .log = env_.log,
           .settle = [this] { settle(); }};
 }
 
@@ -205,6 +210,10 @@ void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, B
     });
   } else if (header.kind == wire::Kind::go_away) {
     links_.on_go_away(connection);
+  } else if (header.kind == wire::Kind::apply_reply) {
+    // The link and the service both need the time. They share one reading of the clock.
+    const ClampedClock::Hold hold(clock_);
+    if (!links_.on_heard(connection) || !service_.on_frame(header, body)) ++frames_undecodable_;
   } else if (const auto peer = links_.on_heard(connection)) {
     on_answer(*peer, header, body);
   } else {
@@ -308,6 +317,9 @@ ShardStatus Shard::status() const {
   out.passed_between_shards = served.passed_between_shards;
   out.get_latency = served.get_latency;
   out.put_latency = served.put_latency;
+  out.requests = service_.meter().report(clock_.now(), clock_.wall_now());
+  out.owner_times = coordinator_.owner_times().owners();
+  out.traffic = thread_traffic();
   out.expired = served.expired + peer_requests_.expired();
   out.refused = service_.admission().refused();
   out.forwarded = service_.forwarded();

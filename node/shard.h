@@ -67,6 +67,7 @@ class Shard final : public TransportHandler {
     coordinator::Admission::Limits admission;
     coordinator::Options coordinator;
     Upkeep::Options upkeep;
+    Duration slow{0};  ///< requests that take longer are logged; with 0, none is
   };
 
   Shard(const Environment& environment, Options options, Random random,

@@ -2,10 +2,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
+#include "base/env/traffic.h"
 #include "base/histogram.h"
 #include "base/ids.h"
 #include "base/instant.h"
+#include "node/activity/report.h"
 #include "node/coordinator/parts.h"
 #include "node/local_replicas.h"
 #include "node/transfer/anti_entropy.h"
@@ -57,6 +60,9 @@ struct ShardStatus {
   transfer::ScrubStatus scrub;
   transfer::StreamsStatus streams;
   coordinator::Counters coordinator;
+  activity::Report requests;
+  std::vector<coordinator::OwnerTimes::Owner> owner_times;
+  Traffic traffic;
   Histogram get_latency;
   Histogram put_latency;
   Histogram turns;  // how long each iteration of the shard's event loop took

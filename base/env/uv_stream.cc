@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/env/traffic.h"
 #include "base/env/uv_address.h"
 
 namespace coterie::uv {
@@ -91,6 +92,7 @@ int Stream::start_reading() {
         *buffer = uv_buf_init(space.data(), static_cast<unsigned>(space.size()));
       },
       [](uv_stream_t* of, ssize_t size, const uv_buf_t*) {
+        if (size > 0) thread_traffic().received_bytes += static_cast<std::size_t>(size);
         const auto events = self(of->data).events_;
         if (events != nullptr && size != 0) events->on_read(size);
       });
@@ -111,11 +113,13 @@ int Stream::write(std::vector<Bytes>& frames, std::uint64_t& calls) {
         uv_try_write(stream(&tcp_), buffers.data(), static_cast<unsigned>(buffers.size()));
     if (sent == UV_EAGAIN) break;
     if (sent < 0) return sent;
+    thread_traffic().sent_bytes += static_cast<std::size_t>(sent);
     unsent.skip(static_cast<std::size_t>(sent));
   }
   if (unsent.empty()) return 0;
   in_flight_.swap(frames);
   const auto buffers = unsent.all();
+  for (const uv_buf_t& buffer : buffers) thread_traffic().sent_bytes += buffer.len;
   return uv_write(&write_, stream(&tcp_), buffers.data(), static_cast<unsigned>(buffers.size()),
                   [](uv_write_t* request, int status) {
                     Stream& stream = self(request->data);

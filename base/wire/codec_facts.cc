@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/activity_limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/fields.h"
 #include "base/wire/frame_builder.h"
@@ -13,7 +14,7 @@ namespace coterie::wire {
 namespace {
 
 NodeFacts read_facts_question(const fb::NodeFacts& table, Fields& /*no bounds*/) {
-  return {.with_partitions = table.with_partitions()};
+  return {.with_partitions = table.with_partitions(), .with_activity = table.with_activity()};
 }
 
 void read_partitions(const fb::NodeFactsReply& table, Fields& fields, NodeFactsReply& out) {
@@ -54,6 +55,7 @@ NodeFactsReply read_facts_answer(const fb::NodeFactsReply& table, Fields& fields
   out.data_bytes = table.data_bytes();
   out.stream_bytes_a_second = table.stream_bytes_a_second();
   read_partitions(table, fields, out);
+  out.activity = fields.bytes(table.activity(), limits::activity_bytes, "the activity report");
   return out;
 }
 
@@ -62,7 +64,7 @@ NodeFactsReply read_facts_answer(const fb::NodeFactsReply& table, Fields& fields
 Bytes encode(const NodeFacts& message, const Envelope& envelope) {
   FrameBuilder frame;
   return frame.finish(Kind::node_facts, envelope,
-                      fb::CreateNodeFacts(*frame, message.with_partitions));
+                      fb::CreateNodeFacts(*frame, message.with_partitions, message.with_activity));
 }
 
 Bytes encode(const NodeFactsReply& message, const Envelope& envelope) {
@@ -73,15 +75,16 @@ Bytes encode(const NodeFactsReply& message, const Envelope& envelope) {
   const auto build = frame.bytes(message.build);
   const auto partitions = (*frame).CreateVector(message.partitions);
   const auto partition_bytes = (*frame).CreateVector(message.partition_bytes);
+  const auto activity = frame.bytes(message.activity);
   const auto node = to_fb(message.node);
   const auto cluster = to_fb(message.cluster);
   const auto epoch = to_fb(message.epoch);
-  return frame.finish(
-      Kind::node_facts_reply, envelope,
-      fb::CreateNodeFactsReply(*frame, &node, static_cast<std::uint8_t>(message.standing),
-                               cluster_name, &cluster, &epoch, gossip_address, zone, message.weight,
-                               message.shards, build, message.free_bytes, message.data_bytes,
-                               message.stream_bytes_a_second, partitions, partition_bytes));
+  return frame.finish(Kind::node_facts_reply, envelope,
+                      fb::CreateNodeFactsReply(
+                          *frame, &node, static_cast<std::uint8_t>(message.standing), cluster_name,
+                          &cluster, &epoch, gossip_address, zone, message.weight, message.shards,
+                          build, message.free_bytes, message.data_bytes,
+                          message.stream_bytes_a_second, partitions, partition_bytes, activity));
 }
 
 template <>

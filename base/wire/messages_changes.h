@@ -69,6 +69,7 @@ struct ChangeEvidenceReply {
 /// Asks a member, or a node that will become one, who it is and what it holds.
 struct NodeFacts {
   bool with_partitions = false;
+  bool with_activity = false;  // asks for the activity report in place of the sizes
 };
 
 /// The relation of a node to a cluster.
@@ -97,6 +98,7 @@ struct NodeFactsReply {
   // The partitions that the node holds, sorted. Only sent if asked for.
   std::vector<std::uint32_t> partitions;
   std::vector<std::uint64_t> partition_bytes;  // the size of each entry in `partitions`
+  BytesView activity = {};                     // JSON (docs/metrics.md); older nodes send none
 };
 
 }  // namespace coterie::wire

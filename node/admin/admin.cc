@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "node/admin/activity_admin.h"
 #include "node/admin/routes.h"
 
 namespace coterie::admin {
@@ -21,6 +22,7 @@ std::string machine_name() {
 
 Result<std::unique_ptr<Admin>> Admin::open(Node& node) {
   std::unique_ptr<Admin> admin(new Admin(node));
+  node.report_activity_with(activity_report);
   auto door = HttpDoor::open(node.config().doors.admin, routes(admin->asker_.source()),
                              host_rules(node.config(), machine_name()));
   if (!door) return std::unexpected(door.error());

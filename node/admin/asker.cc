@@ -52,7 +52,8 @@ Source Asker::source() {
                             Bytes key) { return inspect(partition, std::move(key)); },
           .on_all_shards = [this](const ShardTask& task) { return on_all_shards(task); },
           .order = [this](const topology::Order& what) { return order(what); },
-          .stop = [this] { node_.stop(); }};
+          .stop = [this] { node_.stop(); },
+          .activity = [this] { return reports(); }};
 }
 
 template <class T>
@@ -73,6 +74,16 @@ Result<NodeStatus> Asker::status() {
   {
     auto promise = std::make_shared<Slot<NodeStatus>::Promise>(slot);
     (void)node_.ask_status([promise](NodeStatus status) { promise->set(std::move(status)); });
+  }
+  return wait_for(slot);
+}
+
+Result<activity::NodeReports> Asker::reports() {
+  using Reports = activity::NodeReports;
+  auto slot = std::make_shared<Slot<Reports>>(Slot<Reports>{.waiting = waiting_});
+  {
+    auto promise = std::make_shared<Slot<Reports>::Promise>(slot);
+    (void)node_.ask_activity([promise](Reports all) { promise->set(std::move(all)); });
   }
   return wait_for(slot);
 }

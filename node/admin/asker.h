@@ -37,6 +37,7 @@ class Asker {
   [[nodiscard]] Result<T> wait_for(const std::shared_ptr<Slot<T>>& slot,
                                    Duration patience = limits::admin_patience);
   [[nodiscard]] Result<NodeStatus> status();
+  [[nodiscard]] Result<activity::NodeReports> reports();
   [[nodiscard]] Result<std::vector<Inspection>> inspect(PartitionId partition, Bytes key);
   [[nodiscard]] Result<std::vector<Result<std::uint64_t>>> on_all_shards(const ShardTask& task);
   [[nodiscard]] Result<topology::Answer> order(const topology::Order& what);

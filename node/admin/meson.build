@@ -7,6 +7,7 @@ admin_lib = static_library('coterie_admin',
   'handoff_admin.cc', 'host_rules.cc', 'http_door.cc', 'lagging.cc', 'metrics.cc', 'metrics_page.cc',
   'orders.cc', 'repair_admin.cc', 'routes.cc', 'scrub_admin.cc', 'shard_metrics.cc',
   'verdict.cc', 'versions.cc', 'voters.cc',
+  'activity_admin.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   dependencies: [node, nlohmann_json, httplib, fmt, threads])
 admin = declare_dependency(link_with: admin_lib, include_directories: root,

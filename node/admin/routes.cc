@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/utf8.h"
+#include "node/admin/activity_admin.h"
 #include "node/admin/change_documents.h"
 #include "node/admin/changes_admin.h"
 #include "node/admin/documents.h"
@@ -136,6 +137,20 @@ HttpAnswer explain(const NodeStatus& status, const HttpRequest& request, const S
   return {.body = explain_document(status, *question, *answers, wall_now())};
 }
 
+HttpAnswer all_activity(const NodeStatus& status, const HttpRequest& request,
+                        const Source& source) {
+  const auto asked = request.parameters.find("keys");
+  const std::string keys = asked == request.parameters.end() ? "true" : asked->second;
+  if (keys != "true" && keys != "false") {
+    return refusal(
+        {.code = ErrorCode::invalid_argument, .message = "keys should be true or false"});
+  }
+  const auto reports = source.activity();
+  if (!reports) return refusal(reports.error());
+  const auto may_read = [&](std::string_view, BytesView) { return keys == "true"; };
+  return {.body = activity_document(status, *reports, may_read, wall_now())};
+}
+
 HttpAnswer handoff(const NodeStatus& status, const HttpRequest&, const Source&) {
   return {.body = handoff_document(status, wall_now())};
 }
@@ -206,6 +221,8 @@ constexpr Route all_routes[] = {
     {"/healthz", "status 200 if this node serves requests, otherwise 503 and the reason", health},
     {"/metrics", "metrics in the text format of Prometheus", metrics},
     {"/v1/status", "the state of the cluster as this node sees it", status},
+    {"/v1/activity", "load, latencies, hot keys and slow requests of all nodes; ?keys=false",
+     all_activity},
     {"/v1/members", "the nodes", members},
     {"/v1/ring", "the owners of each partition; ?partition=NUMBER for one partition", ring},
     {"/v1/explain",

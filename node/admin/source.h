@@ -29,6 +29,8 @@ struct Source {
   std::function<Result<topology::Answer>(const topology::Order&)> order;
   /// Stops this node cleanly, like Node::stop(). It does not wait for the end.
   std::function<void()> stop;
+  /// Fetches the activity reports of all nodes.
+  std::function<Result<activity::NodeReports>()> activity;
 };
 
 }  // namespace coterie::admin

@@ -180,6 +180,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// member.
   [[nodiscard]] std::vector<std::string> blockers() const { return standing_.blockers(); }
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_.gossip(); }
+  [[nodiscard]] NodeSurvey& survey() { return survey_; }
   [[nodiscard]] ClockStatus clock_status() const { return views_.clock().status(); }
   /// Returns true once this node's clock has been compared with other clocks, or no node answered
   /// within limits::clock_patience. Until then this node should make no timestamps.

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/activity_limits.h"
 #include "base/limits.h"
 
 namespace coterie {
@@ -34,6 +35,14 @@ void NodeSurvey::answer(BytesView body, const wire::Envelope& envelope,
   if (!question) {
     const auto& why = question.error();
     return send(wire::encode(wire::ErrorReply{.code = why.code, .message = why.message}, envelope));
+  }
+  if (question->with_activity) {
+    return own_activity([this, envelope, send = std::move(send)](const auto& report) {
+      wire::NodeFactsReply reply = reply_of(self_);
+      reply.standing = seams_.standing();
+      if (report) reply.activity = *report;
+      send(wire::encode(reply, envelope));
+    });
   }
   own_facts(question->with_partitions, [envelope, send = std::move(send)](const NodeFacts& facts) {
     send(wire::encode(reply_of(facts), envelope));
@@ -76,6 +85,29 @@ void NodeSurvey::ask(const std::vector<Address>& whom, bool with_partitions,
     });
   }
   own_facts(with_partitions, [all, own](NodeFacts facts) { all->settle(own, std::move(facts)); });
+}
+
+void NodeSurvey::own_activity(OnActivity done) const {
+  if (activity_ != nullptr) return activity_(std::move(done));
+  done(fail(ErrorCode::unsupported_version, "this node does not report its activity"));
+}
+
+void NodeSurvey::ask_activity(NodeId node, const Address& door, OnActivity done) const {
+  const auto make = [](std::uint64_t id) {
+    return wire::encode(wire::NodeFacts{.with_activity = true}, {.request_id = id});
+  };
+  auto take = [node, done = std::move(done)](const Result<Calls::Reply>& reply) {
+    if (!reply) return done(std::unexpected(reply.error()));
+    const auto facts = wire::decode<wire::NodeFactsReply>(reply->body);
+    if (!facts) return done(std::unexpected(facts.error()));
+    if (facts->node != node) {
+      return done(fail(ErrorCode::unavailable, "another node answers at its address"));
+    }
+    if (!facts->activity.empty()) return done(std::string(facts->activity));
+    done(fail(ErrorCode::unsupported_version,
+              "the node runs an older version, which does not report its activity"));
+  };
+  seams_.calls.call(door, make, limits::activity_patience, std::move(take));
 }
 
 void NodeSurvey::ask_newcomer(const Address& door, std::optional<Address> old,

@@ -49,11 +49,20 @@ class NodeSurvey {
   void answer(BytesView body, const wire::Envelope& envelope,
               std::function<void(Bytes)> send) const;
 
+  using OnActivity = std::function<void(Result<std::string>)>;
+  /// Sets the function that makes this node's activity report (docs/metrics.md).
+  void set_activity(std::function<void(OnActivity)> make) { activity_ = std::move(make); }
+  void own_activity(OnActivity done) const;
+  /// Asks another node for its activity report. Errors: unsupported_version if the node is too old
+  /// to make one, and those of Calls::call().
+  void ask_activity(NodeId node, const Address& door, OnActivity done) const;
+
  private:
   void own_facts(bool with_partitions, std::function<void(NodeFacts)> done) const;
 
   Seams seams_;
   NodeFacts self_;
+  std::function<void(OnActivity)> activity_;
 };
 
 }  // namespace coterie

@@ -105,6 +105,7 @@ void Applies::add(PartitionId partition, BytesView key, Waiting waiting, registe
   waiting.request = call.request = next_request_++;
   parts_.timers.add(waiting.deadline,
                     make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::deadline}));
+  waiting.waits.since = now.time;
   active.calls.push_back(std::move(waiting));
   active.proposer.add(std::move(call));
   if (active.asked == Ask::nothing) begin(id, active, now);
@@ -211,6 +212,7 @@ Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Order
     *orders_.find(*order) = {.active = id, .page = page};
     active.orders.push_back(*order);
     const std::uint32_t not_asked = ask_others(active, orders, page);
+    active.awaited = ((1U << active.owners.count) - 1) & ~not_asked & ~(1U << active.owners.self);
     for (std::uint8_t place = 0; place < active.owners.count; ++place) {
       auto next = (not_asked >> place & 1) != 0 ? active.proposer.on_refused(place) : Orders{};
       if (next.ask != Ask::nothing) return next;
@@ -255,12 +257,16 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
   const auto scope = scope_of(active);
   const BytesView key = orders.pages.empty() ? active.key : orders.pages[page].key;
   registers::Proposer& proposer = active.proposer;
+  const auto await_disk = [&] {
+    active.awaited |= 1U << self;
+    return Orders{};
+  };
   if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
     const auto read = parts_.local.read(scope, key, Durability::commit, tag);
     if (!read) return proposer.on_refused(self);
     if (orders.ask == Ask::fetch) return proposer.on_page(self, page, read->record);
     active.own_digest = read->digest;
-    return read->is_durable ? proposer.on_read(self, read->digest) : Orders{};
+    return read->is_durable ? proposer.on_read(self, read->digest) : await_disk();
   }
   if (orders.ask == Ask::prepare) {
     auto promised = parts_.local.promise(prepare_of(scope, key, orders), tag);
@@ -268,14 +274,14 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
       return proposer.on_refused(self, {.counter = promised ? promised->promised : 0});
     }
     active.own_record = std::move(promised->record);
-    return promised->is_durable ? proposer.on_promise(self, active.own_record) : Orders{};
+    return promised->is_durable ? proposer.on_promise(self, active.own_record) : await_disk();
   }
   const auto accepted = parts_.local.accept(scope, key, record_of(orders, page), tag);
   if (!accepted) {
     active.last_error = accepted.error().message;
     return proposer.on_refused(self);
   }
-  if (!accepted->is_durable) return {};
+  if (!accepted->is_durable) return await_disk();
   return orders.ask == Ask::store ? proposer.on_stored(self, page) : proposer.on_accepted(self);
 }
 
@@ -293,6 +299,7 @@ void Applies::on_promise(const TagParts& tag, NodeId from, const wire::RegisterP
                          const Now& now) {
   Active* active = find(tag, from);
   if (active == nullptr || active->asked != Ask::prepare) return;
+  active->note_answer(tag.owner, now.time);
   const std::uint64_t id = orders_.find(tag.operation)->active;
   follow(id,
          reply.is_granted ? active->proposer.on_promise(tag.owner, reply.record)
@@ -305,6 +312,7 @@ void Applies::on_read(const TagParts& tag, NodeId from, const wire::ReplicaReadR
                       const Now& now) {
   Active* active = find(tag, from);
   if (active == nullptr) return;
+  active->note_answer(tag.owner, now.time);
   const Order order = *orders_.find(tag.operation);
   follow(order.active,
          active->asked == Ask::fetch ? active->proposer.on_page(tag.owner, order.page, reply.record)
@@ -315,6 +323,7 @@ void Applies::on_read(const TagParts& tag, NodeId from, const wire::ReplicaReadR
 void Applies::on_accepted(const TagParts& tag, NodeId from, const Now& now) {
   Active* active = find(tag, from);
   if (active == nullptr) return;
+  active->note_answer(tag.owner, now.time);
   const Order order = *orders_.find(tag.operation);
   follow(order.active,
          active->asked == Ask::store ? active->proposer.on_stored(tag.owner, order.page)
@@ -335,6 +344,7 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   Active* active = find(tag, from);
   if (active == nullptr) return;
   active->last_error = error.message;
+  active->note_answer(tag.owner, now.time);
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
     parts_.outbox.seek_epoch(from, error.epoch);
   }
@@ -365,9 +375,12 @@ void Applies::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) 
 void Applies::on_deadline(std::uint64_t id, const Now& now) {
   Active* active = actives_.find(id);
   if (active == nullptr) return;
+  const auto is_over = [&](const Waiting& call) { return call.deadline <= now.time; };
+  if (std::ranges::none_of(active->calls, is_over)) return;
+  active->note_silence(now.time);
   std::vector<Waiting> expired;
   std::erase_if(active->calls, [&](const Waiting& call) {
-    if (call.deadline > now.time) return false;
+    if (!is_over(call)) return false;
     expired.push_back(call);
     return true;
   });
@@ -380,12 +393,13 @@ void Applies::on_deadline(std::uint64_t id, const Now& now) {
                .message = std::move(why),
                .retry_after_ms = unavailable_retry_ms});
   }
-  if (active->calls.empty() && !expired.empty()) release(id, *active);
+  if (active->calls.empty()) release(id, *active);
 }
 
 void Applies::on_late(std::uint64_t id, const Now& now) {
   Active* active = actives_.find(id);
   if (active == nullptr || now.time < active->late_at) return;
+  active->note_silence(now.time);
   if (active->asked == Ask::rest) {
     active->asked = Ask::nothing;
     return begin(id, *active, now);
@@ -436,12 +450,14 @@ void Applies::answer(Active& active, Answer answer, const Now& now) {
                          .deadline = call.deadline},
                         now.time);
   }
+  const Answering answering(parts_, call.waits);
   parts_.outbox.reply(*call.client,
                       wire::ApplyReply{.revision = answer.revision, .result = *answer.result});
 }
 
 void Applies::end(const Waiting& call, const Error& error) {
   --(call.client ? calls_ : repairs_);
+  const Answering answering(parts_, call.waits);
   if (call.client) refuse(*call.client, error);
 }
 

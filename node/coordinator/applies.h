@@ -67,6 +67,7 @@ class Applies {
     // The call to repeat when the register has changed. Used only if the client waits.
     const registers::Function* function = nullptr;
     Bytes arguments;
+    Waits waits;
   };
   /// A register with calls in progress.
   struct Active {
@@ -81,6 +82,7 @@ class Applies {
     // The ids (in orders_) of the messages that wait for the owners' answers.
     std::vector<std::uint64_t> orders;
     Orders::Ask asked = Orders::Ask::nothing;
+    transition::Places awaited = 0;  // the owners that have not answered the last order
     // This node's own answer to a prepare or a read, while it waits for the disk.
     Bytes own_record;
     std::uint64_t own_digest = 0;
@@ -90,6 +92,20 @@ class Applies {
     unsigned rounds_lost = 0;  // number of rounds that were lost since the last success
     std::string last_error;
 
+    /// Counts the time up to `now` as a wait of all calls for the owner at `place`.
+    void note_answer(std::size_t place, Instant now) {
+      awaited &= ~(transition::Places{1} << place);
+      for (Waiting& call : calls) owners.waited_for(place, call.waits, now);
+    }
+    /// Counts the time up to `now` as a wait of all calls for an owner that has not answered. A
+    /// pause between two rounds counts for no owner.
+    void note_silence(Instant now) {
+      const auto is_awaited = [this](std::size_t place) { return (awaited >> place & 1) != 0; };
+      for (Waiting& call : calls) {
+        if (asked != Orders::Ask::rest) owners.waited_in_vain(is_awaited, call.waits, now);
+        call.waits.since = now;
+      }
+    }
     void reset() { *this = {}; }
   };
   struct Order {

@@ -63,7 +63,7 @@ void Coordinator::on_local_durable(Tag tag, const Now& now) {
   const TagParts parts = split(tag);
   switch (parts.kind) {
     case Kind::put:
-      return puts_.on_vote(parts, parts_.self);
+      return puts_.on_vote(parts, parts_.self, now);
     case Kind::get:
       return gets_.on_local_durable(parts, now);
     case Kind::scan:
@@ -78,7 +78,7 @@ void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaWriteReply&,
   // Only on_local_durable() confirms writes to this node's own log. A peer that claims to be this
   // node is ignored.
   if (from == parts_.self) return;
-  if (parts.kind == Kind::put) return puts_.on_vote(parts, from);
+  if (parts.kind == Kind::put) return puts_.on_vote(parts, from, now);
   if (parts.kind == Kind::get && parts.purpose == Purpose::repair) {
     gets_.on_repaired(parts, from, now);
   }
@@ -155,7 +155,7 @@ void Coordinator::on_time(const Now& now) {
         is_hedge ? gets_.on_hedge(parts.operation, now) : gets_.on_deadline(parts.operation, now);
         break;
       case Kind::scan:
-        is_hedge ? scans_.on_hedge(parts.operation, now) : scans_.on_deadline(parts.operation);
+        is_hedge ? scans_.on_hedge(parts.operation, now) : scans_.on_deadline(parts.operation, now);
         break;
       case Kind::apply:
         is_hedge ? applies_.on_late(parts.operation, now)

@@ -98,6 +98,10 @@ class Coordinator {
   /// While this is true, reads ask no extra owners in place of slow ones.
   void set_under_pressure(bool is) { parts_.under_pressure = is; }
   [[nodiscard]] const Counters& counters() const { return parts_.counters; }
+  [[nodiscard]] const OwnerTimes& owner_times() const { return parts_.owner_times; }
+  /// Within Outbox::reply() and Outbox::fail(), says for whom that request has waited. Returns null
+  /// if the request was refused before it began.
+  [[nodiscard]] const Waits* answered_waits() const { return parts_.answered_waits; }
   /// Returns the number of operations in memory. Some of them are answered already, but still wait
   /// for slow owners.
   [[nodiscard]] std::size_t operations() const;

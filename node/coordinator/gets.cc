@@ -38,6 +38,14 @@ void Gets::Operation::reset() {
   last_error.clear();
 }
 
+void Gets::Operation::note_silence(Instant now) {
+  const auto is_awaited = [this](std::size_t place) {
+    const Answer& of = answers[place];
+    return of.is_counted || of.read == Read::durable || of.repair == Repair::sent;
+  };
+  owners.waited_in_vain(is_awaited, waits, now);
+}
+
 bool Gets::Operation::holds_result(std::size_t owner) const {
   const Answer& answer = answers[owner];
   // A fallback is never repaired. So it is enough that its record is part of the result.
@@ -90,6 +98,7 @@ void Gets::start(const Start& start, const Now& now) {
   operation.key = start.key;
   operation.client = start.client;
   operation.deadline = start.deadline;
+  operation.waits = {.since = now.time};
   operation.bucket = start.bucket.id;
   operation.partition = start.placement.partition;
   operation.plan(start.placement, owners, *r, parts_.load);
@@ -253,6 +262,8 @@ void Gets::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaReadRe
   if (answer.read != (is_full ? Read::full : Read::digest)) return;
   uncount(*operation, tag.owner);
   parts_.read_latency.add(now.time - answer.asked);
+  parts_.owner_times.note(&OwnerTimes::Owner::reads, from, now.time - answer.asked);
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
   note_generations(*operation, answer, reply.generation, reply.purged);
   if (operation->is_repairing || !is_full) {
     // The result does not change once repair has begun. A later answer only shows whether its owner
@@ -269,6 +280,7 @@ void Gets::on_local_durable(const TagParts& tag, const Now& now) {
   Operation* operation = find(tag, parts_.self);
   if (operation == nullptr || operation->answers[tag.owner].read != Read::durable) return;
   operation->answers[tag.owner].read = Read::answered;
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
   advance(tag.operation, *operation, now);
 }
 
@@ -277,6 +289,7 @@ void Gets::on_repaired(const TagParts& tag, NodeId from, const Now& now) {
   if (operation == nullptr || operation->answers[tag.owner].repair != Repair::sent) return;
   uncount(*operation, tag.owner);
   operation->answers[tag.owner].repair = Repair::done;
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
   advance(tag.operation, *operation, now);
 }
 
@@ -284,6 +297,7 @@ void Gets::on_error(const TagParts& tag, NodeId from, const Error& error, const 
   Operation* operation = find(tag, from);
   if (operation == nullptr) return;
   Answer& answer = operation->answers[tag.owner];
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
   if (tag.purpose == Purpose::repair) {
     if (answer.repair != Repair::sent) return;
     answer.repair = Repair::failed;
@@ -318,7 +332,9 @@ void Gets::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
       }
       if (was_sent) answer.repair = Repair::failed;
       uncount(operation, owner);
-      if (was_asked || was_sent) advance(id, operation, now);
+      if (!was_asked && !was_sent) return;
+      operation.owners.waited_for(owner, operation.waits, now.time);
+      advance(id, operation, now);
       return;
     }
   });
@@ -339,6 +355,7 @@ void Gets::on_deadline(std::uint64_t id, const Now& now) {
         make_tag({.operation = id, .kind = Kind::get, .purpose = Purpose::deadline}),
         operation->deadline, now.time);
   }
+  operation->note_silence(now.time);
   fail(id, *operation, ErrorCode::expired, "the deadline passed before enough owners answered");
 }
 
@@ -349,6 +366,7 @@ void Gets::on_hedge(std::uint64_t id, const Now& now) {
   if (operation == nullptr || parts_.under_pressure) return;
   if (!parts_.hedges.spend()) return;
   operation->is_hedged = true;
+  operation->note_silence(now.time);
   const bool is_asked =
       operation->is_repairing ? repair_another(id, *operation) : ask_next(id, *operation, now);
   if (is_asked) ++parts_.counters.hedges;
@@ -379,6 +397,7 @@ void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
     }
   }
   if (operation.is_weak) ++parts_.counters.weak;
+  const Answering answering(parts_, operation.waits);
   parts_.outbox.reply(operation.client, reply);
   give_back(std::move(context));
   repair_rest(id, operation);
@@ -387,6 +406,7 @@ void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
 
 void Gets::fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why) {
   ++parts_.counters.failed;
+  const Answering answering(parts_, operation.waits);
   parts_.outbox.fail(operation.client,
                      request_error(code, std::string(why),
                                    code == ErrorCode::unavailable ? unavailable_retry_ms : 0));

@@ -99,6 +99,8 @@ class Gets {
     std::string last_error;
 
     void reset();
+    /// Counts the time up to `now` as a wait for a node that has not answered.
+    void note_silence(Instant now);
     /// Returns the answers of all nodes that may be asked. The rest of the array is unused.
     [[nodiscard]] std::span<Answer> asked() { return std::span(answers).first(owners.total); }
     [[nodiscard]] bool holds_result(std::size_t owner) const;

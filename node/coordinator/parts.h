@@ -16,6 +16,7 @@
 #include "node/coordinator/placement.h"
 #include "node/coordinator/slab.h"
 #include "node/coordinator/timer_wheel.h"
+#include "node/coordinator/waits.h"
 #include "ring/transition/place_quorum.h"
 
 namespace coterie::coordinator {
@@ -75,6 +76,8 @@ struct Parts {
   /// Bytes of all records that unfinished reads hold. A small request may ask for large records, so
   /// no read begins while this is above Options::held_bytes.
   std::size_t held_bytes = 0;
+  OwnerTimes owner_times;
+  const Waits* answered_waits = nullptr;  ///< see Answering
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
   /// Sets a timer for the operation of `tag` to check its deadline. The timer may end before the
@@ -85,6 +88,18 @@ struct Parts {
   /// refused. Returns nullopt if this node does not know a later one yet.
   [[nodiscard]] std::optional<Later> later(PartitionId partition, ConfigurationNumber known,
                                            bool is_sloppy, bool is_put);
+};
+
+/// While this object exists, the Outbox can see for whom the request that it answers has waited.
+class Answering {
+ public:
+  Answering(Parts& parts, const Waits& waits) : parts_(parts) { parts_.answered_waits = &waits; }
+  Answering(const Answering&) = delete;
+  Answering& operator=(const Answering&) = delete;
+  ~Answering() { parts_.answered_waits = nullptr; }
+
+ private:
+  Parts& parts_;
 };
 
 /// Empties a buffer for its next use. Frees its memory if it has grown large.
@@ -147,6 +162,20 @@ struct Owners {
   /// Returns true if this node is an owner or a fallback. It is neither if it has lost the
   /// partition since the request began.
   [[nodiscard]] bool has_self() const { return self < total; }
+
+  /// Counts the time up to `now` as a wait for the node at `place`.
+  void waited_for(std::size_t place, Waits& waits, Instant now) const {
+    waits.end(nodes[place], place == self, now);
+  }
+  /// Counts the time up to `now` as a wait for a node that has not answered. If there are several,
+  /// this node comes first.
+  template <class IsAwaited>
+  void waited_in_vain(const IsAwaited& is_awaited, Waits& waits, Instant now) const {
+    if (has_self() && is_awaited(self)) return waited_for(self, waits, now);
+    for (std::size_t place = 0; place < total; ++place) {
+      if (is_awaited(place)) return waited_for(place, waits, now);
+    }
+  }
 };
 
 [[nodiscard]] Owners owners_of(const Placement& placement, NodeId self);

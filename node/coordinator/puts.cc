@@ -91,6 +91,10 @@ void Puts::Operation::reset() {
   last_error.clear();
 }
 
+void Puts::Operation::note_silence(Instant now) {
+  owners.waited_in_vain([this](std::size_t at) { return votes[at] == Vote::waiting; }, waits, now);
+}
+
 Puts::Puts(Parts& parts) : parts_(parts), memory_(parts.options.remembered_requests) {}
 
 void Puts::start(const Start& start, const Now& now) {
@@ -120,7 +124,7 @@ void Puts::start(const Start& start, const Now& now) {
 }
 
 void Puts::mint(const Start& start, const Owners& owners, std::uint32_t w, const Now& now) {
-  const std::optional<std::uint64_t> id = begin(start, owners, w);
+  const std::optional<std::uint64_t> id = begin(start, owners, w, now);
   if (!id) {
     return refuse(start.client,
                   {.code = ErrorCode::overloaded,
@@ -202,7 +206,7 @@ bool Puts::join_running(const Start& start, std::uint32_t w, const RequestMemory
 /// replaces only what it has seen.
 void Puts::send_again(const Start& start, const Owners& owners, std::uint32_t w,
                       RequestMemory::Entry& known, const Now& now) {
-  const std::optional<std::uint64_t> id = begin(start, owners, w);
+  const std::optional<std::uint64_t> id = begin(start, owners, w, now);
   if (!id) return refuse(start.client, unknown("this node has too many operations in progress"));
   Operation& operation = *operations_.find(*id);
   const Result<LocalRead> local = parts_.local.read(
@@ -238,8 +242,8 @@ void Puts::send_again(const Start& start, const Owners& owners, std::uint32_t w,
   }
 }
 
-std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owners,
-                                         std::uint32_t w) {
+std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owners, std::uint32_t w,
+                                         const Now& now) {
   const std::optional<std::uint64_t> id = operations_.take(parts_.options.operations);
   if (!id) return std::nullopt;
   Operation& operation = *operations_.find(*id);
@@ -247,6 +251,7 @@ std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owner
   operation.context.clear();
   operation.clients.push_back(start.client);
   operation.deadline = start.deadline;
+  operation.waits = {.since = now.time};
   operation.request = start.put.id;
   operation.partition = start.placement.partition;
   operation.configuration = start.placement.configuration;
@@ -262,6 +267,7 @@ std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owner
 
 void Puts::replicate(std::uint64_t id, const Message& message, const Now& now) {
   Operation& operation = *operations_.find(id);
+  operation.sent = now.time;
   operation.until = std::max<Instant>(operation.deadline, now.time + limits::owner_patience);
   const Owners& owners = operation.owners;
   std::array<Target, places_most> targets;
@@ -341,12 +347,14 @@ bool Puts::send_record(const TagParts& tag, Operation& operation, Generation lea
   return parts_.outbox.send({&target, 1}, message, operation.until) == 0;
 }
 
-void Puts::on_vote(const TagParts& tag, NodeId from) {
+void Puts::on_vote(const TagParts& tag, NodeId from, const Now& now) {
   if (tag.purpose != Purpose::request) return;
   Operation* operation = operations_.find(tag.operation);
   if (operation == nullptr || tag.owner >= operation->owners.total) return;
   if (operation->owners.nodes[tag.owner] != from) return;
   if (operation->votes[tag.owner] != Vote::waiting) return;
+  if (!operation->is_answered) operation->owners.waited_for(tag.owner, operation->waits, now.time);
+  parts_.owner_times.note(&OwnerTimes::Owner::writes, from, now.time - operation->sent);
   vote(*operation, tag.owner, Vote::yes);
   settle(tag.operation, *operation);
 }
@@ -356,6 +364,7 @@ void Puts::on_refusal(const TagParts& tag, NodeId from, const Error& error, cons
   if (operation == nullptr || tag.owner >= operation->owners.total) return;
   if (operation->owners.nodes[tag.owner] != from) return;
   if (operation->votes[tag.owner] != Vote::waiting) return;
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
   if (error.code == ErrorCode::stale_configuration && error.generation != 0 &&
       send_current(tag, *operation, Generation{error.generation})) {
     return;
@@ -388,7 +397,10 @@ void Puts::on_deadline(std::uint64_t id, const Now& now) {
   if (operation == nullptr) return;
   const bool is_over = now.time >= operation->deadline;
   const bool is_unknown = is_over && !operation->is_answered;
-  if (is_unknown) give_up(*operation, "the deadline passed");
+  if (is_unknown) {
+    operation->note_silence(now.time);
+    give_up(*operation, "the deadline passed");
+  }
   // If the client's deadline has passed, the put still waits for slow owners. This is cheaper than
   // storing a hint and sending the record later.
   const Instant end = is_over ? operation->until : operation->deadline;
@@ -454,11 +466,13 @@ void Puts::answer(const Operation& operation, ClientHandle client, bool is_weak)
     reply.evidence.agreed = operation.no == 0;
     reply.evidence.hints = static_cast<std::uint16_t>(operation.hints + reply.stand_ins);
   }
+  const Answering answering(parts_, operation.waits);
   parts_.outbox.reply(client, reply);
 }
 
 void Puts::give_up(Operation& operation, std::string_view why) {
   const Error error = unknown(why);
+  const Answering answering(parts_, operation.waits);
   for (const ClientHandle client : operation.clients) refuse(client, error);
   operation.is_answered = true;
 }

@@ -33,7 +33,7 @@ class Puts {
 
   /// Counts a vote: a replica holds the write durably. This is also called for this node's own
   /// copy.
-  void on_vote(const TagParts& tag, NodeId from);
+  void on_vote(const TagParts& tag, NodeId from, const Now& now);
   /// Counts a refusal: a replica did not take the write, or its answer will not come.
   void on_refusal(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
@@ -53,6 +53,7 @@ class Puts {
   struct Asked {
     Bytes key;
     Instant deadline;  // the latest deadline of the clients that wait for this put
+    Waits waits;
     RequestId request;
     PartitionId partition;
     Dot dot;
@@ -71,6 +72,7 @@ class Puts {
     std::vector<ClientHandle> clients;
     // The put waits for slow owners until this time or `deadline`, whichever is later.
     Instant until;
+    Instant sent;  // when the owners were sent the record
     ConfigurationNumber configuration;
     // How often each node got the record again after a purge.
     std::array<std::uint8_t, places_most> sent_again{};
@@ -83,6 +85,8 @@ class Puts {
     std::string last_error;
 
     void reset();
+    /// Counts the time up to `now` as a wait for a node that has not answered.
+    void note_silence(Instant now);
   };
 
   /// The record that is sent to the other owners.
@@ -100,7 +104,7 @@ class Puts {
   void send_again(const Start& start, const Owners& owners, std::uint32_t w,
                   RequestMemory::Entry& known, const Now& now);
   [[nodiscard]] std::optional<std::uint64_t> begin(const Start& start, const Owners& owners,
-                                                   std::uint32_t w);
+                                                   std::uint32_t w, const Now& now);
   void replicate(std::uint64_t id, const Message& message, const Now& now);
   [[nodiscard]] bool send_current(const TagParts& tag, Operation& operation, Generation purged);
   [[nodiscard]] bool send_record(const TagParts& tag, Operation& operation, Generation least);

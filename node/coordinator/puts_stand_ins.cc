@@ -42,6 +42,7 @@ void Puts::on_late(std::uint64_t id, const Now& now) {
   Operation* operation = operations_.find(id);
   if (operation == nullptr || operation->is_answered) return;
   operation->note_late();
+  operation->note_silence(now.time);
   add_late_timer(id, *operation, now);
   settle(id, *operation);
 }

@@ -12,6 +12,7 @@ namespace coterie::coordinator {
 struct AskedRead {
   ClientHandle client;
   Instant deadline;
+  Waits waits;
   BucketId bucket;
   PartitionId partition;
   std::uint8_t r = 0;

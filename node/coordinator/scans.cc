@@ -55,6 +55,13 @@ transition::Places Scans::Operation::hoped_for() const {
   return out;
 }
 
+void Scans::Operation::note_silence(Instant now) {
+  const auto is_awaited = [this](std::size_t place) {
+    return pages[place].read == Read::asked || pages[place].read == Read::durable;
+  };
+  owners.waited_in_vain(is_awaited, waits, now);
+}
+
 void Scans::start(const Start& start, const Now& now) {
   ++parts_.counters.scans;
   const auto refuse = [&](const Error& error) {
@@ -91,6 +98,7 @@ void Scans::start(const Start& start, const Now& now) {
   operation.from = *from;
   operation.client = start.client;
   operation.deadline = start.deadline;
+  operation.waits = {.since = now.time};
   operation.bucket = start.bucket.id;
   operation.partition = start.placement.partition;
   operation.plan(start.placement, owners, *r, parts_.load);
@@ -241,6 +249,7 @@ void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanR
   Operation* operation = find(tag, from);
   if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::asked, tag)) return;
   uncount(*operation, tag.owner);
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
   Page& page = operation->pages[tag.owner];
   page.is_truncated = reply.truncated;
   page.generation = reply.generation;
@@ -264,6 +273,7 @@ void Scans::on_local_durable(const TagParts& tag, const Now& now) {
   Operation* operation = find(tag, parts_.self);
   if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::durable, tag)) return;
   operation->pages[tag.owner].read = Read::answered;
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
   advance(tag.operation, *operation, now);
 }
 
@@ -273,6 +283,7 @@ void Scans::on_error(const TagParts& tag, NodeId from, const Error& error, const
   const bool is_news = operation->pages[tag.owner].is_counted;
   uncount(*operation, tag.owner);
   if (!is_news) return;
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
   if (error.code == ErrorCode::stale_configuration) {
     operation->is_stale = true;
     if (!move_on(tag.operation, *operation, now)) parts_.outbox.seek_epoch(from, error.epoch);
@@ -307,15 +318,17 @@ void Scans::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
   });
 }
 
-void Scans::on_deadline(std::uint64_t id) {
+void Scans::on_deadline(std::uint64_t id, const Now& now) {
   Operation* operation = operations_.find(id);
   if (operation == nullptr) return;
+  operation->note_silence(now.time);
   fail(id, *operation, ErrorCode::expired, "the deadline passed before enough owners answered");
 }
 
 void Scans::on_hedge(std::uint64_t id, const Now& now) {
   Operation* operation = operations_.find(id);
   if (operation == nullptr || parts_.under_pressure || !parts_.hedges.spend()) return;
+  operation->note_silence(now.time);
   if (ask_next(id, *operation)) ++parts_.counters.hedges;
   advance(id, *operation, now);
 }
@@ -329,6 +342,7 @@ void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
   }
   Bytes cursor;
   if (merged.has_more) cursor = encode_cursor(operation.range, merged.last);
+  const Answering answering(parts_, operation.waits);
   parts_.outbox.reply(operation.client,
                       wire::ScanReply{.entries = std::move(merged.entries),
                                       .cursor = cursor,
@@ -338,6 +352,7 @@ void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
 
 void Scans::fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why) {
   ++parts_.counters.failed;
+  const Answering answering(parts_, operation.waits);
   parts_.outbox.fail(operation.client,
                      {.code = code,
                       .message = std::string(why),

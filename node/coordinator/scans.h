@@ -40,7 +40,7 @@ class Scans {
   void on_local_durable(const TagParts& tag, const Now& now);
   void on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
-  void on_deadline(std::uint64_t id);
+  void on_deadline(std::uint64_t id, const Now& now);
   void on_hedge(std::uint64_t id, const Now& now);
   /// Call this when the ring has changed. Scans that were refused for an outdated configuration
   /// begin again.
@@ -79,6 +79,8 @@ class Scans {
     std::string last_error;
 
     void reset();
+    /// Counts the time up to `now` as a wait for a node that has not answered.
+    void note_silence(Instant now);
     /// Returns the nodes that have answered.
     [[nodiscard]] transition::Places answered() const;
     /// Returns the nodes that have answered or may still answer.

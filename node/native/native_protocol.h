@@ -40,6 +40,7 @@ class NativeProtocol final : public service::ClientProtocol {
   [[nodiscard]] Bytes translate(const wire::FrameHeader& header, BytesView body) const override;
   void send(ConnectionId connection, std::uint64_t request_id, Bytes answer) override;
   [[nodiscard]] coordinator::Admission::Connection* load(ConnectionId connection) override;
+  [[nodiscard]] std::string_view name() const override { return "native"; }
 
  private:
   [[nodiscard]] Bytes ring_reply(ConnectionId connection, const wire::RingRequest& request,

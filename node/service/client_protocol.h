@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "base/bytes.h"
 #include "base/env/transport.h"
@@ -20,6 +21,9 @@ using ProtocolId = Id<struct ProtocolTag, std::uint8_t>;
 class ClientProtocol {
  public:
   virtual ~ClientProtocol() = default;
+
+  /// Returns the name of the protocol in metrics and logs, as a literal.
+  [[nodiscard]] virtual std::string_view name() const = 0;
 
   // These functions encode answers in the format of the protocol. The shard that serves a request
   // calls them. The client may be connected to another shard, so the functions must not use a

@@ -65,9 +65,10 @@ Service::Service(const Parts& parts, const Options& options)
           parts.clock, parts.timers, parts.links,
           [this](ClientHandle client, const wire::FrameHeader& header, BytesView body) {
             const auto* protocol = protocol_of(client);
-            if (protocol != nullptr) send(client, protocol->translate(header, body));
+            if (protocol != nullptr) send(client, protocol->translate(header, body), {});
           },
-          [this](ClientHandle client, const Error& error) { fail(client, error); }) {}
+          [this](ClientHandle client, const Error& error) { fail(client, error); }),
+      meter_(parts.log, options.slow) {}
 
 Service::~Service() {
   clients_.for_each(
@@ -76,6 +77,7 @@ Service::~Service() {
 
 ProtocolId Service::add(ClientProtocol& protocol) {
   protocols_.push_back(&protocol);
+  meter_.add_protocol(protocol.name());
   return ProtocolId{static_cast<std::uint8_t>(protocols_.size() - 1)};
 }
 
@@ -106,7 +108,7 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
   if (!is_ours(in, *place, get)) return;
   auto key = stored_key(place->token, get.key);
   if (!key) return refuse(in, key.error());
-  const auto client = admit(in, get);
+  const auto client = admit(in, *place, get);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, get, *client, {.key = *key});
   ++counters_.gets;
@@ -135,7 +137,7 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   if (parts_.store.backlog() >= Backlog::clients_wait) {
     return refuse(in, disk_is_behind());
   }
-  const auto client = admit(in, put);
+  const auto client = admit(in, *place, put);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, put, *client, {.key = *key});
   ++counters_.puts;
@@ -165,7 +167,7 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   placed.partition = place->asked.partition;
   const auto range = coordinator::scan_range(placed, place->token, partitions);
   if (!range) return refuse(in, range.error());
-  const auto client = admit(in, scan);
+  const auto client = admit(in, *place, scan);
   if (!client) return;
   if (!is_at_hand(in, {})) return park(in, scan, *client, page_wanted(*range, placed));
   ++counters_.scans;
@@ -186,7 +188,7 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   if (!apply.id.is_zero() && parts_.store.backlog() >= Backlog::clients_wait) {
     return refuse(in, disk_is_behind());
   }
-  const auto client = admit(in, apply);
+  const auto client = admit(in, *place, apply);
   if (!client) return;
   if (!is_at_hand(in, *key)) return park(in, apply, *client, {.key = *key});
   ++counters_.applies;
@@ -262,7 +264,7 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
   if (!is_elsewhere && is_served_here) {
     const ShardIndex shard{static_cast<std::uint16_t>(partition.value % options_.shards)};
     if (shard == options_.shard) return true;
-    pass_to(shard, in, request);
+    pass_to(shard, in, place, request);
   } else if (place.asked.is_put && parts_.coordinator.remembers(put, now())) {
     refuse(in, {.code = ErrorCode::unknown_outcome,
                 .message = "this node began the write, but does not own the key any more; read the "
@@ -271,7 +273,7 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
     refuse(in,
            {.code = ErrorCode::not_owner,
             .message = "this node does not own the key; fetch the ring again and ask an owner"});
-  } else if (const auto client = admit(in, request)) {
+  } else if (const auto client = admit(in, place, request, activity::Route::other_node)) {
     forwards_.pass_on(*client, request, parts_.placements.others(place.asked),
                       deadline_of(in.call));
   }
@@ -282,8 +284,9 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
 /// it. The limits of the client's connection are checked only here, because the other shard does
 /// not know the connection.
 template <class Request>
-void Service::pass_to(ShardIndex shard, const Incoming& in, const Request& request) {
-  const auto client = admit(in, request);
+void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
+                      const Request& request) {
+  const auto client = admit(in, place, request, activity::Route::other_shard);
   if (!client) return;
   ++counters_.passed_between_shards;
   const bool passed = parts_.mesh.pass_on(
@@ -307,7 +310,8 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Request& reque
 }
 
 template <class Request>
-std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Request& /*of*/) {
+std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Place& place,
+                                                    const Request& request, activity::Route route) {
   const Instant now = parts_.clock.now();
   if (deadline_of(in.call) <= now) {
     ++counters_.expired;
@@ -315,7 +319,10 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Re
            {.code = ErrorCode::expired, .message = "the deadline passed before the request began"});
     return std::nullopt;
   }
-  if (in.client) return in.client;
+  if (in.client) {
+    clients_.find(in.client->value)->timing.route = route;
+    return in.client;
+  }
   // A placeholder that start() gets if the client is connected to another shard. That shard counts
   // the request against the real connection's limits.
   coordinator::Admission::Connection elsewhere;
@@ -335,16 +342,19 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Re
                 .retry_after_ms = 10});
     return std::nullopt;
   }
-  Histogram* latency = nullptr;
-  if (is_here && std::is_same_v<Request, wire::Get>) latency = &counters_.get_latency;
-  if (is_here && std::is_same_v<Request, wire::Put>) latency = &counters_.put_latency;
-  *clients_.find(*id) = Client{.from = in.from,
-                               .protocol = in.call.protocol,
-                               .request_id = in.call.request_id,
-                               .bytes = in.call.bytes,
-                               .arrived = in.call.arrived.latest,
-                               .latency = latency,
-                               .patience = {}};
+  Client& client = *clients_.find(*id);
+  client.from = in.from;
+  client.protocol = in.call.protocol;
+  client.request_id = in.call.request_id;
+  client.bytes = in.call.bytes;
+  client.arrived = in.call.arrived.latest;
+  client.latency = nullptr;
+  if (is_here && std::is_same_v<Request, wire::Get>) client.latency = &counters_.get_latency;
+  if (is_here && std::is_same_v<Request, wire::Put>) client.latency = &counters_.put_latency;
+  client.patience = {};
+  client.timing.begin(request, route, now);
+  client.timing.subject.token = place.token;
+  client.timing.subject.partition = place.asked.partition;
   return ClientHandle{*id};
 }
 
@@ -362,6 +372,9 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
   auto resume = [this, in = in, client,
                  frame = wire::encode(request, {.deadline_ms = in.call.deadline_ms})](
                     bool is_in_time) mutable {
+    const ClampedClock::Hold hold(parts_.clock);
+    activity::Timing& timing = clients_.find(client.value)->timing;
+    timing.parked = parts_.clock.now() - timing.admitted;
     const bool is_here = in.from.shard == options_.shard;
     if (is_here && protocols_[in.call.protocol.value]->load(in.call.connection) == nullptr) {
       fail(client, {.code = ErrorCode::closed, .message = "the client has disconnected"});
@@ -393,13 +406,13 @@ void Service::on_passed(const PassedRequest& request) {
 }
 
 void Service::on_passed_answer(ClientHandle client, Bytes answer) {
-  send(client, std::move(answer));
+  send(client, std::move(answer), {});
 }
 
 void Service::fail(ClientHandle client, const Error& error) {
   ++counters_.failed;
   const auto* protocol = protocol_of(client);
-  if (protocol != nullptr) send(client, protocol->encode(error));
+  if (protocol != nullptr) send(client, protocol->encode(error), {.error = &error});
 }
 
 void Service::refuse(const Incoming& in, const Error& error) {
@@ -419,10 +432,11 @@ const ClientProtocol* Service::protocol_of(ClientHandle client) {
   return found == nullptr ? nullptr : protocols_[found->protocol.value];
 }
 
-void Service::send(ClientHandle handle, Bytes answer) {
+void Service::send(ClientHandle handle, Bytes answer, Ending ending) {
   const auto* found = clients_.find(handle.value);
   if (found == nullptr) return;
-  const Client client = *found;
+  // The released slot keeps its contents until the next request is admitted.
+  const Client& client = *found;
   clients_.release(handle.value);
   if (client.patience.value != 0) parts_.timers.cancel(client.patience);
   auto& protocol = *protocols_[client.protocol.value];
@@ -430,12 +444,33 @@ void Service::send(ClientHandle handle, Bytes answer) {
   coordinator::Admission::Connection elsewhere{.requests = 1, .bytes = client.bytes};
   auto* load = is_here ? protocol.load(client.from.connection) : &elsewhere;
   admission_.finish(load != nullptr ? *load : elsewhere, client.bytes);
-  if (client.latency != nullptr) client.latency->add(parts_.clock.now() - client.arrived);
+  measure(client, ending);
   if (is_here) {
     protocol.send(client.from.connection, client.request_id, std::move(answer));
   } else {
     parts_.mesh.answer(client.from.shard, client.from.client, std::move(answer));
   }
+}
+
+void Service::measure(const Client& client, Ending ending) {
+  const activity::Timing& timing = client.timing;
+  // If another shard has made the answer, that shard has measured the request.
+  const bool is_measured = timing.route == activity::Route::other_shard && ending.error == nullptr;
+  if (timing.is_watch || (is_measured && client.latency == nullptr)) return;
+  const Instant end = parts_.clock.now();
+  const Duration total = end - client.arrived;
+  if (client.latency != nullptr) client.latency->add(total);
+  if (is_measured) return;
+  meter_.count(timing, client.protocol.value, total, end);
+  if (ending.siblings != 0) meter_.note_siblings(timing.subject, ending.siblings, end);
+  if (!meter_.is_slow(total)) return;
+  meter_.note_slow(timing,
+                   {.protocol = client.protocol.value,
+                    .total = total,
+                    .waits = parts_.coordinator.answered_waits(),
+                    .forwarded_to = forwards_.last_owner(),
+                    .error = ending.error},
+                   end, parts_.clock.wall_now());
 }
 
 coordinator::Now Service::now() const {

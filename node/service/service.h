@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -11,6 +12,7 @@
 #include "base/histogram.h"
 #include "base/ids.h"
 #include "base/wire/messages.h"
+#include "node/activity/request_meter.h"
 #include "node/clamped_clock.h"
 #include "node/coordinator/admission.h"
 #include "node/coordinator/coordinator.h"
@@ -41,6 +43,7 @@ class Service {
     ParkedFrames& parked;
     Placements& placements;
     coordinator::Coordinator& coordinator;
+    Log& log;
     /// Calls Shard::settle(), which must run at the end of each event. The service calls this after
     /// it has handled a request that had to wait or came from another shard.
     std::function<void()> settle;
@@ -50,6 +53,7 @@ class Service {
     std::uint16_t shards = 1;
     std::uint64_t value_bytes = limits::value_bytes_default;
     coordinator::Admission::Limits admission;
+    Duration slow{0};  ///< see activity::RequestMeter
   };
   struct Counters {
     std::uint64_t gets = 0;
@@ -81,7 +85,10 @@ class Service {
   /// Registers a protocol. Call this before the first request, and in the same order on every
   /// shard. The protocol must outlive this object.
   ProtocolId add(ClientProtocol& protocol);
-  void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
+  void set_view(std::shared_ptr<const RingView> view) {
+    meter_.set_epoch(view->epoch);
+    view_ = std::move(view);
+  }
 
   void serve(const Call& call, const wire::Get& get);
   void serve(const Call& call, const wire::Put& put);
@@ -101,7 +108,7 @@ class Service {
     if (protocol == nullptr) return;
     auto encoded = protocol->encode(answer);
     if (!encoded) return fail(client, encoded.error());
-    send(client, *std::move(encoded));
+    send(client, *std::move(encoded), ending_of(answer));
   }
   void fail(coordinator::ClientHandle client, const Error& error);
 
@@ -114,6 +121,7 @@ class Service {
 
   [[nodiscard]] const coordinator::Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
+  [[nodiscard]] const activity::RequestMeter& meter() const { return meter_; }
   [[nodiscard]] std::uint64_t forwarded() const { return forwards_.passed_on(); }
   [[nodiscard]] std::size_t in_progress() const { return clients_.size(); }
 
@@ -135,7 +143,13 @@ class Service {
     Instant arrived;
     Histogram* latency = nullptr;
     TimerId patience;  // the timer that ends the request if another shard does not answer in time
-    void reset() { *this = {}; }
+    activity::Timing timing;
+    void reset() {}  // admit() sets all members
+  };
+  /// The facts of an answer that the meter needs.
+  struct Ending {
+    const Error* error = nullptr;
+    std::size_t siblings = 0;  // at least 1 if the answer tells the number
   };
   struct Incoming {
     Call call;
@@ -166,9 +180,11 @@ class Service {
   template <class Request>
   [[nodiscard]] bool is_ours(const Incoming& in, const Place& place, const Request& request);
   template <class Request>
-  void pass_to(ShardIndex shard, const Incoming& in, const Request& request);
+  void pass_to(ShardIndex shard, const Incoming& in, const Place& place, const Request& request);
   template <class Request>
-  [[nodiscard]] std::optional<ClientHandle> admit(const Incoming& in, const Request& request);
+  [[nodiscard]] std::optional<ClientHandle> admit(const Incoming& in, const Place& place,
+                                                  const Request& request,
+                                                  activity::Route route = activity::Route::here);
   template <class Request>
   void park(const Incoming& in, const Request& request, ClientHandle client, Wanted wanted);
   [[nodiscard]] bool is_at_hand(const Incoming& in, BytesView key) const;
@@ -177,7 +193,15 @@ class Service {
   /// Returns the protocol of a request, or null if the request has ended.
   [[nodiscard]] const ClientProtocol* protocol_of(ClientHandle client);
   /// Ends a request, and sends its answer to where the request came from.
-  void send(ClientHandle client, Bytes answer);
+  void send(ClientHandle client, Bytes answer, Ending ending);
+  static Ending ending_of(const wire::GetReply& get) {
+    return {.siblings = std::max<std::size_t>(get.siblings.size(), 1)};
+  }
+  static Ending ending_of(const wire::PutReply& put) {
+    return {.siblings = std::max<std::size_t>(put.siblings, 1)};
+  }
+  static Ending ending_of(const auto& /*answer*/) { return {}; }
+  void measure(const Client& client, Ending ending);
   [[nodiscard]] coordinator::Now now() const;
 
   Parts parts_;
@@ -188,6 +212,7 @@ class Service {
   Forwards forwards_;
   coordinator::Slab<Client> clients_;
   Counters counters_;
+  activity::RequestMeter meter_;
 };
 
 }  // namespace coterie::service

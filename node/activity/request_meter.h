@@ -1,0 +1,110 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "base/log.h"
+#include "base/wire/messages_registers.h"
+#include "node/activity/hot_keys.h"
+#include "node/activity/report.h"
+#include "node/activity/sibling_keys.h"
+#include "node/activity/slow_log.h"
+#include "node/coordinator/waits.h"
+#include "ring/epoch.h"
+
+namespace coterie::activity {
+
+/// Says who coordinates a request that a shard has admitted.
+enum class Route : std::uint8_t { here, other_shard, other_node };
+
+/// The facts that a shard keeps to measure one request in progress.
+struct Timing {
+  Instant admitted;
+  Duration parked{0};
+  Route route = Route::here;
+  Operation operation = Operation::get;
+  bool is_watch = false;      ///< the client waits for a change, so the time says nothing
+  bool is_from_node = false;  ///< another node has forwarded the request, and counts its latency
+  Subject subject;
+
+  /// Sets all members except the token and the partition of `subject`.
+  void begin(const auto& request, Route to, Instant now) {
+    admitted = now;
+    parked = {};
+    route = to;
+    is_from_node = request.forwarded;
+    describe(request);
+  }
+
+ private:
+  void describe(const wire::Get& get) { describe(Operation::get, get.key); }
+  void describe(const wire::Put& put) { describe(Operation::put, put.key); }
+  void describe(const wire::Scan& scan) {
+    describe(Operation::scan, {.bucket = scan.bucket, .partition_key = scan.partition_key});
+  }
+  void describe(const wire::Apply& apply) {
+    describe(apply.id.is_zero() ? Operation::read : Operation::change, apply.key);
+    is_watch = apply.until_revision != 0;
+  }
+  void describe(Operation kind, const wire::Key& key) {
+    operation = kind;
+    is_watch = false;
+    subject.bucket = key.bucket;
+    subject.key.assign(key.partition_key);
+    subject.sort_key.assign(key.sort_key);
+  }
+};
+
+/// Measures the client requests of one shard. Used by one thread.
+class RequestMeter {
+ public:
+  /// Requests that take longer than `slow` are slow. With 0, none is.
+  RequestMeter(Log& log, Duration slow)
+      : slow_(slow == Duration{0} ? Duration::max() : slow), slow_log_(log) {}
+
+  /// Adds a client protocol. The first one has the index 0. `name` must be a literal.
+  void add_protocol(std::string_view name);
+  void set_epoch(std::shared_ptr<const Epoch> epoch);
+
+  /// Counts a request that has ended at `now`.
+  void count(const Timing& request, std::size_t protocol, Duration total, Instant now);
+  void note_siblings(const Subject& subject, std::size_t siblings, Instant now) {
+    sibling_keys_.note(subject, siblings, now);
+  }
+  [[nodiscard]] bool is_slow(Duration total) const { return total > slow_; }
+  /// Says how a slow request has ended.
+  struct SlowEnd {
+    std::size_t protocol = 0;
+    Duration total{0};
+    const coordinator::Waits* waits = nullptr;  ///< null if the coordinator has measured nothing
+    NodeId forwarded_to;                        ///< used only with Route::other_node
+    const Error* error = nullptr;
+  };
+  void note_slow(const Timing& request, const SlowEnd& end, Instant now, WallTime wall);
+
+  [[nodiscard]] Report report(Instant now, WallTime wall) const;
+
+ private:
+  struct OfBucket {
+    BucketId id;
+    std::vector<Latencies> latencies;  // for each protocol, an entry for each Operation
+  };
+
+  [[nodiscard]] OfBucket* find(BucketId id);
+  void make_room();
+
+  Duration slow_;
+  std::shared_ptr<const Epoch> epoch_;
+  std::vector<std::string_view> protocols_;
+  std::vector<OfBucket> buckets_;  // sorted by id
+  OfBucket* last_found_ = nullptr;
+  std::uint64_t coordinated_ = 0;
+  HotKeys hot_keys_;
+  SiblingKeys sibling_keys_;
+  SlowLog slow_log_;
+};
+
+}  // namespace coterie::activity

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "node/control/node_survey.h"
+#include "node/ring_view.h"
+
+namespace coterie::activity {
+
+/// The activity report of each node that was asked, as JSON. Errors: unsupported_version if the
+/// node is too old to make one, or the reason why it did not answer.
+using NodeReports = std::map<NodeId, Result<std::string>>;
+
+/// Fetches the activity reports of all nodes that are alive. Callers that come while it waits for
+/// answers share them, so many open consoles do not pile up requests. Used by the control loop.
+class Survey {
+ public:
+  using Done = std::function<void(NodeReports)>;
+
+  Survey(const NodeSurvey& nodes, NodeId self) : nodes_(nodes), self_(self) {}
+
+  /// Calls `done` within limits::activity_patience. Without a view, only this node reports.
+  void ask(const RingView* view, Done done);
+
+ private:
+  void take(NodeId node, Result<std::string> report);
+
+  const NodeSurvey& nodes_;
+  NodeId self_;
+  std::vector<Done> waiting_;
+  std::size_t awaited_ = 0;
+  NodeReports reports_;
+};
+
+}  // namespace coterie::activity

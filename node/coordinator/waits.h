@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/activity_limits.h"
+#include "base/ids.h"
+#include "base/instant.h"
+
+namespace coterie::coordinator {
+
+/// Says for whom a request has waited. A request waits for several owners at once. The time between
+/// two answers counts for the owner that gave the later one, so no time counts twice.
+struct Waits {
+  Instant since;       ///< the start of the current wait
+  Duration disk{0};    ///< the time spent waiting for this node's log
+  Duration owners{0};  ///< the time spent waiting for other nodes
+  Duration longest{0};
+  NodeId slowest;  ///< the node that caused the wait `longest`
+
+  /// Ends the current wait, because `node` has answered or is late.
+  void end(NodeId node, bool is_self, Instant now) {
+    const Duration wait = now - since;
+    since = now;
+    (is_self ? disk : owners) += wait;
+    if (is_self || wait <= longest) return;
+    longest = wait;
+    slowest = node;
+  }
+};
+
+/// Measures how long each owner takes to answer this shard, on a sample of the answers. The latency
+/// of requests does not show one slow owner, because a quorum does not wait for it.
+class OwnerTimes {
+ public:
+  struct Sum {
+    std::uint64_t count = 0;
+    Duration time{0};
+
+    void add(const Sum& other) {
+      count += other.count;
+      time += other.time;
+    }
+  };
+  struct Owner {
+    NodeId node;
+    Sum reads;
+    Sum writes;
+  };
+
+  /// `kind` is &Owner::reads or &Owner::writes.
+  void note(Sum Owner::*kind, NodeId node, Duration time) {
+    if (--until_sample_ != 0) return;
+    until_sample_ = sample_distance;
+    (find(node).*kind).add({.count = 1, .time = time});
+  }
+  [[nodiscard]] const std::vector<Owner>& owners() const { return owners_; }
+
+ private:
+  // Owners tend to answer in turn. A prime distance gives each of them the same share of samples.
+  static constexpr unsigned sample_distance = 17;
+
+  Owner& find(NodeId node) {
+    for (Owner& owner : owners_) {
+      if (owner.node == node) return owner;
+    }
+    if (owners_.size() == limits::owners_timed) owners_.clear();
+    return owners_.emplace_back(Owner{.node = node});
+  }
+
+  unsigned until_sample_ = 1;
+  std::vector<Owner> owners_;
+};
+
+}  // namespace coterie::coordinator
