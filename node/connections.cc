@@ -21,7 +21,13 @@ void Connections::on_open(ConnectionId connection, const wire::Hello& theirs) {
   known.role = theirs.role;
   known.node = theirs.node;
   known.features = theirs.features;
+  if (guard_ != nullptr && theirs.role != wire::Role::peer) guard_->on_open(connection);
   if (is_leaving_) send(connection, wire::encode(wire::GoAway{.retry_after_ms = come_back_ms}));
+}
+
+void Connections::on_closed(ConnectionId connection) {
+  all_.erase(connection);
+  if (guard_ != nullptr) guard_->on_closed(connection);
 }
 
 Connections::Connection* Connections::find(ConnectionId connection) {
@@ -59,7 +65,7 @@ bool Connections::has_clients() const {
 
 void Connections::hang_up(ConnectionId connection) {
   transport_->close(connection);
-  all_.erase(connection);
+  on_closed(connection);
 }
 
 /// Limits the memory for answers that clients have not read. If there is too much, the connections

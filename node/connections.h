@@ -2,11 +2,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <unordered_map>
+#include <utility>
 
 #include "base/env/transport.h"
 #include "base/ids.h"
 #include "base/wire/messages.h"
+#include "node/client_guard.h"
 #include "node/coordinator/admission.h"
 
 namespace coterie {
@@ -24,7 +27,18 @@ class Connections {
 
   void attach(Transport& transport) { transport_ = &transport; }
   void on_open(ConnectionId connection, const wire::Hello& theirs);
-  void on_closed(ConnectionId connection) { all_.erase(connection); }
+  void on_closed(ConnectionId connection);
+  /// Call this before the first connection opens.
+  void set_guard(std::unique_ptr<ClientGuard> guard) { guard_ = std::move(guard); }
+  /// Returns true if a client has sent the frame, and the guard keeps it from being served.
+  [[nodiscard]] bool holds_back(ConnectionId connection, const wire::FrameHeader& header,
+                                BytesView body) {
+    if (guard_ == nullptr) return false;
+    const Connection* from = find(connection);
+    return from != nullptr && from->role != wire::Role::peer &&
+           !guard_->lets_pass(connection, header, body);
+  }
+  [[nodiscard]] Transport& transport() { return *transport_; }
   /// Returns null if the connection has ended, or if this shard has opened it.
   [[nodiscard]] Connection* find(ConnectionId connection);
   /// Returns the node at the other end, or null if that is a client or the connection has ended.
@@ -36,6 +50,7 @@ class Connections {
   /// Tells clients and nodes to send their requests to another node. Those that connect after this
   /// call are told, too.
   void say_goodbye();
+  void hang_up(ConnectionId connection);
 
   [[nodiscard]] std::size_t size() const { return all_.size(); }
   [[nodiscard]] bool has_clients() const;
@@ -43,10 +58,10 @@ class Connections {
   [[nodiscard]] std::uint64_t cut_off() const { return cut_off_; }
 
  private:
-  void hang_up(ConnectionId connection);
   void bound_unread();
 
   Transport* transport_ = nullptr;
+  std::unique_ptr<ClientGuard> guard_;
   std::unordered_map<ConnectionId, Connection> all_;
   bool is_leaving_ = false;
   std::size_t answered_bytes_ = 0;  // bytes of answers since the last call of bound_unread()

@@ -74,6 +74,8 @@ class Node {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
+  /// Call this before run().
+  void prepare_shards(PrepareShard prepare) { shards_.prepare_with(std::move(prepare)); }
   /// Serves until stop() is called. Returns an error if the node must end for another reason, for
   /// example because a shard cannot be opened.
   [[nodiscard]] Result<void> run();

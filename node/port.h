@@ -49,4 +49,7 @@ struct Port {
 
 using Ports = std::vector<Port>;
 
+/// Runs on the thread of each shard, before the shard gets its first connection.
+using PrepareShard = std::function<void(const Port::Parts&)>;
+
 }  // namespace coterie

@@ -199,6 +199,7 @@ void Shard::on_closed(ConnectionId connection, const Error& /*why*/) {
 }
 
 void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
+  if (connections_.holds_back(connection, header, body)) return;
   if (NativeProtocol::takes(header.kind)) {
     native_.on_frame(connection, header, body);
   } else if (PeerRequests::takes(header.kind)) {

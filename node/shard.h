@@ -115,6 +115,7 @@ class Shard final : public TransportHandler {
   void add(std::unique_ptr<PortServer> server) { servers_.push_back(std::move(server)); }
   [[nodiscard]] PortServer& server(std::size_t index) { return *servers_[index]; }
   [[nodiscard]] service::Service& service() { return service_; }
+  [[nodiscard]] Connections& connections() { return connections_; }
   [[nodiscard]] const RingView& view() const { return *view_; }
   [[nodiscard]] const Clock& clock() const { return clock_; }
   [[nodiscard]] const Options& options() const { return options_; }

@@ -114,14 +114,16 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
 
 Transport& ShardThread::connect(Shard& shard) {
   running_->streams = std::make_unique<UvByteStreams>(loop_);
-  for (const Port& port : options_.ports) {
-    shard.add(port.make_server({.shard = shard,
-                                .timers = loop_.timers(),
-                                .turns = loop_.turns(),
-                                .streams = *running_->streams,
-                                .mailbox = loop_.lasting_mailbox(),
-                                .seed = random_bits()}));
-  }
+  const auto parts = [&] {
+    return Port::Parts{.shard = shard,
+                       .timers = loop_.timers(),
+                       .turns = loop_.turns(),
+                       .streams = *running_->streams,
+                       .mailbox = loop_.lasting_mailbox(),
+                       .seed = random_bits()};
+  };
+  for (const Port& port : options_.ports) shard.add(port.make_server(parts()));
+  if (options_.prepare) options_.prepare(parts());
   running_->transport = std::make_unique<UvTransport>(loop_, shard);
   return *running_->transport;
 }

@@ -22,6 +22,7 @@ class ShardThread {
     std::string directory;
     std::uint64_t map_bytes = 0;
     Ports ports = {};
+    PrepareShard prepare = {};
   };
 
   ShardThread(Options options, Mesh& mesh, Log& log, ShardLoops::OnOpened opened);

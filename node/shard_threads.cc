@@ -13,7 +13,8 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
                            .directory = data_directory_ + "/" + std::string(shard_prefix) +
                                         std::to_string(threads_.size()),
                            .map_bytes = map_bytes,
-                           .ports = ports_},
+                           .ports = ports_,
+                           .prepare = prepare_},
       mesh, log_, std::move(opened)));
 }
 

@@ -36,12 +36,14 @@ class ShardThreads final : public ShardLoops {
     threads_[adopted_++ % threads_.size()]->adopt(port, std::move(socket));
   }
   [[nodiscard]] const Ports& ports() const { return ports_; }
+  void prepare_with(PrepareShard prepare) { prepare_ = std::move(prepare); }
 
  private:
   void join();
 
   std::string data_directory_;
   Ports ports_;
+  PrepareShard prepare_;
   Log& log_;
   std::size_t adopted_ = 0;
   std::vector<std::unique_ptr<ShardThread>> threads_;

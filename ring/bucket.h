@@ -3,11 +3,15 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/ids.h"
 #include "base/policy.h"
 
 namespace coterie {
+
+/// The name of the bucket that holds the accounts. No other bucket may have a space in its name.
+inline constexpr std::string_view system_bucket_name = "system accounts";
 
 /// The properties of a bucket. Epochs contain them, so all nodes with the same epoch use the same
 /// properties.
@@ -33,6 +37,7 @@ struct Bucket {
   std::uint32_t least_w = 0;
 
   [[nodiscard]] bool is_linearizable() const { return kind == BucketKind::linearizable; }
+  [[nodiscard]] bool is_system() const { return name == system_bucket_name; }
   [[nodiscard]] std::uint32_t lowest_r() const { return least_r == 0 ? r : least_r; }
   [[nodiscard]] std::uint32_t lowest_w() const { return least_w == 0 ? w : least_w; }
 

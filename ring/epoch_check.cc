@@ -232,7 +232,7 @@ bool is_zone_name(std::string_view text) {
 }
 
 Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
-  if (!graphic(bucket.name, limits::bucket_name_bytes)) {
+  if (!graphic(bucket.name, limits::bucket_name_bytes) && !bucket.is_system()) {
     return fail(ErrorCode::invalid_argument, "a bucket's name is 1 to " +
                                                  std::to_string(limits::bucket_name_bytes) +
                                                  " characters of graphic ASCII");

@@ -12,8 +12,12 @@ inline constexpr std::uint64_t linearizable_buckets_feature = 1;
 /// The node can take part in a resize, which changes the number of copies.
 inline constexpr std::uint64_t resize_feature = 128;
 
+/// The program knows log-ins and their errors. A node also reads epochs with the system bucket.
+inline constexpr std::uint64_t accounts_feature = 256;
+
 /// What this build understands.
-inline constexpr std::uint64_t own_features = resize_feature | linearizable_buckets_feature;
+inline constexpr std::uint64_t own_features =
+    accounts_feature | resize_feature | linearizable_buckets_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

@@ -1,5 +1,6 @@
 #include "base/wire/frame.h"
 
+#include <array>
 #include <bit>
 #include <cstring>
 #include <string>
@@ -32,74 +33,82 @@ void write_at(char* frame, std::size_t offset, T value) {
   std::memcpy(frame + offset, &value, sizeof value);
 }
 
+constexpr Kind all_kinds[] = {
+    Kind::hello,
+    Kind::error,
+    Kind::go_away,
+    Kind::get,
+    Kind::get_reply,
+    Kind::put,
+    Kind::put_reply,
+    Kind::scan,
+    Kind::scan_reply,
+    Kind::ring,
+    Kind::ring_reply,
+    Kind::apply,
+    Kind::apply_reply,
+    Kind::register_prepare,
+    Kind::register_prepare_reply,
+    Kind::epoch_prepare,
+    Kind::epoch_accept,
+    Kind::epoch_vote,
+    Kind::replica_write,
+    Kind::replica_write_reply,
+    Kind::replica_read,
+    Kind::replica_read_reply,
+    Kind::replica_scan,
+    Kind::replica_scan_reply,
+    Kind::replica_inspect,
+    Kind::replica_inspect_reply,
+    Kind::purge_list,
+    Kind::purge_list_reply,
+    Kind::purge_raise,
+    Kind::purge_raise_reply,
+    Kind::purge_apply,
+    Kind::purge_apply_reply,
+    Kind::stream_open,
+    Kind::stream_open_reply,
+    Kind::stream_batch,
+    Kind::stream_batch_reply,
+    Kind::change_evidence,
+    Kind::change_evidence_reply,
+    Kind::node_facts,
+    Kind::node_facts_reply,
+    Kind::life_mark,
+    Kind::life_mark_reply,
+    Kind::broadcast,
+    Kind::broadcast_reply,
+    Kind::log_in,
+    Kind::log_in_reply,
+    Kind::tree_roots,
+    Kind::tree_roots_reply,
+    Kind::tree_cells,
+    Kind::tree_cells_reply,
+    Kind::range_digests,
+    Kind::range_digests_reply,
+    Kind::range_pieces,
+    Kind::range_pieces_reply,
+    Kind::replica_records,
+    Kind::replica_records_reply,
+    Kind::push_pull,
+    Kind::push_pull_reply,
+    Kind::gossip_keys,
+    Kind::gossip_keys_reply,
+    Kind::birth_info,
+    Kind::birth_info_reply,
+    Kind::birth_accept,
+    Kind::epoch_fetch,
+    Kind::epoch_reply,
+};
+
 bool is_known(Kind kind) {
-  switch (kind) {
-    case Kind::hello:
-    case Kind::error:
-    case Kind::go_away:
-    case Kind::get:
-    case Kind::get_reply:
-    case Kind::put:
-    case Kind::put_reply:
-    case Kind::scan:
-    case Kind::scan_reply:
-    case Kind::ring:
-    case Kind::ring_reply:
-    case Kind::apply:
-    case Kind::apply_reply:
-    case Kind::register_prepare:
-    case Kind::register_prepare_reply:
-    case Kind::epoch_prepare:
-    case Kind::epoch_accept:
-    case Kind::epoch_vote:
-    case Kind::replica_write:
-    case Kind::replica_write_reply:
-    case Kind::replica_read:
-    case Kind::replica_read_reply:
-    case Kind::replica_scan:
-    case Kind::replica_scan_reply:
-    case Kind::replica_inspect:
-    case Kind::replica_inspect_reply:
-    case Kind::purge_list:
-    case Kind::purge_list_reply:
-    case Kind::purge_raise:
-    case Kind::purge_raise_reply:
-    case Kind::purge_apply:
-    case Kind::purge_apply_reply:
-    case Kind::stream_open:
-    case Kind::stream_open_reply:
-    case Kind::stream_batch:
-    case Kind::stream_batch_reply:
-    case Kind::change_evidence:
-    case Kind::change_evidence_reply:
-    case Kind::node_facts:
-    case Kind::node_facts_reply:
-    case Kind::life_mark:
-    case Kind::life_mark_reply:
-    case Kind::broadcast:
-    case Kind::broadcast_reply:
-    case Kind::tree_roots:
-    case Kind::tree_roots_reply:
-    case Kind::tree_cells:
-    case Kind::tree_cells_reply:
-    case Kind::range_digests:
-    case Kind::range_digests_reply:
-    case Kind::range_pieces:
-    case Kind::range_pieces_reply:
-    case Kind::replica_records:
-    case Kind::replica_records_reply:
-    case Kind::push_pull:
-    case Kind::push_pull_reply:
-    case Kind::gossip_keys:
-    case Kind::gossip_keys_reply:
-    case Kind::birth_info:
-    case Kind::birth_info_reply:
-    case Kind::birth_accept:
-    case Kind::epoch_fetch:
-    case Kind::epoch_reply:
-      return true;
-  }
-  return false;
+  static constexpr auto known = [] {
+    std::array<bool, 256> out{};
+    for (const Kind each : all_kinds) out[static_cast<std::size_t>(each)] = true;
+    return out;
+  }();
+  const auto number = static_cast<std::size_t>(kind);
+  return number < known.size() && known[number];
 }
 
 }  // namespace

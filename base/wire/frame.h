@@ -81,6 +81,9 @@ enum class Kind : std::uint16_t {
 
   broadcast = 80,
   broadcast_reply = 81,
+
+  log_in = 110,
+  log_in_reply = 111,
 };
 
 /// The header of every frame. It has these 24 bytes, little-endian:

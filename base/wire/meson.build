@@ -7,6 +7,7 @@ wire_schema = declare_dependency(sources: wire_messages,
   include_directories: include_directories('.', is_system: true), dependencies: flatbuffers)
 
 wire_codec_sources = files(
+  'codec_accounts.cc',
   'codec_changes.cc', 'codec_facts.cc', 'codec_client.cc', 'codec_epochs.cc', 'codec_gossip.cc', 'codec_marks.cc', 'codec_registers.cc', 'codec_replica.cc', 'codec_ring.cc',
   'codec_redis.cc', 'codec_session.cc', 'codec_transfer_purge.cc', 'codec_transfer_stream.cc', 'codec_transfer_trees.cc')
 wire_lib = static_library('coterie_wire',

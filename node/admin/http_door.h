@@ -4,12 +4,16 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "base/address.h"
 #include "base/error.h"
 #include "node/admin/host_rules.h"
 
 namespace coterie::admin {
+
+/// Returns true if the user may see this partition key. An empty key stands for the whole bucket.
+using MayRead = std::function<bool(std::string_view bucket, std::string_view partition_key)>;
 
 struct HttpRequest {
   std::string path;
@@ -26,6 +30,7 @@ struct HttpRequest {
   bool is_encrypted = false;
   std::string certificate_user;  // the user that the client's verified certificate names, if any
   std::string user;              // the user who has logged in, if any
+  MayRead may_read = [](std::string_view, std::string_view) { return true; };
 };
 
 struct HttpAnswer {

@@ -1,4 +1,5 @@
 #include "tests/unit/wire/reencode.h"
+#include "base/wire/messages_accounts.h"
 
 namespace coterie::wire {
 
@@ -62,6 +63,10 @@ Result<Bytes> change_again(Kind kind, BytesView body, const Envelope& envelope) 
       return again<NodeFacts>(body, envelope);
     case Kind::node_facts_reply:
       return again<NodeFactsReply>(body, envelope);
+    case Kind::log_in:
+      return again<LogIn>(body, envelope);
+    case Kind::log_in_reply:
+      return again<LogInReply>(body, envelope);
     case Kind::broadcast:
       return again<Broadcast>(body, envelope);
     case Kind::broadcast_reply:

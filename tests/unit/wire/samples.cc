@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "base/wire/codec.h"
+#include "base/wire/messages_accounts.h"
 
 namespace coterie::wire {
 
@@ -152,6 +153,11 @@ void add_registers(std::vector<SampleFrame>& out) {
       {"register_prepare_reply",
        encode(RegisterPrepareReply{.is_granted = true, .promised = 4, .record = "a register"},
               envelope)});
+}
+
+void add_log_ins(std::vector<SampleFrame>& out) {
+  out.push_back({"log_in", encode(LogIn{.user = "shop", .password = "a sample"}, envelope)});
+  out.push_back({"log_in_reply", encode(LogInReply{}, envelope)});
 }
 
 void add_broadcasts(std::vector<SampleFrame>& out) {
@@ -420,6 +426,7 @@ std::vector<SampleFrame> sample_frames() {
   add_ring(out);
   add_registers(out);
   add_replica(out);
+  add_log_ins(out);
   add_broadcasts(out);
   add_trees(out);
   add_purge(out);
