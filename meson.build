@@ -45,6 +45,7 @@ endif
 threads = dependency('threads')
 libuv = dependency('libuv', include_type: 'system')
 flatbuffers = dependency('flatbuffers', include_type: 'system')
+openssl = dependency('openssl', version: '>=3.0', include_type: 'system')
 xxhash = dependency('libxxhash', include_type: 'system')
 
 root = include_directories('.')
@@ -101,7 +102,7 @@ coterie_node = executable('coterie-node', 'node/main.cc', cpp_args: version_args
   dependencies: [node, admin, redis, cli11, jemalloc], install: true)
 coterie_tool = executable('coterie', 'client/tool/main.cc',
   implicit_include_directories: false, dependencies: [tool], install: true)
-cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc', 'base/env/descriptors.cc', cpp_args: version_args,
+cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc', cpp_args: version_args,
   implicit_include_directories: false, override_options: unhurried,
   dependencies: [admin_tool, command_line, cli11], install: true)
 coterie_bench = executable('coterie-bench', 'bench/main.cc',

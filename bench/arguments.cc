@@ -107,6 +107,10 @@ Result<void> interpret_mix(const Raw& raw, Settings& out) {
 
 Result<void> check_protocol(const Settings& settings) {
   if (settings.protocol == "coterie") return {};
+  if (settings.access.loaded_tls != nullptr || !settings.access.account.user.empty()) {
+    return wrong(
+        "TLS and accounts need --protocol coterie; for the Redis port, use redis-benchmark");
+  }
   if (settings.is_adding || settings.mix.read_modify_write > 0) {
     return wrong("--add and workload f need --protocol coterie");
   }
@@ -151,6 +155,7 @@ Result<void> interpret(const Raw& raw, Settings& out) {
     return wrong("--backlog is too large: each client takes at most half of " +
                  std::to_string(limits::client_calls) + " operations");
   }
+  if (auto done = tool::complete_access(out.access); !done) return done;
   return check_protocol(out);
 }
 
@@ -318,8 +323,9 @@ Asked parse_arguments(int argc, char** argv) {
   add_work_options(app, settings, raw);
   add_loop_options(app, settings, raw);
   add_output_options(app, settings, raw);
+  tool::add_access_options(app, settings.access);
   const auto* probe = add_probe(app, probes, raw_probes);
-  MoreCommands more(app);
+  MoreCommands more(app, settings.access);
   Plots plots;
   const auto* plot = add_plot(app, plots);
   tool::speak_plainly(app);

@@ -96,7 +96,8 @@ struct MoreCommands::Raw {
   double read_ratio = 0.5;
 };
 
-MoreCommands::MoreCommands(CLI::App& app) : raw_(std::make_unique<Raw>()) {
+MoreCommands::MoreCommands(CLI::App& app, tool::Access& access)
+    : raw_(std::make_unique<Raw>()), access_(access) {
   Raw& raw = *raw_;
   raw.for_compare.load.records = compared_records;
   raw.compare = app.add_subcommand("compare",
@@ -159,6 +160,7 @@ MoreCommands::MoreCommands(CLI::App& app) : raw_(std::make_unique<Raw>()) {
       ->delimiter(',')
       ->allow_extra_args(false);
   add_common(*raw.sweep, raw.for_sweep);
+  tool::add_access_options(*raw.sweep, access);
 }
 
 MoreCommands::~MoreCommands() = default;
@@ -193,6 +195,10 @@ Result<std::optional<std::variant<CompareSettings, SweepSettings>>> MoreCommands
     raw.sweeping.load.seeds.push_back(std::move(*seed));
   }
   raw.sweeping.load.mix = {.read = raw.read_ratio, .update = 1 - raw.read_ratio};
+  if (raw.sweeping.system.empty()) {
+    if (auto done = tool::complete_access(access_); !done) return std::unexpected(done.error());
+    raw.sweeping.load.access = access_;
+  }
   return raw.sweeping;
 }
 

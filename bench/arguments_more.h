@@ -16,8 +16,8 @@ namespace coterie::bench {
 /// Defines and reads the options of the commands `compare` and `sweep`.
 class MoreCommands {
  public:
-  /// Adds both commands to `app`, which must outlive this object.
-  explicit MoreCommands(CLI::App& app);
+  /// Adds both commands to `app`. Both arguments must outlive this object.
+  MoreCommands(CLI::App& app, tool::Access& access);
   MoreCommands(const MoreCommands&) = delete;
   MoreCommands& operator=(const MoreCommands&) = delete;
   ~MoreCommands();
@@ -30,6 +30,7 @@ class MoreCommands {
  private:
   struct Raw;
   std::unique_ptr<Raw> raw_;
+  tool::Access& access_;
 };
 
 }  // namespace coterie::bench

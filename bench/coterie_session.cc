@@ -22,7 +22,7 @@ class CoterieSession final : public Session {
         // for retries.
         core_({.clock = loop.clock(), .timers = loop.timers()}, target.client, target.seeds,
               Random(random_bits())),
-        transport_(loop, core_) {
+        transport_(loop, core_, {.tls = target.tls}) {
     core_.attach(transport_);
   }
   ~CoterieSession() override { core_.close(); }

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <memory>
 #include <vector>
 
 #include "base/address.h"
 #include "bench/key_space.h"
 #include "bench/session.h"
+#include "client/client_tls.h"
 #include "client/options.h"
 
 namespace coterie::bench {
@@ -14,7 +16,8 @@ struct CoterieTarget {
   client::Options client;
   client::Quorum r;
   client::Quorum w;
-  bool is_adding = false;  ///< see Settings::is_adding
+  bool is_adding = false;         ///< see Settings::is_adding
+  std::shared_ptr<Tls> tls = {};  ///< null without TLS
 };
 
 /// Makes sessions that use the SDK on the driver's thread. Each put uses the newest context that is

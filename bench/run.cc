@@ -291,12 +291,14 @@ MakeSession coterie_target(const Settings& settings, KeySpace& space) {
   const client::Options options{
       .deadline = settings.deadline,
       .in_flight = settings.in_flight > 0 ? settings.in_flight
-                                          : 2 * std::max(settings.pipeline, settings.backlog)};
+                                          : 2 * std::max(settings.pipeline, settings.backlog),
+      .account = settings.access.account};
   return coterie_sessions({.seeds = settings.seeds,
                            .client = options,
                            .r = settings.r,
                            .w = settings.w,
-                           .is_adding = settings.is_adding},
+                           .is_adding = settings.is_adding,
+                           .tls = settings.access.loaded_tls},
                           space);
 }
 

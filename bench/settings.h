@@ -11,6 +11,7 @@
 #include "bench/arrivals.h"
 #include "bench/workload.h"
 #include "client/options.h"
+#include "client/tool/access.h"
 
 namespace coterie::bench {
 
@@ -25,6 +26,7 @@ inline constexpr std::chrono::hours count_run_most{1};
 /// The settings of a run. The defaults are those of the command line.
 struct Settings {
   std::vector<Address> seeds = {{.host = "127.0.0.1", .port = 7400}};
+  tool::Access access = {};
   std::string protocol = "coterie";  // or "redis", "redis-wait" or "etcd"
   std::string bucket = "default";
   std::string key_prefix = "bench";

@@ -10,6 +10,7 @@
 #include "base/env/uv_loop.h"
 #include "base/env/uv_transport.h"
 #include "base/limits.h"
+#include "client/client_tls.h"
 #include "client/core.h"
 #include "client/many_calls.h"
 
@@ -63,10 +64,10 @@ Result<void> validate(const Options& options) {
 
 class Client::Impl {
  public:
-  Impl(const Options& options, std::vector<Address> seeds)
+  Impl(const Options& options, std::vector<Address> seeds, std::shared_ptr<Tls> tls)
       : core_({.clock = loop_.clock(), .timers = loop_.timers()}, options, std::move(seeds),
               Random(random_bits())),
-        transport_(std::in_place, loop_, core_) {
+        transport_(std::in_place, loop_, core_, UvTransport::Options{.tls = std::move(tls)}) {
     core_.attach(*transport_);
     if (options.background_thread) thread_ = std::thread([this] { loop_.run(); });
   }
@@ -183,7 +184,9 @@ Result<Client> Client::connect(const Options& options) {
   if (auto valid = validate(options); !valid) return std::unexpected(valid.error());
   auto seeds = parse_seeds(options);
   if (!seeds) return std::unexpected(seeds.error());
-  auto impl = std::make_unique<Impl>(options, std::move(*seeds));
+  auto tls = load_tls(options.tls);
+  if (!tls) return std::unexpected(tls.error());
+  auto impl = std::make_unique<Impl>(options, std::move(*seeds), std::move(*tls));
   using Known = std::shared_ptr<const Epoch>;
   auto ring = impl->wait<Known>(
       [](ClientCore& core, Callback<Known> done) { core.when_ready(std::move(done)); });

@@ -1,7 +1,7 @@
 client_lib = static_library('coterie_client',
   'client.cc', 'core.cc', 'core_tries.cc', 'election.cc', 'exchange.cc', 'links.cc', 'lock.cc',
   'lock_rules.cc', 'options.cc', 'results.cc',
-  'retry_rules.cc', 'ring.cc', 'ring_source.cc', 'standing.cc', 'window.cc',
+  'retry_rules.cc', 'ring.cc', 'ring_source.cc', 'standing.cc', 'window.cc', 'client_tls.cc',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [base, wire, env, ring, threads])
 client = declare_dependency(link_with: client_lib, include_directories: root,
@@ -14,7 +14,7 @@ libcoterie = static_library('coterie', link_whole: [client_lib, ring_lib, env_li
 public_headers_script = find_program('../packaging/public_headers')
 subdir('include/coterie')
 coterie_dep = declare_dependency(link_with: libcoterie, sources: public_headers,
-  include_directories: include_directories('include'), dependencies: [libuv, xxhash, threads])
+  include_directories: include_directories('include'), dependencies: [libuv, openssl, xxhash, threads])
 meson.override_dependency('coterie', coterie_dep)
 
 if not meson.is_subproject()

@@ -23,7 +23,7 @@ Result<Address> to_listen_on(const std::string& setting, const Address& address)
 }  // namespace
 
 Doors::Doors(const Parts& parts)
-    : parts_(parts), gossip_transport_(parts.loop, parts.lifecycle.control()) {}
+    : parts_(parts), gossip_transport_(parts.loop, parts.lifecycle.control(), {.tls = parts.tls}) {}
 
 Result<void> Doors::open(const Config::Doors& at) {
   const auto gossip_at = to_listen_on("doors.gossip", at.gossip);
@@ -35,14 +35,16 @@ Result<void> Doors::open(const Config::Doors& at) {
   auto datagrams = UvDatagrams::open(parts_.loop, *gossip_at, parts_.lifecycle.control());
   if (!datagrams) return std::unexpected(datagrams.error());
   datagrams_ = *std::move(datagrams);
-  auto gossip = UvListener::listen(parts_.loop, *gossip_at, [this](GreetedSocket socket) {
-    on_gossip_hello(std::move(socket));
-  });
+  const UvListener::Options for_nodes{.tls = parts_.tls, .is_for_nodes = true};
+  auto gossip = UvListener::listen(
+      parts_.loop, *gossip_at, [this](GreetedSocket socket) { on_gossip_hello(std::move(socket)); },
+      for_nodes);
   if (!gossip) return std::unexpected(gossip.error());
   gossip_ = *std::move(gossip);
-  auto peer = UvListener::listen(parts_.loop, *peer_at, [this](GreetedSocket socket) {
-    on_data_hello(std::move(socket), wire::Role::peer);
-  });
+  auto peer = UvListener::listen(
+      parts_.loop, *peer_at,
+      [this](GreetedSocket socket) { on_data_hello(std::move(socket), wire::Role::peer); },
+      for_nodes);
   if (!peer) return std::unexpected(peer.error());
   peer_ = *std::move(peer);
   descriptors_in_use_ = descriptor_use();
@@ -52,7 +54,7 @@ Result<void> Doors::open(const Config::Doors& at) {
   auto client = UvListener::listen(
       parts_.loop, *client_at,
       [this](GreetedSocket socket) { on_data_hello(std::move(socket), wire::Role::client); },
-      {.descriptors = static_cast<int>(for_clients)});
+      {.descriptors = static_cast<int>(for_clients), .tls = parts_.tls});
   if (!client) return std::unexpected(client.error());
   client_ = *std::move(client);
   return open_ports(static_cast<int>(for_clients));
@@ -62,12 +64,12 @@ Result<void> Doors::open_ports(int descriptors) {
   for (const Port& port : parts_.shards.ports()) {
     const auto at = to_listen_on(port.setting, port.address);
     if (!at) return std::unexpected(at.error());
-    auto listener =
-        UvListener::listen(parts_.loop, *at,
-                           [this, index = ports_.size()](GreetedSocket plain) {
-                             on_port_socket(index, std::move(plain.socket));
-                           },
-                           {.descriptors = descriptors, .foreign_refusal = port.refusal});
+    auto listener = UvListener::listen(
+        parts_.loop, *at,
+        [this, index = ports_.size()](GreetedSocket socket) {
+          on_port_socket(index, std::move(socket));
+        },
+        {.descriptors = descriptors, .foreign_refusal = port.refusal, .tls = parts_.tls});
     if (!listener) {
       return fail(listener.error().code, port.setting + ": " + listener.error().message);
     }
@@ -77,7 +79,7 @@ Result<void> Doors::open_ports(int descriptors) {
   return {};
 }
 
-void Doors::on_port_socket(std::size_t port, FileDescriptor socket) {
+void Doors::on_port_socket(std::size_t port, GreetedSocket socket) {
   if (parts_.lifecycle.is_serving()) return parts_.shards.adopt(port, std::move(socket));
   const Error why{.code = ErrorCode::unavailable,
                   .message = "the node is still starting; try again later"};

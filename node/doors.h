@@ -28,6 +28,7 @@ class Doors {
     Lifecycle& lifecycle;
     ShardThreads& shards;
     Log& log;
+    std::shared_ptr<Tls> tls;  ///< null without TLS
   };
 
   explicit Doors(const Parts& parts);
@@ -49,7 +50,7 @@ class Doors {
 
  private:
   [[nodiscard]] Result<void> open_ports(int descriptors);
-  void on_port_socket(std::size_t port, FileDescriptor socket);
+  void on_port_socket(std::size_t port, GreetedSocket socket);
   void on_gossip_hello(GreetedSocket socket);
   void on_data_hello(GreetedSocket socket, wire::Role role);
   void tell_of_descriptors();

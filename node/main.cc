@@ -14,6 +14,7 @@
 #include "node/admin/changes_admin.h"
 #include "node/config.h"
 #include "node/node.h"
+#include "node/node_tls.h"
 #include "node/redis/redis_port.h"
 #include "node/settings.h"
 #include "node/signals.h"
@@ -55,9 +56,10 @@ int complain(const coterie::Error& error) {
   return 1;
 }
 
-int run_node(Config config, const coterie::BeginAnew& anew) {
+int run_node(Config config, const std::string& config_path, const coterie::BeginAnew& anew) {
   auto log = coterie::make_log(config.log.level, config.log.file);
   if (!log) return complain(log.error());
+  coterie::warn_of_permissions(config, config_path, **log);
   report_bus_errors();
   coterie::raise_descriptor_limit();
   const coterie::SystemClock clock;
@@ -76,10 +78,12 @@ int run_node(Config config, const coterie::BeginAnew& anew) {
     (*log)->error("admin", admin.error().message);
     return 1;
   }
-  signals.serve([&node = **node, &log = **log] {
-    coterie::admin::warn_of_stop(node, log);
-    node.stop();
-  });
+  signals.serve(
+      [&node = **node, &log = **log] {
+        coterie::admin::warn_of_stop(node, log);
+        node.stop();
+      },
+      [&node = **node] { node.read_files_again(); });
   const auto outcome = (*node)->run();
   signals.end_service();
   if (outcome) return 0;
@@ -137,9 +141,13 @@ int main(int argc, char** argv) {
     complain(config.error());
     return exit_usage;
   }
+  if (auto tls = coterie::load_node_tls(*config, nullptr); !tls) {
+    complain(tls.error());
+    return exit_usage;
+  }
   if (check_only) {
     std::printf("%s: good\n", config_path.c_str());
     return 0;
   }
-  return run_node(*std::move(config), anew);
+  return run_node(*std::move(config), config_path, anew);
 }

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "node/cluster_name.h"
 #include "node/control/recovery.h"
+#include "node/node_tls.h"
 #include "node/recover_as.h"
 
 namespace coterie {
@@ -75,6 +76,8 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
              "power loss and first compares its copies of interval buckets; if you wrote the "
              "systemd unit yourself, remove ProcSubset=pid");
   }
+  auto tls = load_node_tls(config, &log);
+  if (!tls) return std::unexpected(tls.error());
   auto files = PosixFileSystem::open(config.node.data_directory);
   if (!files) {
     return fail(files.error().code, "node.data_directory: " + files.error().message +
@@ -100,7 +103,8 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
                                        .build = COTERIE_VERSION,
                                        .gossip = {},
                                        .has_data = has_data},
-                                      std::move(ports), log, *std::move(files), *std::move(lock)));
+                                      std::move(ports), log, *std::move(files), *std::move(lock),
+                                      *std::move(tls)));
   Control& control = node->lifecycle_.control();
   if (auto opened = control.open(); !opened) return std::unexpected(opened.error());
   const bool belongs = !control.hello().cluster.is_zero();
@@ -114,19 +118,21 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
 }
 
 Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
-           DirectoryLock lock)
+           DirectoryLock lock, std::shared_ptr<Tls> tls)
     : log_(log),
       files_(std::move(files)),
       lock_(std::move(lock)),
+      tls_(std::move(tls)),
       started_(loop_.clock().now()),
       worker_(loop_, "control files"),
-      shards_(options.config.node.data_directory, std::move(ports), log),
+      shards_(options.config.node.data_directory, std::move(ports), tls_, log),
       lifecycle_(lifecycle_parts(), std::move(options), Random(random_bits())),
       doors_({.loop = loop_,
               .worker = worker_,
               .lifecycle = lifecycle_,
               .shards = shards_,
-              .log = log_}) {}
+              .log = log_,
+              .tls = tls_}) {}
 
 /// The shards call Lifecycle, so they must end before it is destroyed.
 Node::~Node() {
@@ -150,6 +156,7 @@ Result<void> Node::run() {
   const Identity& identity = lifecycle_.options().identity;
   log_.info("node", "node " + to_hex(identity.node) + ", " + std::to_string(identity.shards) +
                         " shards, listens for clients on " + config().doors.client.text());
+  if (tls_ != nullptr) log_expiry_daily();
   lifecycle_.start(doors_.gossip_transport(), doors_.datagrams());
   loop_.run();
   return lifecycle_.outcome();
@@ -158,6 +165,15 @@ Result<void> Node::run() {
 void Node::stop() {
   const bool posted = loop_.mailbox().post([this] { lifecycle_.stop(); });
   if (!posted) loop_.stop();
+}
+
+void Node::read_files_again() {
+  if (tls_ != nullptr) reload_node_tls(*tls_, log_);
+}
+
+void Node::log_expiry_daily() {
+  log_next_expiry(*tls_, log_);
+  loop_.timers().start(std::chrono::days(1), [this] { log_expiry_daily(); });
 }
 
 void Node::look_at_machine() {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/env/posix_file.h"
+#include "base/env/tls_status.h"
 #include "base/env/uv_loop.h"
 #include "base/env/uv_worker.h"
 #include "base/log.h"
@@ -53,6 +54,7 @@ struct NodeStatus {
   WallTime started;
   activity::ProcessUse process;
   Traffic control_traffic;  // the TCP traffic of the control loop
+  TlsStatus tls = {};
 };
 
 /// Options for a node that starts without data under an existing node id. They are used when that
@@ -83,6 +85,8 @@ class Node {
   /// gossip and writes checkpoints. Then run() returns. This may be called from any thread, and
   /// more than once.
   void stop();
+  /// Reads the certificates again. Open connections stay. This may be called from any thread.
+  void read_files_again();
 
   /// Collects the status and calls `done` with it on the control loop within two seconds. Shards
   /// that have not answered by then are left out. It may be called from any thread. Returns false
@@ -102,17 +106,21 @@ class Node {
   bool post_to(PartitionId partition, std::move_only_function<void(Shard&)> task);
 
   [[nodiscard]] const Config& config() const { return lifecycle_.options().config; }
+  /// Returns null if the node has no certificate.
+  [[nodiscard]] const std::shared_ptr<Tls>& tls() const { return tls_; }
 
  private:
   Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
-       DirectoryLock lock);
+       DirectoryLock lock, std::shared_ptr<Tls> tls);
   [[nodiscard]] Lifecycle::Parts lifecycle_parts();
   void look_at_machine();
   void collect_status(Duration patience, std::function<void(NodeStatus)> done);
+  void log_expiry_daily();
 
   Log& log_;
   std::unique_ptr<PosixFileSystem> files_;
   DirectoryLock lock_;
+  std::shared_ptr<Tls> tls_;
   UvLoop loop_;
   Instant started_;
   WallTime started_wall_ = loop_.clock().wall_now();

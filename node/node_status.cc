@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/env/system.h"
+#include "base/env/tls.h"
 #include "base/limits.h"
 #include "node/node.h"
 
@@ -68,6 +69,7 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->started = started_wall_;
   status->process = activity::measure_process();
   status->control_traffic = thread_traffic();
+  if (tls_ != nullptr) status->tls = tls_->status();
   const auto finish = [status, done = std::move(done)](std::vector<ShardStatus> shards) {
     std::ranges::sort(shards, {}, &ShardStatus::shard);
     status->shards = std::move(shards);

@@ -124,7 +124,8 @@ Transport& ShardThread::connect(Shard& shard) {
   };
   for (const Port& port : options_.ports) shard.add(port.make_server(parts()));
   if (options_.prepare) options_.prepare(parts());
-  running_->transport = std::make_unique<UvTransport>(loop_, shard);
+  running_->transport =
+      std::make_unique<UvTransport>(loop_, shard, UvTransport::Options{.tls = options_.tls});
   return *running_->transport;
 }
 
@@ -164,7 +165,7 @@ void ShardThread::adopt(GreetedSocket socket) {
     log_.warn("shard", "a connection was closed, because the queue of the shard is full");
 }
 
-void ShardThread::adopt(std::size_t port, FileDescriptor socket) {
+void ShardThread::adopt(std::size_t port, GreetedSocket socket) {
   const bool posted = post([this, port,
                             socket = std::move(socket)](const ShardLifecycle& life) mutable {
     if (life.shard() == nullptr) return;

@@ -23,6 +23,7 @@ class ShardThread {
     std::uint64_t map_bytes = 0;
     Ports ports = {};
     PrepareShard prepare = {};
+    std::shared_ptr<Tls> tls = {};  ///< null without TLS
   };
 
   ShardThread(Options options, Mesh& mesh, Log& log, ShardLoops::OnOpened opened);
@@ -37,7 +38,7 @@ class ShardThread {
   /// read already.
   void adopt(GreetedSocket socket);
   /// Gives the shard a new connection to the port with this index.
-  void adopt(std::size_t port, FileDescriptor socket);
+  void adopt(std::size_t port, GreetedSocket socket);
   /// Refuses new requests, closes the store and ends the thread. Does not wait for the end.
   void stop();
   /// Ends the thread without closing the store, as a crash would. Does not wait for the end.

@@ -14,7 +14,8 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
                                         std::to_string(threads_.size()),
                            .map_bytes = map_bytes,
                            .ports = ports_,
-                           .prepare = prepare_},
+                           .prepare = prepare_,
+                           .tls = tls_},
       mesh, log_, std::move(opened)));
 }
 

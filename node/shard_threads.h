@@ -17,8 +17,11 @@ inline constexpr std::string_view shard_prefix = "shard-";
 /// The threads of a node's shards.
 class ShardThreads final : public ShardLoops {
  public:
-  ShardThreads(std::string data_directory, Ports ports, Log& log)
-      : data_directory_(std::move(data_directory)), ports_(std::move(ports)), log_(log) {}
+  ShardThreads(std::string data_directory, Ports ports, std::shared_ptr<Tls> tls, Log& log)
+      : data_directory_(std::move(data_directory)),
+        ports_(std::move(ports)),
+        tls_(std::move(tls)),
+        log_(log) {}
 
   void start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) override;
   [[nodiscard]] bool post(ShardIndex shard,
@@ -32,7 +35,7 @@ class ShardThreads final : public ShardLoops {
   }
   /// Gives a connection, accepted at ports()[port], to the next shard in turn. The shards must be
   /// serving.
-  void adopt(std::size_t port, FileDescriptor socket) {
+  void adopt(std::size_t port, GreetedSocket socket) {
     threads_[adopted_++ % threads_.size()]->adopt(port, std::move(socket));
   }
   [[nodiscard]] const Ports& ports() const { return ports_; }
@@ -44,6 +47,7 @@ class ShardThreads final : public ShardLoops {
   std::string data_directory_;
   Ports ports_;
   PrepareShard prepare_;
+  std::shared_ptr<Tls> tls_;
   Log& log_;
   std::size_t adopted_ = 0;
   std::vector<std::unique_ptr<ShardThread>> threads_;

@@ -28,24 +28,34 @@ Signals::~Signals() {
   thread_.join();
 }
 
-void Signals::serve(std::function<void()> stop) {
+void Signals::serve(std::function<void()> stop, std::function<void()> reload) {
   const std::scoped_lock lock(mutex_);
   stop_ = std::move(stop);
+  reload_ = std::move(reload);
   has_served_ = true;
+  if (has_hung_up_ && reload_) reload_();
 }
 
 void Signals::end_service() {
   const std::scoped_lock lock(mutex_);
   stop_ = nullptr;
+  reload_ = nullptr;
 }
 
 void Signals::wait() {
   int signal = 0;
   while (sigwait(&signals_, &signal) == 0 && !is_ending_) {
-    if (signal == SIGHUP) reopen_log_();
+    if (signal == SIGHUP) on_hang_up();
     if (signal == SIGINT) on_interrupt();
     if (signal == SIGINT || signal == SIGTERM) on_stop(signal);
   }
+}
+
+void Signals::on_hang_up() {
+  reopen_log_();
+  const std::scoped_lock lock(mutex_);
+  has_hung_up_ = true;
+  if (reload_) reload_();
 }
 
 /// Ends the process when Ctrl-C is pressed a second time. One press may arrive as two signals, from

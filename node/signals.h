@@ -16,11 +16,11 @@ namespace coterie {
 /// that are created later do not receive these signals.
 /// - SIGTERM and SIGINT stop the node. Another SIGINT at least a second after the first ends the
 ///   process at once.
-/// - SIGHUP opens the log file again.
+/// - SIGHUP opens the log file again, and makes the node read its certificates again.
 /// - SIGUSR1 and SIGUSR2 do nothing.
 class Signals {
  public:
-  /// Starts the thread, which calls `reopen_log` and the function that is given to serve().
+  /// Starts the thread, which calls `reopen_log` and the functions that are given to serve().
   Signals(const Clock& clock, Log& log, std::function<void()> reopen_log);
   Signals(const Signals&) = delete;
   Signals& operator=(const Signals&) = delete;
@@ -28,12 +28,14 @@ class Signals {
 
   /// Calls `stop` when a signal asks the process to stop. Before serve() there is nothing to
   /// finish, so such a signal ends the process at once.
-  void serve(std::function<void()> stop);
-  /// After this, the function that was given to serve() is not called any more.
+  /// Calls `reload` at each SIGHUP, and at once if one has come before.
+  void serve(std::function<void()> stop, std::function<void()> reload = {});
+  /// After this, the functions that were given to serve() are not called any more.
   void end_service();
 
  private:
   void wait();
+  void on_hang_up();
   void on_interrupt();
   void on_stop(int signal);
 
@@ -45,6 +47,8 @@ class Signals {
   std::optional<Instant> interrupted_;  // when the first SIGINT came
   std::mutex mutex_;
   std::function<void()> stop_;
+  std::function<void()> reload_;
+  bool has_hung_up_ = false;
   bool has_served_ = false;
   std::thread thread_;
 };

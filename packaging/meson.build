@@ -5,7 +5,7 @@ meson.add_install_script(public_headers_script, meson.project_source_root(), inc
 # The old way to include, "client/client.h", works where no other directory has a file of that name.
 import('pkgconfig').generate(
   name: 'coterie', description: 'Client of Coterie, a Dynamo-style storage cluster',
-  libraries: ['-L${libdir}', '-lcoterie', '-pthread'], requires: ['libuv', 'libxxhash'],
+  libraries: ['-L${libdir}', '-lcoterie', '-pthread'], requires: ['libuv', 'libxxhash', 'openssl'],
   extra_cflags: '-idirafter${includedir}/coterie')
 up_to_prefix = '../..'
 foreach part : get_option('libdir').split('/')

@@ -31,6 +31,7 @@ class FrameReader {
   /// Frames longer than `frame_bytes_most`, header included, are refused as soon as their header is
   /// there.
   explicit FrameReader(std::size_t frame_bytes_most) : frame_bytes_most_(frame_bytes_most) {}
+  void set_limit(std::size_t frame_bytes_most) { frame_bytes_most_ = frame_bytes_most; }
 
   /// Returns the memory for the next read, which is never empty. `scratch` must be 8-byte aligned
   /// and longer than a header. Nobody else may change it until settle().

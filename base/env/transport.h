@@ -65,6 +65,8 @@ class Transport {
   virtual void pause_reading(ConnectionId connection, bool paused) = 0;
   /// Describes the other side of an accepted connection, from on_open() on.
   [[nodiscard]] virtual Remote remote(ConnectionId /*connection*/) const { return {}; }
+  /// From now on, a received frame of more than `bytes` ends the connection.
+  virtual void limit_frames(ConnectionId /*connection*/, std::size_t /*bytes*/) {}
 };
 
 }  // namespace coterie

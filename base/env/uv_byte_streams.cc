@@ -78,6 +78,10 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
     if (is_open()) std::exchange(stream_, nullptr)->close();
   }
 
+  void hand_out(BytesView bytes) {
+    if (is_open() && !is_closing_ && !bytes.empty()) handler_.on_bytes(id_, bytes);
+  }
+
   void on_connected(int /*status*/) override {}
   std::span<char> read_space() override { return owner_.read_space_; }
 
@@ -108,6 +112,7 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
     queue_bytes_ = 0;
     if (!is_closing_ || writing_bytes_ > 0) return;
     if (has_input_ended_) return abort();
+    stream_->end_tls();
     ::shutdown(descriptor_, SHUT_WR);
   }
 
@@ -131,14 +136,20 @@ UvByteStreams::~UvByteStreams() {
   for (const auto& [id, socket] : sockets_) socket->release();
 }
 
-void UvByteStreams::adopt(FileDescriptor socket, ByteStreamHandler& handler) {
-  const StreamEnds ends{.theirs = end_of(socket.get(), ::getpeername),
-                        .ours = end_of(socket.get(), ::getsockname)};
+void UvByteStreams::adopt(GreetedSocket socket, ByteStreamHandler& handler) {
+  const Remote remote = socket.tls == nullptr ? Remote{} : socket.tls->remote({});
+  const StreamEnds ends{.theirs = remote_address(socket.socket.get()),
+                        .ours = end_of(socket.socket.get(), ::getsockname),
+                        .is_encrypted = remote.is_encrypted,
+                        .certificate_user = remote.certificate_user};
   const ConnectionId id{++last_id_};
   const auto made = std::make_shared<Socket>(*this, id, handler);
-  if (!made->open(uv::Stream::make(loop_.raw(), made), std::move(socket))) return made->release();
+  uv::Stream* stream = uv::Stream::make(loop_.raw(), made);
+  stream->use_tls(std::move(socket.tls));
+  if (!made->open(stream, std::move(socket.socket))) return made->release();
   sockets_.emplace(id, made);
   handler.on_open(id, ends);
+  made->hand_out(socket.leftover);
 }
 
 UvByteStreams::Socket* UvByteStreams::find(ConnectionId connection) const {
@@ -167,8 +178,19 @@ void UvByteStreams::abort(ConnectionId connection) {
   if (auto* socket = find(connection)) socket->abort();
 }
 
+Address remote_address(int socket) {
+  return end_of(socket, ::getpeername);
+}
+
+void close_with(GreetedSocket socket, BytesView last_words) {
+  if (socket.tls == nullptr) return close_with(std::move(socket.socket), last_words);
+  socket.tls->encrypt(last_words);
+  socket.tls->end_output();
+  close_with(std::move(socket.socket), socket.tls->take_output());
+}
+
 void close_with(FileDescriptor socket, BytesView last_words) {
-  // Nothing was written to this socket, so its buffer has room for a short text. If the text
+  // Little was written to this socket, so its buffer has room for a short text. If the text
   // cannot be sent all the same, the other side only sees that the connection is closed.
   static_cast<void>(
       ::send(socket.get(), last_words.data(), last_words.size(), MSG_DONTWAIT | MSG_NOSIGNAL));

@@ -7,6 +7,7 @@
 
 #include "base/env/byte_streams.h"
 #include "base/env/file_descriptor.h"
+#include "base/env/uv_listener.h"
 #include "base/env/uv_loop.h"
 
 namespace coterie {
@@ -21,7 +22,8 @@ class UvByteStreams final : public ByteStreams {
   ~UvByteStreams() override;
 
   /// Serves an accepted socket. Calls on_open() within this call, unless the socket is broken.
-  void adopt(FileDescriptor socket, ByteStreamHandler& handler);
+  /// The bytes that the listener has read follow, also within this call.
+  void adopt(GreetedSocket socket, ByteStreamHandler& handler);
   [[nodiscard]] std::size_t connections() const { return sockets_.size(); }
 
   void send(ConnectionId connection, Bytes bytes) override;
@@ -43,5 +45,9 @@ class UvByteStreams final : public ByteStreams {
 
 /// Sends a short text if the socket takes it at once, and closes the socket.
 void close_with(FileDescriptor socket, BytesView last_words);
+/// Does the same for a socket from a listener. The text is encrypted if the socket uses TLS.
+void close_with(GreetedSocket socket, BytesView last_words);
+/// Returns the address of the other end of a socket, or an empty one if the connection has ended.
+[[nodiscard]] Address remote_address(int socket);
 
 }  // namespace coterie

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/env/tls.h"
 #include "base/env/uv_address.h"
 #include "base/spare_buffers.h"
 #include "base/wire/codec.h"
@@ -22,7 +23,8 @@ constexpr std::size_t shared_bytes_most = std::size_t{16} << 10;
 
 void Connection::dial(const Address& to, const wire::Hello& ours) {
   was_dialled_ = true;
-  name_ = dialled_ = to.text();
+  other_ = to;
+  name_ = to.text();
   hello_ = wire::encode(ours);
   limit(transport_.options_.connect_timeout, "it did not accept the connection in time");
   if (to_socket_address(to)) {
@@ -46,8 +48,8 @@ void Connection::connect_next(const Error& last) {
   while (!untried_.empty()) {
     const Address address = untried_.back();
     untried_.pop_back();
-    const bool was_name = address.text() != dialled_;
-    name_ = was_name ? dialled_ + " (" + address.host + ")" : dialled_;
+    const bool was_name = address != other_;
+    name_ = other_.text() + (was_name ? " (" + address.host + ")" : "");
     if (stream_ != nullptr) stream_->close();
     stream_ = Stream::make(transport_.loop_.raw(), shared_from_this());
     const auto where = to_socket_address(address);
@@ -78,6 +80,7 @@ void Connection::on_connected(int status) {
   state_ = State::greeting;
   limit(transport_.options_.hello_timeout,
         "it accepted the connection, but did not answer in time");
+  if (const auto& tls = transport_.options_.tls) stream_->use_tls(tls->dial(other_));
   greet();
   static_cast<void>(stream_->start_reading());
 }
@@ -97,7 +100,8 @@ void Connection::greet() {
 }
 
 Result<void> Connection::adopt(GreetedSocket socket, const wire::Hello& ours) {
-  name_ = socket.from.text();
+  other_ = socket.from;
+  name_ = other_.text();
   theirs_ = std::move(socket.theirs);
   hello_ = wire::encode(ours);
   stream_ = Stream::make(transport_.loop_.raw(), shared_from_this());
@@ -107,6 +111,7 @@ Result<void> Connection::adopt(GreetedSocket socket, const wire::Hello& ours) {
     return std::unexpected(
         error(ErrorCode::io, status, "cannot take over the connection from " + name_));
   }
+  stream_->use_tls(std::move(socket.tls));
   if (!socket.leftover.empty()) reader_.feed(socket.leftover);
   state_ = State::greeting;
   greet();
@@ -117,6 +122,11 @@ Result<void> Connection::adopt(GreetedSocket socket, const wire::Hello& ours) {
     if (state_ == State::open && !is_paused_) static_cast<void>(stream_->start_reading());
   });
   return {};
+}
+
+Remote Connection::remote() const {
+  const TlsSession* tls = stream_ == nullptr ? nullptr : stream_->tls();
+  return tls == nullptr ? Remote{.from = other_} : tls->remote(other_);
 }
 
 void Connection::opened(const wire::Hello& theirs) {
@@ -130,6 +140,10 @@ void Connection::opened(const wire::Hello& theirs) {
 
 void Connection::on_read(std::ptrdiff_t size) {
   if (size < 0) {
+    if (const TlsSession* tls = stream_->tls(); tls != nullptr && !tls->failure().empty()) {
+      return fail({.code = ErrorCode::closed,
+                   .message = "TLS with " + name_ + " failed: " + tls->failure()});
+    }
     const bool is_cut = !reader_.pending().empty();
     fail(error(ErrorCode::closed, static_cast<int>(size),
                "lost the connection to " + name_ + (is_cut ? " in the middle of a message" : "")));

@@ -80,6 +80,8 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
   void pause(bool paused);
   void close();
   [[nodiscard]] std::size_t queued_bytes() const { return waiting_bytes_ + leaving_bytes_; }
+  [[nodiscard]] Remote remote() const;
+  void limit_frames(std::size_t bytes) { reader_.set_limit(bytes); }
 
   void on_connected(int status) override;
   std::span<char> read_space() override { return reader_.space(transport_.scratch()); }
@@ -130,8 +132,8 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
   Bytes hello_;                    // this side's encoded hello, until it is sent
   std::vector<Address> untried_;   // addresses that dial() has not tried; the last one is next
   OwnedHello theirs_;              // the other side's hello on an adopted socket
-  std::string dialled_;            // the address that was given to dial()
-  std::string name_;               // describes the other side in error messages
+  Address other_;     // the address that was dialled, or from which the connection came
+  std::string name_;  // describes the other side in error messages
 };
 
 }  // namespace coterie::uv

@@ -9,11 +9,14 @@
 #include <cerrno>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "base/check.h"
 #include "base/env/frame_reader.h"
+#include "base/env/tls.h"
 #include "base/env/uv_address.h"
 #include "base/env/uv_byte_streams.h"
+#include "base/env/uv_worker.h"
 #include "base/wire/codec.h"
 
 namespace coterie {
@@ -23,10 +26,13 @@ void refuse(GreetedSocket socket, const Error& why) {
       wire::ErrorReply{
           .code = why.code, .retry_after_ms = why.retry_after_ms, .message = why.message},
       wire::Envelope{});
-  close_with(std::move(socket.socket), frame);
+  close_with(std::move(socket), frame);
 }
 
 namespace {
+
+/// A listener accepts at most this many connections before the loop does its other work.
+constexpr int accepts_a_turn = 64;
 
 int accept_one(int socket) {
   return ::accept4(socket, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -61,6 +67,7 @@ class UvListener::Impl {
   Impl(UvLoop& loop, OnHello on_hello, const Options& options)
       : loop_(loop), on_hello_(std::move(on_hello)), options_(options) {
     if (options_.accept == nullptr) options_.accept = accept_one;
+    if (options_.tls != nullptr) handshakes_.emplace(loop, "handshakes");
   }
 
   ~Impl() {
@@ -107,12 +114,20 @@ class UvListener::Impl {
   ListenerCounters counters_;
 
  private:
+  /// While the thread for handshakes works on this object, the loop must not use it.
+  struct Handshake {
+    std::shared_ptr<TlsSession> session;
+    Bytes bytes{};  // the received bytes; the thread replaces them by the decrypted data
+  };
+
   struct Guest {
     uv_tcp_t tcp{};
     Impl* owner = nullptr;
     std::uint64_t number = 0;
     TimerId timer;
     FrameReader reader;
+    bool has_spoken = false;
+    std::shared_ptr<Handshake> handshake = {};  // null for a plain connection
   };
 
   void attend() {
@@ -121,7 +136,7 @@ class UvListener::Impl {
   }
 
   void let_in_all() {
-    while (true) {
+    for (int i = 0; i < accepts_a_turn; ++i) {
       FileDescriptor socket(options_.accept(door_.get()));
       const int why = socket.is_open() ? 0 : errno;
       if (why == 0) {
@@ -152,7 +167,7 @@ class UvListener::Impl {
       drop(half_open_.begin()->second);
       socket = lowest(socket);
     }
-    if (options_.foreign_refusal) {
+    if (options_.foreign_refusal && options_.tls == nullptr) {
       ++counters_.accepted;
       GreetedSocket plain;
       plain.socket = std::move(socket);
@@ -165,18 +180,25 @@ class UvListener::Impl {
     guest->tcp.data = guest;
     uv_tcp_init(loop_.raw(), &guest->tcp);
     half_open_.emplace(guest->number, guest);
-    guest->timer = loop_.timers().start(options_.hello_timeout, [this, guest] {
-      ++counters_.silent;
-      drop(guest);
-    });
+    guest->timer = loop_.timers().start(options_.hello_timeout,
+                                        [this, guest] { give_up(guest, counters_.silent); });
     if (uv_tcp_open(&guest->tcp, socket.get()) != 0) return drop(guest);
     (void)socket.release();
     if (uv_read_start(uv::stream(&guest->tcp), &on_space, &on_read) != 0) return drop(guest);
     ++counters_.accepted;
     if (half_open_.size() > options_.half_open) {
-      ++counters_.crowded_out;
-      drop(half_open_.begin()->second);
+      give_up(half_open_.begin()->second, counters_.crowded_out);
     }
+  }
+
+  /// Stops waiting for a connection. In a protocol without a hello, a plain client may be silent
+  /// for long. So such a connection is served if plain ones are allowed.
+  void give_up(Guest* guest, std::uint64_t& counter) {
+    if (options_.foreign_refusal && !guest->has_spoken && options_.tls->takes_plain()) {
+      return receive(guest, {});
+    }
+    ++counter;
+    drop(guest);
   }
 
   void turn_away(FileDescriptor socket) {
@@ -186,17 +208,19 @@ class UvListener::Impl {
                         "this node cannot accept more connections, because its limit of file "
                         "descriptors is reached; try again later, or use another node",
                     .retry_after_ms = 1000};
-    if (options_.foreign_refusal) {
-      return close_with(std::move(socket), options_.foreign_refusal(why));
-    }
     GreetedSocket guest;
     guest.socket = std::move(socket);
-    refuse(std::move(guest), why);
+    send_refusal(std::move(guest), why);
+  }
+
+  void send_refusal(GreetedSocket socket, const Error& why) const {
+    if (!options_.foreign_refusal) return refuse(std::move(socket), why);
+    close_with(std::move(socket), options_.foreign_refusal(why));
   }
 
   static void on_space(uv_handle_t* handle, std::size_t, uv_buf_t* buffer) {
     auto* guest = static_cast<Guest*>(handle->data);
-    const auto space = guest->reader.space(guest->owner->scratch_);
+    auto& space = guest->owner->scratch_;
     *buffer = uv_buf_init(space.data(), static_cast<unsigned>(space.size()));
   }
 
@@ -208,11 +232,59 @@ class UvListener::Impl {
       guest->owner->drop(guest);
       return;
     }
-    guest->reader.filled(static_cast<std::size_t>(size));
-    guest->owner->hear(guest);
+    guest->owner->receive(guest, {guest->owner->scratch_.data(), static_cast<std::size_t>(size)});
   }
 
-  void hear(Guest* guest) {
+  void receive(Guest* guest, BytesView bytes) {
+    if (!std::exchange(guest->has_spoken, true) && options_.tls != nullptr) {
+      const Address from = remote_address(descriptor_of(guest));
+      if (!bytes.empty() && begins_tls(bytes.front())) {
+        guest->handshake =
+            std::make_shared<Handshake>(options_.tls->accept(from, options_.is_for_nodes));
+      } else if (auto admitted = options_.tls->admit_plain(from, options_.is_for_nodes);
+                 !admitted) {
+        return send_refusal(release(guest, {}), admitted.error());
+      }
+    }
+    if (guest->handshake == nullptr) return hear(guest, bytes);
+    uv_read_stop(uv::stream(&guest->tcp));
+    guest->handshake->bytes = bytes;
+    // The pointer is weak, so that the thread does no work for a connection that was dropped.
+    handshakes_->submit(
+        [weak = std::weak_ptr(guest->handshake)] {
+          if (const auto step = weak.lock()) step->bytes = step->session->decrypt(step->bytes);
+        },
+        [this, number = guest->number] {
+          const auto found = half_open_.find(number);
+          if (found != half_open_.end()) on_decrypted(found->second);
+        });
+  }
+
+  void on_decrypted(Guest* guest) {
+    const auto step = guest->handshake;
+    TlsSession& session = *step->session;
+    if (session.has_input_ended() && step->bytes.empty()) {
+      ++counters_.gone;
+      return close_with(release(guest, {}), {});
+    }
+    // The buffer of a new socket has room for a whole handshake.
+    const Bytes answer = session.take_output();
+    const auto sent =
+        ::send(descriptor_of(guest), answer.data(), answer.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (sent != std::ssize(answer) ||
+        uv_read_start(uv::stream(&guest->tcp), &on_space, &on_read) != 0) {
+      ++counters_.gone;
+      return drop(guest);
+    }
+    if (session.is_established()) hear(guest, step->bytes);
+  }
+
+  void hear(Guest* guest, BytesView bytes) {
+    if (options_.foreign_refusal) {
+      if (auto ready = release(guest, bytes); ready.socket.is_open()) on_hello_(std::move(ready));
+      return;
+    }
+    guest->reader.feed(bytes);
     const auto frame = guest->reader.next();
     if (frame && !frame->has_value()) {
       guest->reader.settle();
@@ -224,13 +296,10 @@ class UvListener::Impl {
       return;
     }
     const auto hello = wire::decode<wire::Hello>((*frame)->body);
-    GreetedSocket greeted{.socket = duplicate(guest),
-                          .theirs = OwnedHello(hello ? *hello : wire::Hello{}),
-                          .leftover = Bytes(guest->reader.pending()),
-                          .from = peer_of(guest)};
-    drop(guest);
+    OwnedHello theirs(hello ? *hello : wire::Hello{});
+    GreetedSocket greeted = release(guest, guest->reader.pending());
     if (!greeted.socket.is_open()) return;
-    leave_reserve(greeted.socket);
+    greeted.theirs = std::move(theirs);
     if (!hello) {
       ++counters_.malformed;
       // The hello may come from a newer program, so tell it what is wrong.
@@ -241,16 +310,22 @@ class UvListener::Impl {
     on_hello_(std::move(greeted));
   }
 
-  /// Returns a second descriptor for the socket, because libuv closes its own one with the handle.
-  static FileDescriptor duplicate(Guest* guest) {
+  /// Takes a connection off this loop. The socket gets a second descriptor, because libuv closes
+  /// its own one with the handle. If no descriptor is free, the result is not open.
+  GreetedSocket release(Guest* guest, BytesView leftover) {
     uv_read_stop(uv::stream(&guest->tcp));
-    uv_os_fd_t fd = -1;
-    if (uv_fileno(uv::handle(&guest->tcp), &fd) != 0) return {};
-    return FileDescriptor(::fcntl(fd, F_DUPFD_CLOEXEC, 0));
+    GreetedSocket out{.socket = FileDescriptor(::fcntl(descriptor_of(guest), F_DUPFD_CLOEXEC, 0)),
+                      .theirs = {},
+                      .leftover = Bytes(leftover),
+                      .from = remote_address(descriptor_of(guest)),
+                      .tls = guest->handshake == nullptr ? nullptr : guest->handshake->session};
+    drop(guest);
+    leave_reserve(out.socket);
+    return out;
   }
 
   /// Moves `socket` to a lower descriptor if its number is Options::descriptors or above. Those
-  /// numbers are reserved for files and other listeners. duplicate() returns such a number while
+  /// numbers are reserved for files and other listeners. release() gets such a number while
   /// libuv still holds the last unreserved one for the same connection.
   void leave_reserve(FileDescriptor& socket) const {
     if (socket.get() < options_.descriptors) return;
@@ -258,16 +333,15 @@ class UvListener::Impl {
     if (low.is_open() && low.get() < socket.get()) socket = std::move(low);
   }
 
-  static Address peer_of(Guest* guest) {
-    sockaddr_storage peer{};
-    int size = sizeof peer;
-    if (uv_tcp_getpeername(&guest->tcp, reinterpret_cast<sockaddr*>(&peer), &size) != 0) return {};
-    return uv::from_socket_address(uv::generic(peer));
+  static int descriptor_of(Guest* guest) {
+    uv_os_fd_t fd = -1;
+    return uv_fileno(uv::handle(&guest->tcp), &fd) == 0 ? fd : -1;
   }
 
   void drop(Guest* guest) {
     loop_.timers().cancel(guest->timer);
     half_open_.erase(guest->number);
+    guest->handshake.reset();
     uv::close_and_delete<Guest>(&guest->tcp);
   }
 
@@ -280,7 +354,8 @@ class UvListener::Impl {
   // Sockets without a hello, oldest first; deleted by close callbacks.
   std::map<std::uint64_t, Guest*> half_open_;
   std::uint64_t last_number_ = 0;
-  alignas(8) std::array<char, 8192> scratch_;
+  std::array<char, 8192> scratch_;
+  std::optional<UvWorker> handshakes_;
 };
 
 UvListener::UvListener(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

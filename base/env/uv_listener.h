@@ -16,6 +16,9 @@
 
 namespace coterie {
 
+class Tls;
+class TlsSession;
+
 /// An accepted socket whose other side has said hello. It belongs to no loop and may be passed
 /// between threads. UvTransport::adopt() gives it to the loop that serves it.
 struct GreetedSocket {
@@ -24,6 +27,7 @@ struct GreetedSocket {
   /// Bytes that were read after the hello.
   Bytes leftover;
   Address from;
+  std::shared_ptr<TlsSession> tls = {};  ///< null for a plain connection
 };
 
 /// Tells the other side why it is not served, with an error frame if that can be sent at once, and
@@ -72,8 +76,13 @@ class UvListener final {
     /// it fails.
     int (*accept)(int socket) = nullptr;
     /// Encodes the reason why a connection is refused. Set it only for a protocol without a hello:
-    /// the listener then hands sockets on at once.
+    /// the listener then hands sockets on as soon as it knows whether they use TLS.
     std::function<Bytes(const Error&)> foreign_refusal = {};
+    /// Null without TLS. Otherwise the listener has one thread for handshakes, so that they do not
+    /// delay the loop or other listeners. A handshake counts towards `hello_timeout`.
+    std::shared_ptr<Tls> tls = {};
+    /// True if TLS connections must show the certificate of a node.
+    bool is_for_nodes = false;
   };
   using OnHello = std::move_only_function<void(GreetedSocket)>;
 

@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/env/file_descriptor.h"
+#include "base/env/tls_session.h"
 
 // Only the implementations of UvTransport and UvByteStreams use this header.
 namespace coterie::uv {
@@ -44,13 +46,22 @@ class Stream {
   [[nodiscard]] int connect(const sockaddr* to);
   [[nodiscard]] int open(FileDescriptor socket);
   [[nodiscard]] int start_reading();
+  /// With TLS, the rest of one read from the socket may still follow. That can only be data that
+  /// did not fit into a read_space() of less than 64 KiB, or the end of the input.
   void stop_reading();
+
+  /// From now on the stream encrypts and decrypts with this session, unless it is null. If the
+  /// session fails, the stream reports an error, and tls() has the reason.
+  void use_tls(std::shared_ptr<TlsSession> session) { tls_ = std::move(session); }
+  [[nodiscard]] const TlsSession* tls() const { return tls_.get(); }
+  /// Sends the last message of the TLS session, if there is one and the socket takes it at once.
+  void end_tls();
 
   /// True if no write is under way.
   [[nodiscard]] bool can_write() const { return in_flight_.empty(); }
   /// Sends frames in order. Call it only if can_write() is true. If the socket accepts all bytes at
-  /// once, `frames` is unchanged. Otherwise the stream takes `frames`, sends the rest later and
-  /// then calls on_written(). Returns 0 or a negative error code of libuv. Adds the number of
+  /// once, `frames` is unchanged. Otherwise the stream may take `frames`. It sends the rest later
+  /// and then calls on_written(). Returns 0 or a negative error code of libuv. Adds the number of
   /// system calls to `calls`.
   [[nodiscard]] int write(std::vector<Bytes>& frames, std::uint64_t& calls);
   /// Bytes given to write() that have not been sent.
@@ -65,11 +76,19 @@ class Stream {
   Stream(uv_loop_t* loop, std::shared_ptr<StreamEvents> events);
   ~Stream() = default;
 
+  [[nodiscard]] int write_raw(std::vector<Bytes>& frames, std::uint64_t& calls);
+  /// Sends the output of the TLS session, unless a write is under way.
+  [[nodiscard]] int write_encrypted(std::uint64_t& calls);
+  void on_raw_written(int status);
+  void on_encrypted_read(StreamEvents& events, std::ptrdiff_t size);
+
   uv_tcp_t tcp_{};
   uv_connect_t connect_{};
   uv_write_t write_{};
   std::shared_ptr<StreamEvents> events_;
   std::vector<Bytes> in_flight_;
+  std::shared_ptr<TlsSession> tls_;
+  std::vector<Bytes> encrypted_;  // empty between writes; kept to save allocations
 };
 
 }  // namespace coterie::uv

@@ -115,6 +115,13 @@ std::size_t UvTransport::queued_bytes(ConnectionId connection) const {
 void UvTransport::pause_reading(ConnectionId connection, bool paused) {
   if (auto* found = impl_->find(connection)) found->pause(paused);
 }
+Remote UvTransport::remote(ConnectionId connection) const {
+  const auto* found = impl_->find(connection);
+  return found == nullptr ? Remote{} : found->remote();
+}
+void UvTransport::limit_frames(ConnectionId connection, std::size_t bytes) {
+  if (auto* found = impl_->find(connection)) found->limit_frames(bytes);
+}
 const TransportCounters& UvTransport::counters() const {
   return impl_->counters_;
 }

@@ -47,6 +47,8 @@ class UvTransport final : public Transport {
     std::size_t frame_bytes = limits::frame_bytes;  // the largest frame that is accepted
     // If more bytes than this wait to be sent, send() returns false.
     std::size_t queue_bytes = limits::peer_queue_bytes;
+    /// Makes the sessions for the connections that the transport dials. Null without TLS.
+    std::shared_ptr<Tls> tls = {};
   };
 
   UvTransport(UvLoop& loop, TransportHandler& handler, const Options& options);
@@ -69,6 +71,8 @@ class UvTransport final : public Transport {
   void close(ConnectionId connection) override;
   [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const override;
   void pause_reading(ConnectionId connection, bool paused) override;
+  [[nodiscard]] Remote remote(ConnectionId connection) const override;
+  void limit_frames(ConnectionId connection, std::size_t bytes) override;
 
   [[nodiscard]] const TransportCounters& counters() const;
   /// Connections that are open or being made.

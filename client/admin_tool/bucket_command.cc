@@ -37,7 +37,7 @@ void wait_for_others(const Options& options) {
   const auto until = std::chrono::steady_clock::now() + others_patience;
   const auto door = Address::parse(options.node);
   while (door) {
-    const auto asked = fetch(*door, "/v1/members");
+    const auto asked = fetch(options.access, *door, "/v1/members");
     const auto behind = asked ? nodes_behind(asked->body) : Result<std::string>();
     if (!behind || behind->empty()) return;
     if (std::chrono::steady_clock::now() >= until) {

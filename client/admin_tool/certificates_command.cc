@@ -260,7 +260,8 @@ Command certificates_command() {
   cluster-admin certificates issue one --host 10.0.0.1
                                               make the key and certificate of a node
   cluster-admin certificates issue-user backup
-                                              let a user log in without a password)"},
+                                              let a user log in without a password)",
+       .logs_in = false},
       declare_certificates, run_certificates);
 }
 

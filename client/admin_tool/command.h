@@ -52,6 +52,8 @@ struct About {
   /// True if the arguments are keys, which may contain any bytes. If false, they must be UTF-8,
   /// like all names in a cluster.
   bool takes_any_bytes = false;
+  /// False if the command does not need the options for TLS and accounts.
+  bool logs_in = true;
 };
 
 struct Command {

@@ -19,14 +19,14 @@ constexpr auto patience = std::chrono::minutes(2);
 
 /// Waits until the node's admin door no longer answers, and returns true. Returns false if the door
 /// still answers after `patience`.
-bool has_stopped(const Address& door) {
+bool has_stopped(const Options& options, const Address& door) {
   const auto until = std::chrono::steady_clock::now() + patience;
   const bool is_terminal = isatty(STDERR_FILENO) == 1;
   if (is_terminal) std::fprintf(stderr, "waiting until the node has stopped...");
   bool is_gone = false;
   while (!is_gone && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(drain_look_again);
-    is_gone = !fetch(door, "/healthz").has_value();
+    is_gone = !fetch(options.access, door, "/healthz").has_value();
   }
   if (is_terminal) std::fprintf(stderr, "\r\033[K");
   return is_gone;
@@ -60,7 +60,7 @@ int run_drain(const Options& options, const DrainOptions& own) {
   if (own.is_forced) order["force"] = true;
   const auto answer = tell_one(options, door, "/v1/drain", order.dump());
   if (!answer) return answer.error();
-  if (!has_stopped(door)) {
+  if (!has_stopped(options, door)) {
     return complain(options, exit_degraded,
                     "node " + name + " is still running after two minutes. See its log");
   }

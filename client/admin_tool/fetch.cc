@@ -3,10 +3,16 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
 #include <thread>
 
 // This is the only file in this folder that includes httplib.h.
 #include <httplib.h>
+
+#include "base/env/blocking_socket.h"
+#include "base/env/tls.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -36,6 +42,7 @@ Error failure_of(httplib::Error error, bool is_in_time) {
               .message = "no program listens there, or the host does not exist"};
     case httplib::Error::ConnectionTimeout:
       return {.code = ErrorCode::unavailable, .message = "the connection attempt got no answer"};
+    case httplib::Error::Unknown:  // the TLS handshake has not finished
     case httplib::Error::Read:
       return {.code = ErrorCode::unknown_outcome,
               .message = is_in_time
@@ -50,14 +57,48 @@ Error failure_of(httplib::Error error, bool is_in_time) {
   }
 }
 
+/// An HTTP client that makes the same TLS checks as the SDK.
+class DoorClient final : public httplib::ClientImpl {
+ public:
+  DoorClient(const tool::Access& access, const Address& door, Duration wait)
+      : ClientImpl(door.host, door.port), tls_(access.loaded_tls), door_(door), wait_(wait) {
+    set_connection_timeout(connect_patience);
+    set_tcp_nodelay(true);
+    if (!access.account.user.empty()) set_basic_auth(access.account.user, access.account.password);
+  }
+
+  /// Returns why TLS has failed for the last request, or nullopt if it has not.
+  [[nodiscard]] std::optional<Error> tls_error() const {
+    if (session_ == nullptr || session_->failure().empty()) return std::nullopt;
+    return Error{
+        .code = session_->is_established() ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
+        .message = "TLS failed: " + session_->failure()};
+  }
+
+ private:
+  bool process_socket(const Socket& connected,
+                      std::function<bool(httplib::Stream&)> exchange) override {
+    BlockingSocket channel(connected.sock, wait_);
+    if (tls_ != nullptr) {
+      session_ = tls_->dial(door_);
+      if (!channel.start_tls(session_)) return false;
+    }
+    HttpStream<httplib::Stream> stream(channel);
+    return exchange(stream);
+  }
+
+  std::shared_ptr<Tls> tls_;
+  Address door_;
+  Duration wait_;
+  std::shared_ptr<TlsSession> session_;
+};
+
 /// Sends a GET, or a POST if there is a `document`.
-Result<Fetched> fetch_within(std::chrono::seconds patience, const Address& door,
-                             const std::string& path, const std::string* document = nullptr) {
+Result<Fetched> fetch_within(const tool::Access& access, std::chrono::seconds patience,
+                             const Address& door, const std::string& path,
+                             const std::string* document = nullptr) {
   try {
-    httplib::Client http(door.host, door.port);
-    http.set_connection_timeout(connect_patience);
-    http.set_read_timeout(patience);
-    http.set_write_timeout(connect_patience);
+    DoorClient http(access, door, patience);
     const auto send = [&](const httplib::Headers& headers) {
       return document == nullptr ? http.Get(path, headers)
                                  : http.Post(path, headers, *document, "application/json");
@@ -67,9 +108,14 @@ Result<Fetched> fetch_within(std::chrono::seconds patience, const Address& door,
     // An admin door refuses host names that it does not know. This protects it against harmful web
     // pages, which can make a browser send requests to it. Here a person typed the name, so it is
     // safe to ask again as "localhost".
-    if (answer && answer->status == 403) answer = send({{"Host", "localhost"}});
+    if (answer && answer->status == 403 && !answer->body.contains("\"forbidden\"")) {
+      answer = send({{"Host", "localhost"}});
+    }
     const auto taken = wall_now() - before;
-    if (!answer) return std::unexpected(failure_of(answer.error(), taken < patience));
+    if (!answer) {
+      return std::unexpected(
+          http.tls_error().value_or(failure_of(answer.error(), taken < patience)));
+    }
     return Fetched{.status = answer->status, .body = answer->body, .at = before + taken / 2};
   } catch (const std::exception& error) {
     return fail(ErrorCode::unavailable, error.what());
@@ -93,26 +139,27 @@ std::vector<Result<Fetched>> ask_all(const std::vector<Address>& doors, const As
 
 }  // namespace
 
-Result<Fetched> fetch(const Address& door, const std::string& path) {
-  return fetch_within(answer_patience, door, path);
+Result<Fetched> fetch(const tool::Access& access, const Address& door, const std::string& path) {
+  return fetch_within(access, answer_patience, door, path);
 }
 
-std::vector<Result<Fetched>> fetch_all(const std::vector<Address>& doors, const std::string& path) {
+std::vector<Result<Fetched>> fetch_all(const tool::Access& access,
+                                       const std::vector<Address>& doors, const std::string& path) {
   return ask_all(doors, [&](const Address& door) {
-    return fetch_within(answer_patience_of_many, door, path);
+    return fetch_within(access, answer_patience_of_many, door, path);
   });
 }
 
-std::vector<Result<Fetched>> post_all(const std::vector<Address>& doors, const std::string& path,
-                                      const std::string& document) {
+std::vector<Result<Fetched>> post_all(const tool::Access& access, const std::vector<Address>& doors,
+                                      const std::string& path, const std::string& document) {
   return ask_all(doors, [&](const Address& door) {
-    return fetch_within(answer_patience, door, path, &document);
+    return fetch_within(access, answer_patience, door, path, &document);
   });
 }
 
-Result<Fetched> post_patiently(const Address& door, const std::string& path,
-                               const std::string& document) {
-  return fetch_within(decision_patience, door, path, &document);
+Result<Fetched> post_patiently(const tool::Access& access, const Address& door,
+                               const std::string& path, const std::string& document) {
+  return fetch_within(access, decision_patience, door, path, &document);
 }
 
 std::string percent_encoded(std::string_view text) {

@@ -42,6 +42,7 @@ void add_command(CLI::App& app, const Command& command, Options& options) {
                    "admin address (doors.admin) of any node, HOST:PORT; or set COTERIE_ADMIN")
       ->capture_default_str();
   added->add_flag("--json", options.json, "print JSON; docs/operations.md describes it");
+  if (about.logs_in) coterie::tool::add_access_options(*added, options.access);
   added->footer((about.examples.empty() ? "" : "Examples:" + about.examples + "\n\n") + exit_codes);
 }
 
@@ -101,6 +102,10 @@ int main(int argc, char** argv) {
                                          [](const Command& each) { return each.about.name; });
   if (!command->about.takes_any_bytes) {
     if (const auto code = refuse_odd_bytes(options, words)) return *code;
+  }
+  if (command->about.logs_in) {
+    const auto ready = coterie::tool::complete_access(options.access);
+    if (!ready) return usage_error(options, ready.error().message);
   }
   return run(*command, options);
 }

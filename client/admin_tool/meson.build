@@ -8,6 +8,6 @@ admin_tool_lib = static_library('coterie_admin_tool',
   'certificates.cc', 'certificates_command.cc', 'pem_files.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: unhurried,
-  dependencies: [base, cli11, command_line, nlohmann_json, httplib, libcrypto, threads])
+  dependencies: [base, client, cli11, command_line, nlohmann_json, httplib, libcrypto, threads])
 admin_tool = declare_dependency(link_with: admin_tool_lib, include_directories: root,
-  dependencies: [base, httplib])
+  dependencies: [base, client, httplib])

@@ -18,7 +18,7 @@ int show_status(const Options& options) {
   if (!doors) return show(options, asked->body, status_view);
   std::vector<Address> addresses;
   for (const auto& other : *doors) addresses.push_back(other.door);
-  auto answers = fetch_all(addresses, path);
+  auto answers = fetch_all(options.access, addresses, path);
   std::vector<OtherAnswer> others;
   for (std::size_t i = 0; i < doors->size(); ++i) {
     others.push_back({(*doors)[i].id, std::move(answers[i])});

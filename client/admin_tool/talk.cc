@@ -118,12 +118,15 @@ bool wants_color() {
 std::expected<Fetched, int> ask(const Options& options, const std::string& path) {
   const auto door = Address::parse(options.node);
   if (!door) return std::unexpected(usage_error(options, "--node: " + door.error().message));
-  auto fetched = fetch(*door, path);
+  auto fetched = fetch(options.access, *door, path);
   if (!fetched) return std::unexpected(unreachable(options, fetched.error().message));
   if (is_document(*fetched)) return *std::move(fetched);
   auto error = error_in(*fetched);
   if (!error) return std::unexpected(unreachable(options, no_admin_door(*fetched)));
   if (is_usage(*fetched)) return std::unexpected(complain(options, exit_usage, *error));
+  if (error->code == ErrorCode::unauthenticated || error->code == ErrorCode::forbidden) {
+    return std::unexpected(complain(options, exit_degraded, *error));
+  }
   error->message = "the node at " + options.node + " cannot answer this now: " + error->message;
   if (path != "/v1/status") {
     error->message += "\nTo see why: cluster-admin status --node " + options.node;
@@ -137,7 +140,7 @@ std::string again(const Options& options) {
 
 std::expected<std::string, int> tell_one(const Options& options, const Address& door,
                                          const std::string& path, const std::string& order) {
-  const auto answer = post_patiently(door, path, order);
+  const auto answer = post_patiently(options.access, door, path, order);
   if (!answer) {
     Error error = answer.error();
     error.message = "cannot reach the node at " + door.text() + ": " + error.message;
@@ -182,7 +185,7 @@ std::expected<Members, int> members_of(const Options& options, bool with_others)
   if (!asked) return std::unexpected(asked.error());
   const auto others = other_doors(asked->body);
   if (!others) return std::unexpected(not_understood(options, others.error().message));
-  Members out{.status = asked->body, .ids = {}, .doors = {}};
+  Members out{.status = asked->body, .ids = {}, .doors = {}, .access = options.access};
   const auto document = Json::parse(asked->body);
   bool is_member = true;
   for (const auto& node : document.at("nodes")) {
@@ -242,14 +245,15 @@ std::expected<std::string, std::string> node_named(const std::string& status,
 }
 
 std::string answers_of(const Members& members, const std::string& path) {
-  return merge_answers(named(members, fetch_all(members.doors, path)));
+  return merge_answers(named(members, fetch_all(members.access, members.doors, path)));
 }
 
 Told tell(const Options& options, const Members& members, const std::string& path,
           const std::string& order, const std::string& what) {
   Told out;
   Error wrong;
-  for (const auto& [id, answer] : named(members, post_all(members.doors, path, order))) {
+  for (const auto& [id, answer] :
+       named(members, post_all(members.access, members.doors, path, order))) {
     const auto document = answer ? Json::parse(answer->body, nullptr, false) : Json();
     if (answer && answer->status == 200 && document.is_object() && document.contains(what)) {
       const auto count = document.at(what).get<std::uint64_t>();

@@ -25,6 +25,7 @@ struct Options {
   /// initial value of `node` if that variable is not set.
   std::string usual_node = node;
   bool json = false;
+  tool::Access access = {};
 };
 
 using View = Result<Rendered> (*)(const std::string&, bool);
@@ -75,6 +76,7 @@ struct Members {
   std::string status;  // the /v1/status document of the node that --node names
   std::vector<std::string> ids;
   std::vector<Address> doors;  // the admin door of each node
+  tool::Access access = {};
 };
 [[nodiscard]] std::expected<Members, int> members_of(const Options& options,
                                                      bool with_others = false);

@@ -8,8 +8,7 @@
 #include <string>
 #include <utility>
 
-// CLI11 is slow to compile. In this tool, only this file, file_options.cc and command_line.cc
-// include it.
+// CLI11 is slow to compile, so only the files that declare options include it.
 #include <CLI/CLI.hpp>
 
 #include "base/base64.h"
@@ -76,6 +75,7 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   if (!r) return std::unexpected(r.error());
   const auto w = parse_quorum(raw.w);
   if (!w) return std::unexpected(w.error());
+  if (auto good = complete_access(out.access); !good) return good;
   out.r = *r;
   out.w = *w;
   std::string seeds;
@@ -136,6 +136,7 @@ void add_common(CLI::App& command, Arguments& out, Raw& raw, bool reads, bool wr
                        "is milliseconds")
            ->default_str("5s"),
       {.unit = 1ms, .least = 1ms, .most = 1min});
+  add_access_options(command, out.access);
   if (reads)
     command.add_option("--r", raw.r, "number of owners that must answer: 1 to 7, quorum or all");
   if (writes)
@@ -368,6 +369,13 @@ Command command_of(const Commands& all) {
 }
 
 }  // namespace
+
+client::Options client_options(const Arguments& arguments) {
+  return {.seeds = arguments.seeds,
+          .deadline = std::chrono::milliseconds(arguments.deadline_ms),
+          .tls = arguments.access.tls,
+          .account = arguments.access.account};
+}
 
 std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) {
   CLI::App app{intro, "coterie"};

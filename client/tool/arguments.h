@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "client/options.h"
+#include "client/tool/access.h"
 #include "client/tool/coordination.h"
 #include "client/tool/files/choice.h"
 #include "client/tool/progress.h"
@@ -33,6 +34,7 @@ enum class Command : std::uint8_t {
 struct Arguments {
   Command command = Command::get;
   std::vector<std::string> seeds = {"127.0.0.1:7400"};
+  Access access;
   std::string bucket = "default";
   bool json = false;
   std::int64_t deadline_ms = 5000;
@@ -62,6 +64,8 @@ struct Arguments {
   bool is_dry_run = false;
   ProgressMode progress = ProgressMode::none;
 };
+
+[[nodiscard]] client::Options client_options(const Arguments& arguments);
 
 /// Reads the command line. Returns the arguments, or the exit code if the program must end now. In
 /// the second case, the help or an error is already printed.

@@ -15,8 +15,7 @@ Exit run(const Arguments& arguments) {
   if (arguments.command == Command::lock || arguments.command == Command::elect) {
     return run_with_lock(arguments);
   }
-  auto client = client::Client::connect(
-      {.seeds = arguments.seeds, .deadline = std::chrono::milliseconds(arguments.deadline_ms)});
+  auto client = client::Client::connect(client_options(arguments));
   if (!client) return complain(arguments, client.error());
   switch (arguments.command) {
     case Command::get:

@@ -4,9 +4,9 @@ zlib = dependency('zlib', include_type: 'system')
 csv_library = cpp.find_library('csv', has_headers: 'csv.h')
 # The part of the command line that `coterie` and `cluster-admin` share.
 command_line_lib = static_library('coterie_command_line', 'command_line.cc', 'error_json.cc',
-  'time_text.cc',
+  'time_text.cc', 'access.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
-  dependencies: [cli11, json_library])
+  dependencies: [client, cli11, json_library])
 command_line = declare_dependency(link_with: command_line_lib, include_directories: root)
 tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'coordination.cc', 'file_options.cc',
   cpp_args: ['-DCOTERIE_VERSION="' + meson.project_version() + '"'],

@@ -78,8 +78,7 @@ std::string host_and_process() {
 client::LockOptions lock_options(const Arguments& arguments) {
   const auto& wanted = arguments.coordination;
   client::LockOptions options{
-      .client = {.seeds = arguments.seeds,
-                 .deadline = std::chrono::milliseconds(arguments.deadline_ms)},
+      .client = client_options(arguments),
       .bucket = arguments.bucket,
       .name = wanted.name,
       .holder = wanted.value.empty() ? host_and_process() : wanted.value,

@@ -24,7 +24,7 @@ Result<std::unique_ptr<Admin>> Admin::open(Node& node) {
   std::unique_ptr<Admin> admin(new Admin(node));
   node.report_activity_with(activity_report);
   auto door = HttpDoor::open(node.config().doors.admin, routes(admin->asker_.source()),
-                             host_rules(node.config(), machine_name()));
+                             host_rules(node.config(), machine_name()), node.tls());
   if (!door) return std::unexpected(door.error());
   admin->door_ = *std::move(door);
   return admin;

@@ -2,7 +2,9 @@
 
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <atomic>
+#include <cctype>
 #include <cerrno>
 #include <chrono>
 #include <condition_variable>
@@ -16,7 +18,11 @@
 // To keep compile times short, no other file in this folder includes httplib.
 #include <httplib.h>
 
+#include "base/env/blocking_socket.h"
+#include "base/env/tls.h"
+#include "base/env/uv_byte_streams.h"
 #include "base/limits.h"
+#include "base/tls_limits.h"
 #include "node/admin/documents.h"
 
 namespace coterie::admin {
@@ -75,17 +81,85 @@ class BoundedPool final : public httplib::TaskQueue {
 /// client that is still sending would not see the answer otherwise.
 constexpr std::size_t thrown_away_most = 16 * limits::admin_request_bytes;
 
+/// What the door knows about a connection before it reads the request.
+struct Visitor {
+  Remote remote;
+  Result<void> admitted{};
+};
+
+/// Returns the connection that this thread serves. httplib cannot pass it to the handlers.
+Visitor& current_visitor() {
+  thread_local Visitor visitor;
+  return visitor;
+}
+
+/// Serves HTTP and HTTPS on one port. It also limits the time and the bytes of a whole request,
+/// which httplib does not do.
+class BoundedServer final : public httplib::Server {
+ public:
+  explicit BoundedServer(std::shared_ptr<Tls> tls) : tls_(std::move(tls)) {}
+
+ private:
+  bool process_and_close_socket(int descriptor) override {
+    BlockingSocket socket(descriptor, limits::admin_patience);
+    socket.limit_time(limits::admin_request_time);
+    socket.limit_bytes(limits::admin_header_bytes);
+    if (svr_sock_ != INVALID_SOCKET && greet(socket)) {
+      HttpStream<httplib::Stream> stream(socket);
+      bool is_closed = false;
+      const auto after_headers = [&socket](httplib::Request&) {
+        socket.limit_bytes(2 * thrown_away_most);
+      };
+      process_request(stream, true, is_closed, after_headers);
+      socket.end_output();
+    }
+    close_with(FileDescriptor(descriptor), {});
+    return true;
+  }
+
+  /// Makes the TLS handshake if the client begins one. Returns false if no request can follow.
+  bool greet(BlockingSocket& socket) {
+    const auto first = socket.peek(limits::admin_silence);
+    if (!first) return false;
+    const Address from = remote_address(socket.descriptor());
+    current_visitor() = {.remote = {.from = from}};
+    if (!begins_tls(*first)) {
+      if (tls_ != nullptr) current_visitor().admitted = tls_->admit_plain(from, false);
+      return true;
+    }
+    if (tls_ == nullptr) return false;
+    const auto session = tls_->accept(from, false);
+    if (!socket.start_tls(session, &handshake_turn_)) return false;
+    current_visitor().remote = session->remote(from);
+    return true;
+  }
+
+  std::shared_ptr<Tls> tls_;
+  std::mutex handshake_turn_;  // lets all handshakes together use at most one core
+};
+
 HttpRequest request_of(const httplib::Request& request) {
   HttpRequest out{.path = request.path};
   for (const auto& [name, value] : request.params) out.parameters.emplace(name, value);
   out.is_post = request.method == "POST";
   if (out.is_post) out.content_type = request.get_header_value("Content-Type");
+  for (const auto& [name, value] : request.headers) {
+    std::string small = name;
+    std::ranges::transform(small, small.begin(),
+                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    out.headers.emplace(std::move(small), value);
+  }
+  const Remote& remote = current_visitor().remote;
+  out.from = remote.from;
+  out.is_encrypted = remote.is_encrypted;
+  out.certificate_user = remote.certificate_user;
   return out;
 }
 
 void set_answer(httplib::Response& response, const HttpAnswer& answer) {
   response.status = answer.status;
   response.set_content(answer.body, answer.content_type);
+  for (const auto& [name, value] : answer.headers) response.set_header(name, value);
 }
 
 void refuse(httplib::Response& response, int status, ErrorCode code, std::string words) {
@@ -129,7 +203,9 @@ httplib::Server::HandlerResponse screen(const HostRules& rules, const httplib::R
   const_cast<httplib::Request&>(request).ranges.clear();
   const auto fine =
       rules.check(request.get_header_value("Host"), request.get_header_value("Origin"));
-  if (!fine) {
+  if (const auto& admitted = current_visitor().admitted; !admitted) {
+    refuse(response, 400, admitted.error().code, admitted.error().message);
+  } else if (!fine) {
     refuse(response, 403, fine.error().code, fine.error().message);
   } else if (request.get_header_value_count("Host") > 1) {
     refuse(response, 400, ErrorCode::invalid_argument, "the request has several Host headers");
@@ -183,7 +259,9 @@ void set_socket_options(int socket) {
 }  // namespace
 
 struct HttpDoor::Server {
-  httplib::Server http;
+  explicit Server(std::shared_ptr<Tls> tls) : http(std::move(tls)) {}
+
+  BoundedServer http;
   std::atomic<bool> is_stopping = false;
   std::atomic<bool> has_ended = false;
   std::thread thread;
@@ -220,17 +298,12 @@ HttpDoor::~HttpDoor() {
 }
 
 Result<std::unique_ptr<HttpDoor>> HttpDoor::open(const Address& address, const Handler& handler,
-                                                 const HostRules& rules) {
-  auto server = std::make_unique<Server>();
+                                                 const HostRules& rules, std::shared_ptr<Tls> tls) {
+  auto server = std::make_unique<Server>(std::move(tls));
   auto& http = server->http;
   http.new_task_queue = [] { return new BoundedPool; };
   http.set_socket_options(set_socket_options);
-  http.set_keep_alive_max_count(1);
-  // If a client connects and sends nothing, its connection is closed after this time, because it
-  // occupies a thread.
-  http.set_keep_alive_timeout(std::chrono::seconds(limits::admin_silence).count());
-  http.set_read_timeout(limits::admin_patience);
-  http.set_write_timeout(limits::admin_patience);
+  http.set_tcp_nodelay(true);
   add_handlers(http, handler, rules);
   errno = 0;
   Address bound = address;

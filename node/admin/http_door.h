@@ -10,6 +10,10 @@
 #include "base/error.h"
 #include "node/admin/host_rules.h"
 
+namespace coterie {
+class Tls;
+}
+
 namespace coterie::admin {
 
 /// Returns true if the user may see this partition key. An empty key stands for the whole bucket.
@@ -52,10 +56,11 @@ class HttpDoor {
 
   /// Starts to listen at `address`. With port 0, the system chooses a free port. Requests that
   /// `rules` do not accept never reach the handler. Returns `io` if it cannot listen. The message
-  /// says what is wrong with the address and what to do.
+  /// says what is wrong with the address and what to do. With `tls`, the door serves HTTPS.
   [[nodiscard]] static Result<std::unique_ptr<HttpDoor>> open(const Address& address,
                                                               const Handler& handler,
-                                                              const HostRules& rules = HostRules());
+                                                              const HostRules& rules = HostRules(),
+                                                              std::shared_ptr<Tls> tls = {});
   HttpDoor(const HttpDoor&) = delete;
   HttpDoor& operator=(const HttpDoor&) = delete;
   /// Closes the door, after the requests in progress have been answered.

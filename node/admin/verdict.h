@@ -6,7 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "base/env/tls_status.h"
 #include "base/ids.h"
+#include "base/instant.h"
 #include "node/admin/availability.h"
 #include "node/admin/lagging.h"
 #include "node/control/silence.h"
@@ -74,6 +76,8 @@ struct Facts {
   Lagging lagging;
   // What to do about the shortage of file descriptors; empty if there are enough.
   std::string descriptor_shortage;
+  TlsStatus tls = {};
+  WallTime now = {};
 };
 
 /// How bad a problem is, beginning with the least bad.

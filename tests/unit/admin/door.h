@@ -53,12 +53,12 @@ struct AnyDoor {
     make(status);
   }
   admin_tool::Fetched get(const std::string& path) const {
-    auto fetched = admin_tool::fetch(http->address(), path);
+    auto fetched = admin_tool::fetch({}, http->address(), path);
     REQUIRE_MESSAGE(fetched, fetched.error().message);
     return *std::move(fetched);
   }
   admin_tool::Fetched post(const std::string& path, const std::string& order) const {
-    auto said = admin_tool::post_patiently(http->address(), path, order);
+    auto said = admin_tool::post_patiently({}, http->address(), path, order);
     REQUIRE_MESSAGE(said, said.error().message);
     return *std::move(said);
   }

@@ -114,7 +114,7 @@ TEST_CASE("what is wrong with a request is said in JSON") {
 TEST_CASE("an order is a JSON object that says what to do, on all shards") {
   Door door;
   const auto order = [&](const std::string& body) {
-    const auto answers = admin_tool::post_all({door.http->address()}, "/v1/handoff", body);
+    const auto answers = admin_tool::post_all({}, {door.http->address()}, "/v1/handoff", body);
     REQUIRE(answers[0]);
     return std::pair(answers[0]->status, Json::parse(answers[0]->body));
   };
@@ -218,8 +218,8 @@ TEST_CASE("names that are not UTF-8 are refused; keys may be any bytes") {
   CHECK(wrong["error"]["message"] == "the parameter \"bucket\" is not UTF-8");
   CHECK(door.json("/v1/explain?key=caf%E9", 200)["key_base64"] == "Y2Fm6Q==");
   CHECK(door.json("/caf%E9", 404)["error"]["code"] == "not_found");
-  const auto posted =
-      admin_tool::post_patiently(door.http->address(), "/v1/handoff", "{\"action\":\"caf\xE9\"}");
+  const auto posted = admin_tool::post_patiently({}, door.http->address(), "/v1/handoff",
+                                                 "{\"action\":\"caf\xE9\"}");
   REQUIRE(posted);
   CHECK(posted->status == 400);
 }
@@ -302,7 +302,7 @@ TEST_CASE("more requests than threads all get their answer; closing waits for th
   std::vector<std::future<Result<admin_tool::Fetched>>> asked;
   for (int i = 0; i < most + 4; ++i) {
     asked.push_back(std::async(std::launch::async, [address = (*door)->address()] {
-      return admin_tool::fetch(address, "/");
+      return admin_tool::fetch({}, address, "/");
     }));
   }
   for (int now = running; now < most; now = running) running.wait(now);
@@ -327,7 +327,7 @@ TEST_CASE("nobody at home: why, not a wait") {
   REQUIRE(::bind(fd, reinterpret_cast<const sockaddr*>(&bound), size) == 0);
   REQUIRE(::getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) == 0);
   const auto fetched =
-      admin_tool::fetch({.host = "127.0.0.1", .port = ntohs(bound.sin_port)}, "/healthz");
+      admin_tool::fetch({}, {.host = "127.0.0.1", .port = ntohs(bound.sin_port)}, "/healthz");
   ::close(fd);
   REQUIRE_FALSE(fetched);
   CHECK(fetched.error().code == ErrorCode::unavailable);

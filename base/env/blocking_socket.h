@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstddef>
+#include <limits>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/env/tls_session.h"
+#include "base/instant.h"
+
+namespace coterie {
+
+/// Reads and writes a connected socket, with or without TLS, on a thread that may wait. The caller
+/// owns the descriptor.
+class BlockingSocket {
+ public:
+  /// `patience` is the longest time that one read or write waits for the other side.
+  BlockingSocket(int socket, Duration patience) : socket_(socket), patience_(patience) {}
+
+  /// From now on, the other side has this time for all that it sends.
+  void limit_time(Duration time);
+  /// From now on, the other side may send this many bytes.
+  void limit_bytes(std::size_t bytes) { bytes_left_ = bytes; }
+
+  /// Waits for the first byte and leaves it unread. Returns nullopt if none comes in time.
+  [[nodiscard]] std::optional<char> peek(Duration at_most) const;
+  /// Makes the handshake, and returns true if it succeeds. All further data is encrypted. If there
+  /// is a `turn`, it is locked for the computing, but not for the waiting.
+  [[nodiscard]] bool start_tls(std::shared_ptr<TlsSession> session, std::mutex* turn = nullptr);
+
+  /// Returns the number of bytes read, 0 at the end of the input, or -1 after an error.
+  [[nodiscard]] std::ptrdiff_t read(std::span<char> into);
+  [[nodiscard]] bool write(BytesView bytes);
+  /// Ends the TLS session, if there is one.
+  void end_output();
+
+  [[nodiscard]] int descriptor() const { return socket_; }
+
+ private:
+  [[nodiscard]] bool wait_for(short events, Duration at_most) const;
+  /// Reads from the socket once, and adds the data to input_. Returns what recv() has returned.
+  [[nodiscard]] std::ptrdiff_t receive(std::mutex* turn);
+  [[nodiscard]] bool send_all(BytesView bytes) const;
+
+  int socket_;
+  Duration patience_;
+  Instant deadline_ = Instant::max();
+  std::size_t bytes_left_ = std::numeric_limits<std::size_t>::max();
+  std::shared_ptr<TlsSession> tls_;
+  Bytes input_;
+  std::size_t used_ = 0;  // the bytes of input_ that read() has returned
+};
+
+/// Lets cpp-httplib use a BlockingSocket. `Stream` is httplib::Stream. It is a parameter so that
+/// this room does not depend on that library.
+template <class Stream>
+class HttpStream final : public Stream {
+ public:
+  explicit HttpStream(BlockingSocket& socket) : socket_(socket) {}
+
+  using Stream::write;
+  [[nodiscard]] bool is_readable() const override { return true; }
+  [[nodiscard]] bool is_writable() const override { return true; }
+  std::ptrdiff_t read(char* into, std::size_t size) override { return socket_.read({into, size}); }
+  std::ptrdiff_t write(const char* bytes, std::size_t size) override {
+    return socket_.write({bytes, size}) ? static_cast<std::ptrdiff_t>(size) : -1;
+  }
+  void get_remote_ip_and_port(std::string& /*host*/, int& /*port*/) const override {}
+  void get_local_ip_and_port(std::string& /*host*/, int& /*port*/) const override {}
+  [[nodiscard]] int socket() const override { return socket_.descriptor(); }
+
+ private:
+  BlockingSocket& socket_;
+};
+
+}  // namespace coterie

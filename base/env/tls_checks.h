@@ -1,0 +1,35 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+struct x509_st;
+
+namespace coterie {
+
+/// What a certificate says about its holder. A field is empty unless the subject has it exactly
+/// once.
+struct CertificateHolder {
+  std::string cluster;  ///< O
+  std::string kind;     ///< OU: "node" or "user"
+  std::string name;     ///< CN
+};
+[[nodiscard]] CertificateHolder holder_of(const x509_st* certificate);
+
+/// What one side of a session demands of the other side's certificate.
+struct CertificateDemands {
+  std::string cluster{};  ///< empty for any cluster
+  std::string host{};     ///< the host that this side has dialled, if any
+  bool is_node = true;    ///< false if a user's certificate passes, too
+};
+
+/// Returns why a certificate is refused, or nullopt if it passes. `verdict` is the result of
+/// OpenSSL's own checks, such as X509_V_OK.
+[[nodiscard]] std::optional<std::string> certificate_fault(const CertificateHolder& holder,
+                                                           int verdict,
+                                                           const CertificateDemands& demands);
+
+/// Explains OpenSSL's last error of a session on this thread, and clears its list of errors.
+[[nodiscard]] std::string take_session_error();
+
+}  // namespace coterie

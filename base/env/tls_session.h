@@ -1,0 +1,85 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/env/tls_checks.h"
+#include "base/env/tls_context.h"
+#include "base/env/transport.h"
+
+struct ssl_st;
+
+namespace coterie {
+
+/// Returns true if a connection that begins with this byte uses TLS. No frame, HTTP request or
+/// Redis command begins with it.
+[[nodiscard]] inline bool begins_tls(char first) {
+  return first == 0x16;
+}
+
+/// The TLS state of one connection. It does no I/O: the caller passes in what the socket has
+/// received, and sends what take_output() returns. So a session can move between threads with its
+/// socket. Only one thread may use it at a time.
+class TlsSession {
+ public:
+  /// Called with an empty text when the handshake is complete, and with the reason if the session
+  /// fails.
+  using Observer = std::function<void(const std::string& failure)>;
+
+  /// This side is the TLS client if `demands` names a host, and otherwise the server.
+  TlsSession(const TlsContext& context, CertificateDemands demands, Observer observer = {});
+  TlsSession(const TlsSession&) = delete;
+  TlsSession& operator=(const TlsSession&) = delete;
+
+  /// Takes bytes from the socket, and decrypts as much as fits into `plain`. Returns the number of
+  /// decrypted bytes. If they fill `plain`, call again with empty `received` for the rest.
+  [[nodiscard]] std::size_t decrypt(BytesView received, std::span<char> plain);
+  /// Takes bytes from the socket, and returns all data that can be decrypted now.
+  [[nodiscard]] Bytes decrypt(BytesView received);
+  /// Adds data to the output. The data is held back until the other side has passed all checks.
+  void encrypt(BytesView plain);
+  /// Adds the message that this side sends no more data to the output.
+  void end_output();
+  /// Call this when the other side has closed or reset the socket.
+  void on_socket_end();
+  /// Returns the bytes that must be sent next. Each of the calls above may add some.
+  [[nodiscard]] Bytes take_output();
+  [[nodiscard]] bool has_output() const { return !output_.empty(); }
+
+  [[nodiscard]] bool is_established() const { return is_established_; }
+  /// True if the session has failed, or the other side has said that it sends no more data.
+  [[nodiscard]] bool has_input_ended() const { return has_input_ended_; }
+  /// Says why the session has failed. Empty if it has not.
+  [[nodiscard]] const std::string& failure() const { return failure_; }
+  /// Describes the other side, which has the address `from`.
+  [[nodiscard]] Remote remote(Address from) const;
+
+ private:
+  struct Callbacks;
+
+  void shake_hands();
+  /// Finds out why a call of OpenSSL has returned `result` and no data.
+  void note_stop(int result);
+  void fail_with(std::string why);
+
+  std::unique_ptr<ssl_st, void (*)(ssl_st*)> ssl_;
+  CertificateDemands demands_;
+  Observer observer_;
+  BytesView input_;   // received bytes that OpenSSL has not read yet
+  Bytes kept_input_;  // holds those bytes between two calls of decrypt()
+  Bytes output_;
+  Bytes held_back_;
+  std::string failure_;
+  std::size_t read_bytes_ = 0;
+  std::size_t bytes_under_key_ = 0;
+  bool is_established_ = false;
+  bool has_had_data_ = false;
+  bool has_input_ended_ = false;
+  bool wants_input_ = false;  // true if OpenSSL has stopped because input_ was empty
+};
+
+}  // namespace coterie

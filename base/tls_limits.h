@@ -1,0 +1,28 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+namespace coterie::limits {
+
+// The most bytes that the other side of a TLS session may send before its first data.
+inline constexpr std::size_t tls_handshake_bytes = 64U << 10;
+// The most intermediate authorities between a certificate and a trusted authority.
+inline constexpr int tls_chain_depth = 4;
+// A TLS 1.3 session changes its key after it has sent this many bytes. AES-GCM is safe only for a
+// limited amount of data under one key.
+inline constexpr std::size_t tls_bytes_a_key = 1U << 30;
+// A node remembers this many different refusals of nodes, and as many of clients.
+inline constexpr std::size_t tls_refusals = 16;
+// A refusal is remembered for this time. Meanwhile the same refusal is not logged again.
+inline constexpr std::chrono::seconds tls_refusal_memory{60};
+// The log and the status warn of a certificate that expires within this time.
+inline constexpr std::chrono::days tls_expiry_warning{30};
+// The largest file with a password or another secret.
+inline constexpr std::size_t secret_file_bytes = 64U << 10;
+// A client of the admin door has this time for its handshake and its whole request.
+inline constexpr std::chrono::seconds admin_request_time{10};
+// The most bytes in the first line and the headers of a request to the admin door.
+inline constexpr std::size_t admin_header_bytes = 128U << 10;
+
+}  // namespace coterie::limits
