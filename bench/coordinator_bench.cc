@@ -99,7 +99,7 @@ class BenchOutbox final : public Outbox {
   void leave_hint(PartitionId, BytesView, NodeId) override {}
   void seek_epoch(NodeId, EpochNumber) override {}
   Placement placement(PartitionId, bool, bool) override { return {}; }
-  std::uint32_t read_quorum(BucketId) const override { return 0; }
+  transition::Quorums quorums(BucketId) const override { return {}; }
 
   std::vector<Target> writes;
   std::vector<Target> reads;

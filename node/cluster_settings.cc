@@ -57,8 +57,10 @@ std::vector<std::string> ignored_settings(const Config& config, const Epoch& epo
   for (const auto& setting : all_settings()) {
     const std::string name = std::string(setting.section) + "." + std::string(setting.key);
     if (!config.stated.contains(name) || setting.show(config) == setting.show(held)) continue;
-    out.push_back(ignored(name, setting.show(config), setting.show(held),
-                          "it cannot be changed after the cluster was made"));
+    const char* advice = name == "cluster.replicas"
+                             ? "remove the line; only `cluster-admin replicas` changes the number"
+                             : "it cannot be changed after the cluster was made";
+    out.push_back(ignored(name, setting.show(config), setting.show(held), advice));
   }
   for (const Bucket& bucket : config.buckets) add_ignored(bucket, config, epoch, out);
   return out;

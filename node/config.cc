@@ -200,7 +200,9 @@ void check_whole(Config& config, const toml::table& file, const Surroundings& su
   if (!replicas && config.cluster.replicas > members.size()) {
     config.cluster.replicas = static_cast<std::uint32_t>(members.size());
   }
-  if (config.cluster.replicas > members.size()) {
+  // The file of a member may state the number that the cluster has grown to.
+  const bool is_born = surroundings.is_member && surroundings.is_member(config.node.data_directory);
+  if (!is_born && config.cluster.replicas > members.size()) {
     complaints.add(
         replicas ? line_of(*replicas.node()) : 0, "cluster.replicas",
         std::to_string(config.cluster.replicas) +

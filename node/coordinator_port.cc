@@ -121,9 +121,10 @@ coordinator::Placement CoordinatorPort::placement(PartitionId partition, bool is
   return parts_.placements.of({.partition = partition, .is_sloppy = is_sloppy, .is_put = is_put});
 }
 
-std::uint32_t CoordinatorPort::read_quorum(BucketId bucket) const {
+transition::Quorums CoordinatorPort::quorums(BucketId bucket) const {
   const auto* known = view_->epoch->bucket(bucket);
-  return known == nullptr ? 0 : known->r;
+  if (known == nullptr) return {};
+  return {known->r, known->w};
 }
 
 coordinator::Now CoordinatorPort::now() const {

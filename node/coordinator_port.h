@@ -59,7 +59,7 @@ class CoordinatorPort final : public coordinator::Outbox {
   void leave_hint(PartitionId partition, BytesView key, NodeId target) override;
   void seek_epoch(NodeId from, EpochNumber epoch) override;
   coordinator::Placement placement(PartitionId partition, bool is_sloppy, bool is_put) override;
-  std::uint32_t read_quorum(BucketId bucket) const override;
+  transition::Quorums quorums(BucketId bucket) const override;
 
  private:
   template <class Message>

@@ -30,7 +30,7 @@ bool CopyDoubt::exists(const Epoch& epoch) const {
   const auto is_interval = [](const Bucket& bucket) {
     return bucket.durability == Durability::interval;
   };
-  return power_loss_ != 0 && epoch.replicas() > 1 &&
+  return power_loss_ != 0 && (epoch.replicas() > 1 || epoch.is_resizing()) &&
          std::ranges::any_of(epoch.buckets(), is_interval);
 }
 

@@ -21,6 +21,7 @@ HeldCopies::HeldCopies(Store& store, DurableGate& gate, Random random, std::uint
 
 void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, ShardIndex shard,
                            std::uint16_t shards) {
+  const bool has_shrunk = epoch_ != nullptr && epoch->replicas() < epoch_->replicas();
   epoch_ = std::move(epoch);
   const bool is_start = by_partition_.empty();
   by_partition_.resize(epoch_->partitions());
@@ -33,6 +34,14 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
     for (auto& [partition, copy] : copies_) copy.set_doubt(!doubt_.has_ended(partition));
   }
   let_go(shard, shards);
+  for (auto& [partition, copy] : copies_) {
+    // A sole owner has no other copy to compare with, so it serves what it has.
+    const auto readers = epoch_->readers(partition);
+    if (copy.is_in_doubt() && readers.size() == 1 && readers.front() == self)
+      (void)doubt_.end(copy);
+    // The former owners may have kept hints for the owners that stay.
+    if (has_shrunk && on_gained_) on_gained_(partition);
+  }
   const bool has_work = !purges_.emptying().empty() || left_.next_to_erase();
   if (has_work && on_work_) on_work_();
 }
@@ -89,7 +98,8 @@ std::size_t HeldCopies::copies_without_votes() const {
 /// before the copy leaves the state `unsure`.
 Result<void> HeldCopies::pause_votes(const replica::PartitionCopy& copy) {
   const bool may_have_promised = copy.state() == replica::CopyState::unsure &&
-                                 epoch_->replicas() > 1 && has_linearizable(epoch_->buckets());
+                                 (epoch_->replicas() > 1 || epoch_->is_resizing()) &&
+                                 has_linearizable(epoch_->buckets());
   return may_have_promised ? votes_.begin(copy) : Result<void>();
 }
 

@@ -116,7 +116,8 @@ class HeldCopies {
   /// `handler` is called on this thread whenever the result of fenced() has risen.
   void set_fence_handler(CopyFences::OnDurable handler) { on_fenced_ = std::move(handler); }
   /// set_epoch() calls this handler at the end of a change that made this node an owner of the
-  /// partition. After a crash, it may be called again for the same change.
+  /// partition, or that lowered the number of copies. After a crash, it may be called again for the
+  /// same change.
   using OnGained = std::function<void(PartitionId)>;
   void set_gain_handler(OnGained handler) { on_gained_ = std::move(handler); }
   /// Describes a new owner's copy that still receives its records. This lasts from the stage `open`

@@ -178,7 +178,8 @@ void add_cluster(std::vector<Setting>& out) {
        [](const Config& c) { return list_of(c.cluster.initial_members); }});
   out.push_back(
       {"cluster", "replicas", "copies",
-       "N, the number of nodes that hold a copy of each record. Fixed when the cluster is made.",
+       "N, the number of nodes that hold a copy of each record in a new cluster. Later, "
+       "`cluster-admin replicas` changes it.",
        set_with(
            whole(1, limits::replicas_most), [](Config & c) -> auto& { return c.cluster.replicas; }),
        [](const Config& c) { return std::to_string(c.cluster.replicas); }});

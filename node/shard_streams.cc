@@ -21,7 +21,16 @@ bool StreamPerformer::ask(NodeId to, const wire::StreamBatch& message, Duration 
   return parts_.calls.ask<wire::StreamBatchReply>(to, message, patience, std::move(done));
 }
 
+bool StreamPerformer::stays(PartitionId partition) const {
+  return parts_.held.epoch().owns(parts_.self, partition);
+}
+
 std::optional<StreamPerformer::Filling> StreamPerformer::filling(PartitionId partition) const {
+  if (stays(partition)) {
+    const auto* copy = parts_.held.copy(partition);
+    if (copy == nullptr || copy->may_lack_data()) return std::nullopt;
+    return Filling{};
+  }
   const auto known = parts_.held.filling(partition);
   if (!known || parts_.held.is_emptying(partition)) return std::nullopt;
   return Filling{.began_empty = known->began_empty};
@@ -29,7 +38,10 @@ std::optional<StreamPerformer::Filling> StreamPerformer::filling(PartitionId par
 
 Result<void> StreamPerformer::adopt_purges(PartitionId partition, Generation generation,
                                            Generation purged) {
-  return parts_.held.adopt_purges(partition, generation, purged);
+  if (!stays(partition)) return parts_.held.adopt_purges(partition, generation, purged);
+  // An old owner took part in all purges. If it is behind, it was restored from an old state.
+  parts_.held.heard_of_purge(partition, purged);
+  return {};
 }
 
 Result<void> StreamPerformer::keep(PartitionId partition, Generation generation, BytesView key,
@@ -43,6 +55,8 @@ Result<void> StreamPerformer::filled(PartitionId partition) {
   const auto* copy = parts_.held.copy(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
   if (copy->state() != replica::CopyState::unsure) return {};
+  // An old owner counted its own copy as a source, so the streams alone do not make it complete.
+  if (stays(partition)) return fail(ErrorCode::unsure, "its copy must be refilled first");
   return parts_.repaired.refilled(partition);
 }
 
@@ -57,8 +71,9 @@ ShardStreams::ShardStreams(const Environment& environment,
       hints_(environment.hints),
       held_(environment.held),
       on_evidence_(environment.on_evidence),
-      copies_(environment.held, environment.copies, environment.store),
-      performer_({.held = environment.held,
+      copies_(environment.held, environment.copies, environment.store, environment.settle),
+      performer_({.self = options.self,
+                  .held = environment.held,
                   .copies = environment.copies,
                   .repaired = copies_,
                   .gate = environment.gate,

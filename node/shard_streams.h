@@ -26,6 +26,7 @@ namespace coterie {
 class StreamPerformer final : public transfer::StreamPort {
  public:
   struct Parts {
+    NodeId self;
     HeldCopies& held;
     LocalCopies& copies;
     ShardCopies& repaired;
@@ -51,6 +52,9 @@ class StreamPerformer final : public transfer::StreamPort {
   void when_durable(LogPosition position, std::move_only_function<void()> then) override;
 
  private:
+  /// Returns true if this node is an old owner. An old owner receives records only in a resize.
+  [[nodiscard]] bool stays(PartitionId partition) const;
+
   Parts parts_;
   std::shared_ptr<const RingView> view_;
 };
@@ -76,6 +80,7 @@ class ShardStreams {
     const transfer::RecordHints& hints;
     std::function<bool()> should_yield;
     OnEvidence on_evidence;
+    ShardCopies::Settle settle;
   };
 
   ShardStreams(const Environment& environment, const transfer::Streams::Options& options,

@@ -36,6 +36,10 @@ std::unexpected<Error> refuse_input(std::string why) {
   return fail(ErrorCode::invalid_argument, "placement: " + std::move(why));
 }
 
+std::uint32_t previous_replicas_of(const PlacementInput& input) {
+  return input.previous_replicas == 0 ? input.replicas : input.previous_replicas;
+}
+
 Result<void> check_input(const PlacementInput& input) {
   if (!std::has_single_bit(input.partitions) || input.partitions < limits::partitions_least ||
       input.partitions > limits::partitions_most) {
@@ -66,8 +70,11 @@ Result<void> check_input(const PlacementInput& input) {
     return refuse_input("more than " + std::to_string(limits::zones) + " zones");
   }
   if (!input.previous_owners.empty() &&
-      input.previous_owners.size() != std::size_t{input.partitions} * input.replicas) {
+      input.previous_owners.size() != std::size_t{input.partitions} * previous_replicas_of(input)) {
     return refuse_input("the previous owners belong to another number of partitions or copies");
+  }
+  if (!input.fixed.empty() && previous_replicas_of(input) != input.replicas) {
+    return refuse_input("a fixed partition cannot get another number of copies");
   }
   for (const std::uint32_t partition : input.fixed) {
     for (std::uint32_t i = 0; i < input.replicas; ++i) {
@@ -86,6 +93,7 @@ class Planner {
   explicit Planner(const PlacementInput& input)
       : partitions_(input.partitions),
         replicas_(input.replicas),
+        previous_replicas_(previous_replicas_of(input)),
         nodes_(sorted(input.nodes)),
         previous_(numbered(input.previous_owners)),
         fixed_(input.fixed),
@@ -197,7 +205,19 @@ class Planner {
   }
 
   [[nodiscard]] std::span<const std::uint16_t> before(std::uint32_t partition) const {
-    return std::span(previous_).subspan(std::size_t{partition} * replicas_, replicas_);
+    return std::span(previous_).subspan(std::size_t{partition} * previous_replicas_,
+                                        previous_replicas_);
+  }
+
+  /// Returns the previous owners, with each partition's list cut or padded to the new length.
+  [[nodiscard]] std::vector<std::uint16_t> previous_positions() const {
+    std::vector<std::uint16_t> out;
+    for (std::uint32_t partition = 0; partition < partitions_ && !previous_.empty(); ++partition) {
+      for (std::uint32_t i = 0; i < replicas_; ++i) {
+        out.push_back(i < previous_replicas_ ? before(partition)[i] : no_node);
+      }
+    }
+    return out;
   }
 
   /// Keeps previous owners as far as zones and loads allow. A node above the lower bound of its
@@ -206,7 +226,7 @@ class Planner {
   void keep_owners() {
     for (std::size_t i = 0; i < previous_.size(); ++i) {
       if (previous_[i] == no_node) continue;
-      const auto partition = static_cast<std::uint32_t>(i / replicas_);
+      const auto partition = static_cast<std::uint32_t>(i / previous_replicas_);
       if (flow_.is_fixed(partition)) continue;
       flow_.mark_had(partition, previous_[i]);
       if (flow_.may_give(partition, previous_[i])) flow_.give(partition, previous_[i]);
@@ -247,7 +267,7 @@ class Planner {
     }
     check(table.owners.size() == std::size_t{partitions_} * replicas_,
           "each partition has its owners");
-    spread_positions(table, previous_, fixed_, random_);
+    spread_positions(table, previous_positions(), fixed_, random_);
     placement.owners.reserve(table.owners.size());
     for (const std::uint16_t node : table.owners) placement.owners.push_back(nodes_[node].id);
     return placement;
@@ -255,6 +275,7 @@ class Planner {
 
   std::uint32_t partitions_;
   std::uint32_t replicas_;
+  std::uint32_t previous_replicas_;
   std::vector<PlacementNode> nodes_;
   std::vector<std::uint16_t> previous_;  // previous owners, each given by its node number
   std::vector<std::uint32_t> fixed_;

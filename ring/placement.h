@@ -20,6 +20,8 @@ struct PlacementInput {
   /// Partitions that must keep their previous owners in the same order; sorted. These owners must
   /// all be in `nodes`.
   std::vector<std::uint32_t> fixed;
+  /// The number of previous owners of each partition. 0 means the same as `replicas`.
+  std::uint32_t previous_replicas = 0;
 };
 
 struct Placement {

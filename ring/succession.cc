@@ -20,11 +20,14 @@ Result<void> check_constants(const Epoch& base, const Epoch& next) {
       next.number().number != base.number().number + 1) {
     return refuse_next("its number does not follow");
   }
-  const bool is_same_ring =
-      next.cluster() == base.cluster() && next.hash_seed() == base.hash_seed() &&
-      next.partitions() == base.partitions() && next.replicas() == base.replicas();
+  const bool is_same_ring = next.cluster() == base.cluster() &&
+                            next.hash_seed() == base.hash_seed() &&
+                            next.partitions() == base.partitions();
   if (!is_same_ring) {
-    return refuse_next("cluster, hash seed, partitions and replicas are fixed at birth");
+    return refuse_next("cluster, hash seed and partitions are fixed at birth");
+  }
+  if (next.replicas() != base.replicas() && next.replicas() != base.new_replicas()) {
+    return refuse_next("replicas change only when a resize finishes");
   }
   return {};
 }
@@ -60,7 +63,9 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
 Result<void> check_quorums(const Epoch& base, const Epoch& next) {
   const auto before = smallest_quorums(base);
   const auto after = smallest_quorums(next);
-  if (!base.changes().empty() && (after.r < before.r || after.w < before.w)) {
+  const transition::Resize resize{.from = base.replicas(), .to = next.replicas()};
+  if (!base.changes().empty() && resize.from == resize.to &&
+      (after.r < before.r || after.w < before.w)) {
     return refuse_next("no bucket's R or W may be smaller than all others' while owners change");
   }
   const Change* all = transition::change_of_all(base.contents());
@@ -68,7 +73,7 @@ Result<void> check_quorums(const Epoch& base, const Epoch& next) {
                          next.change(all->handovers.front().partition) == nullptr;
   for (const Bucket& now : next.buckets()) {
     const Bucket* bucket = base.bucket(now.id);
-    const Bucket& had = bucket == nullptr ? now : *bucket;
+    const Bucket had = bucket == nullptr ? now : transition::resized(*bucket, resize);
     if (all != nullptr && (now.r != had.r || now.w != had.w)) {
       return refuse_next("bucket " + now.name + ": R and W stay while all partitions change");
     }

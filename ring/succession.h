@@ -8,7 +8,8 @@ namespace coterie {
 /// Checks whether `next` may directly follow `base`. Voters of `base` accept no other epoch. The
 /// rules are:
 /// - It has the next number of the same lineage, and the same cluster.
-/// - Hash seed, partitions, replicas, and the ids and names of buckets never change.
+/// - Hash seed, partitions, and the ids and names of buckets never change.
+/// - Replicas change only when a resize finishes. Buckets then follow transition::resized().
 /// - Each partition is unchanged, or one stage further with the next configuration number.
 /// - Members that leave with a change are gone once it finishes.
 /// - The lowest R and W that each bucket ever had are kept. Only a finished change of all

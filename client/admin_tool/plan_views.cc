@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/fields.h"
+#include "client/admin_tool/resize_view.h"
 #include "client/admin_tool/stream_views.h"
 #include "client/admin_tool/table.h"
 
@@ -133,7 +134,7 @@ std::string summary(const Json& plan) {
   if (changing == 0) return "\nno partition changes owners, so no data moves\n";
   std::uint64_t copies = 0;
   for (const auto& node : plan.at("nodes")) copies += number(node, "gained");
-  std::string out = "\n" + with_commas(changing) + " of " +
+  std::string out = resize_lines(plan) + "\n" + with_commas(changing) + " of " +
                     counted(number(plan, "partitions"), "partition") + " change owners";
   if (const auto reordered = number(plan, "reordered"); reordered > 0) {
     out += " (" + with_commas(reordered) + " of them only the order of the owners)";
@@ -317,10 +318,11 @@ Rendered without_plan(const Json& document, const PlanLook& look) {
   const bool is_staged = !document.at("staged").empty();
   Rendered out{.is_well = !is_staged};
   if (!is_staged) {
-    out.text = "nothing is staged at " + where_of(document) + "\n" + staged_lines(document) +
-               under_way(document) +
-               "to stage a change: cluster-admin join, leave, replace, weight, zone or remove" +
-               look.again + "\n";
+    out.text =
+        "nothing is staged at " + where_of(document) + "\n" + staged_lines(document) +
+        under_way(document) +
+        "to stage a change: cluster-admin join, leave, replace, weight, zone, replicas or remove" +
+        look.again + "\n";
     return out;
   }
   const auto why = with_short_ids(document.at("why_no_plan").get<std::string>());

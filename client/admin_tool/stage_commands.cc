@@ -127,6 +127,17 @@ int run_value(const Options& options, const ValueOptions& own) {
   return stage(options, *std::move(order), {.is_committed = own.is_sure});
 }
 
+struct ReplicasOptions {
+  std::string count;
+  bool is_sure = false;
+};
+
+int run_replicas(const Options& options, const ReplicasOptions& own) {
+  Json order = stage_order(options);
+  order["replicas"] = own.count;
+  return stage(options, std::move(order), {.is_committed = own.is_sure});
+}
+
 struct RemoveOptions {
   std::string node;
   bool is_sure = false;
@@ -223,6 +234,23 @@ Command zone_command() {
         list.add_flag("--yes", own.is_sure, yes_help);
       },
       run_value);
+}
+
+Command replicas_command() {
+  return command_with<ReplicasOptions>(
+      {.name = "replicas",
+       .summary = "Stage a change: each record gets more or fewer copies",
+       .details = "The cluster serves requests meanwhile. R and W of the buckets follow the new "
+                  "number; the plan shows how. You can stage joins before it and leaves after it, "
+                  "and commit all together.",
+       .examples = R"(
+  cluster-admin replicas 3 --yes              keep three copies of each record)"},
+      [](OptionList& list, ReplicasOptions& own) {
+        list.add("N", own.count, "the new number of copies, 1 to 7; each needs a node of its own",
+                 {.is_required = true});
+        list.add_flag("--yes", own.is_sure, yes_help);
+      },
+      run_replicas);
 }
 
 Command remove_command() {

@@ -101,10 +101,13 @@ std::string cluster_lines(const Json& status) {
   std::string out = "cluster " + cluster.at("name").get<std::string>();
   if (epoch.is_null()) return out + ", no epoch yet\n";
   const auto copies = cluster.at("replicas").get<std::uint64_t>();
+  const std::string resize = cluster.contains("new_replicas")
+                                 ? " (changing to " + cluster.at("new_replicas").dump() + ")"
+                                 : "";
   out += ", epoch " + std::to_string(epoch.at("lineage").get<std::uint64_t>()) + "." +
          std::to_string(epoch.at("number").get<std::uint64_t>()) +
          (cluster.at("epoch_agreed").get<bool>() ? " (all agree)" : " (NOT all agree)") + ", " +
-         std::to_string(copies) + (copies == 1 ? " copy" : " copies") + ", quorum " +
+         std::to_string(copies) + (copies == 1 ? " copy" : " copies") + resize + ", quorum " +
          std::to_string(status.at("partitions").at("quorum").get<std::uint64_t>()) + "\n";
   const auto& partitions = status.at("partitions");
   out += "partitions: " + with_commas(partitions.at("full").get<std::uint64_t>()) + " complete, " +

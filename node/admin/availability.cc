@@ -9,6 +9,7 @@
 
 #include "base/limits.h"
 #include "ring/plan/balance.h"
+#include "ring/transition/entries.h"
 #include "ring/transition/joint_quorum.h"
 #include "ring/transition/place_quorum.h"
 
@@ -25,17 +26,18 @@ struct Need {
 
 /// The highest R and W of all buckets, or a majority of the owners if there are no buckets.
 struct Greatest {
-  std::uint32_t r = 0;
-  std::uint32_t w = 0;
+  transition::Needed r;
+  transition::Needed w;
 };
 
 Greatest greatest_of(const Epoch& epoch) {
   Greatest out;
   for (const auto& bucket : epoch.buckets()) {
-    out.r = std::max(out.r, bucket.r);
-    out.w = std::max(out.w, bucket.w);
+    const Bucket after = transition::among_new(epoch, bucket);
+    out.r = {std::max(out.r.of_old, bucket.r), std::max(out.r.of_new, after.r)};
+    out.w = {std::max(out.w.of_old, bucket.w), std::max(out.w.of_new, after.w)};
   }
-  const auto majority = epoch.replicas() / 2 + 1;
+  const transition::Needed majority{epoch.replicas() / 2 + 1, epoch.new_replicas() / 2 + 1};
   if (epoch.buckets().empty()) out = {.r = majority, .w = majority};
   return out;
 }
@@ -48,9 +50,9 @@ class Holders {
       : epoch_(epoch) {
     const auto configuration = epoch.at(partition);
     const auto groups = transition::groups_of(configuration);
-    needs_ = {{groups.old_owners, greatest.w},
-              {groups.new_owners, greatest.w},
-              {groups.readers(), greatest.r}};
+    needs_ = {{groups.old_owners, greatest.w.of_old},
+              {groups.new_owners, greatest.w.of_new},
+              {groups.readers(), greatest.r.of_readers(groups.stage)}};
     std::erase_if(needs_, [](const Need& need) { return need.owners == 0; });
     nodes_ = transition::Quorum::of_write(configuration, 1).targets();
     for (std::size_t place = 0; place < nodes_.size(); ++place) {
@@ -148,7 +150,8 @@ class Thinnest {
 Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachable,
                              const MarkedCopies& unsure) {
   const Greatest greatest = greatest_of(epoch);
-  Availability out{.partitions = epoch.partitions(), .quorum = std::max(greatest.r, greatest.w)};
+  Availability out{.partitions = epoch.partitions(),
+                   .quorum = std::max(greatest.r.of_old, greatest.w.of_old)};
   std::uint32_t nodes = epoch.replicas();
   auto zones = static_cast<std::uint32_t>(limits::zones);
   Thinnest thinnest;

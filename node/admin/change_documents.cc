@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "node/admin/verdict.h"
+#include "ring/transition/entries.h"
 
 namespace coterie::admin {
 namespace {
@@ -63,6 +64,7 @@ const char* kind_of(const plan::StagedChange& change) {
     const char* operator()(const plan::Rezone&) const { return "zone"; }
     const char* operator()(const plan::Leave&) const { return "leave"; }
     const char* operator()(const plan::Remove&) const { return "remove"; }
+    const char* operator()(const plan::Replicas&) const { return "replicas"; }
   };
   return std::visit(Kind{}, change);
 }
@@ -134,6 +136,23 @@ Json may_fail_of(const plan::Tolerance& tolerance) {
   return {{"nodes", tolerance.nodes}, {"zones", tolerance.zones}};
 }
 
+/// Describes what becomes of the number of copies and of R and W. Returns null if they stay.
+Json resize_of(const Epoch& next) {
+  if (!next.is_resizing()) return {};
+  Json buckets = Json::array();
+  for (const Bucket& bucket : next.buckets()) {
+    const Bucket after = transition::among_new(next, bucket);
+    buckets.push_back({{"name", bucket.name},
+                       {"r_before", bucket.r},
+                       {"w_before", bucket.w},
+                       {"r_after", after.r},
+                       {"w_after", after.w}});
+  }
+  return {{"replicas_before", next.replicas()},
+          {"replicas_after", next.new_replicas()},
+          {"buckets", std::move(buckets)}};
+}
+
 Json plan_of(const plan::Plan& plan, const plan::PlanReport& report) {
   return {{"hash", to_hex(plan.hash)},
           {"partitions", plan.next.partitions()},
@@ -155,6 +174,7 @@ Json plan_of(const plan::Plan& plan, const plan::PlanReport& report) {
           {"nodes", nodes_of(report)},
           {"pairs", pairs_of(report)},
           {"steps", steps_of(report)},
+          {"resize", resize_of(plan.next)},
           {"one_copy", one_copy(plan.next)},
           {"may_fail_before", may_fail_of(report.may_fail_before)},
           {"may_fail_after", may_fail_of(report.may_fail_after)},

@@ -138,12 +138,20 @@ Result<topology::Order> weigh(const Order& order, NodeId node) {
   return topology::Stage{plan::StagedChange{plan::Weigh{.node = node, .weight = **weight}}};
 }
 
+Result<topology::Order> replicas_order(const Order& order) {
+  const auto count = number_in(order, "replicas");
+  if (!count) return std::unexpected(count.error());
+  const auto clamped = static_cast<std::uint32_t>(std::min<std::uint64_t>(*count, UINT32_MAX));
+  return topology::Stage{plan::StagedChange{plan::Replicas{.count = clamped}}};
+}
+
 Result<topology::Order> staged(const NodeStatus& status, const Order& order) {
   const std::string what = field(order, "what");
   if (what == "join") return join(order);
+  if (what == "replicas") return replicas_order(order);
   constexpr std::array of_members = {"leave", "replace", "weight", "zone", "remove"};
   if (std::ranges::find(of_members, what) == of_members.end()) {
-    return wrong_order("\"what\" should be join, leave, replace, weight, zone or remove");
+    return wrong_order("\"what\" should be join, leave, replace, weight, zone, replicas or remove");
   }
   const auto node = node_in(order, "node");
   if (!node) return std::unexpected(node.error());

@@ -247,6 +247,7 @@ Json cluster_of(const NodeStatus& status) {
   out["epoch"]["hash"] = to_hex(epoch.hash());
   out["epoch_agreed"] = is_epoch_agreed(status);
   out["replicas"] = epoch.replicas();
+  if (epoch.is_resizing()) out["new_replicas"] = epoch.new_replicas();
   return out;
 }
 

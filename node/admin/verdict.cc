@@ -322,11 +322,11 @@ const char* name(Level level) {
 }
 
 std::string one_copy(const Epoch& epoch) {
-  if (epoch.replicas() > 1 || epoch.members().size() == 1) return "";
+  if (epoch.new_replicas() > 1 || epoch.members().size() == 1) return "";
   return "the cluster keeps only one copy of each record, so the data of a node is unavailable "
-         "while the node is down, and lost if its disk fails; to have more copies, make a new "
-         "cluster with cluster.replicas = 3 and move the data with `coterie export` and `coterie "
-         "import`";
+         "while the node is down, and lost if its disk fails; to have more copies, run "
+         "`cluster-admin replicas " +
+         std::to_string(std::min<std::size_t>(3, epoch.members().size())) + "`";
 }
 
 Verdict judge(const Facts& facts) {

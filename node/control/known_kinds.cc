@@ -20,6 +20,13 @@ Result<void> check_newcomer_knows(const NodeFacts& facts, const Epoch& epoch) {
 }
 
 Result<void> check_members_know(std::span<const Member> members, const FactsByAddress& answers) {
+  return check_members_know(
+      members, answers, wire::linearizable_buckets_feature,
+      "a linearizable bucket can be created only when all members know this kind");
+}
+
+Result<void> check_members_know(std::span<const Member> members, const FactsByAddress& answers,
+                                std::uint64_t feature, std::string why) {
   std::string old;
   std::string silent;
   const auto add = [](std::string& names, const std::string& name) {
@@ -32,12 +39,11 @@ Result<void> check_members_know(std::span<const Member> members, const FactsByAd
     const std::string name = to_hex(member.id) + " at " + member.address;
     if (found == answers.end()) {
       add(silent, name);
-    } else if (!wire::knows_linearizable_buckets(found->second->features)) {
+    } else if ((found->second->features & feature) == 0) {
       add(old, name + " (" + found->second->build + ")");
     }
   }
   if (old.empty() && silent.empty()) return {};
-  std::string why = "a linearizable bucket can be created only when all members know this kind";
   if (!old.empty()) why += "; install a newer version on these nodes first: " + old;
   if (!silent.empty()) {
     why += "; these nodes do not answer, so start them, or remove them if they are lost: " + silent;

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <span>
+#include <string>
 
 #include "base/error.h"
 #include "node/control/node_survey.h"
@@ -18,5 +20,10 @@ namespace coterie {
 /// error `refused` names the nodes that must be upgraded or started first.
 [[nodiscard]] Result<void> check_members_know(std::span<const Member> members,
                                               const FactsByAddress& answers);
+
+/// Checks that all members have the bit `feature`. The message of the error begins with `why`.
+[[nodiscard]] Result<void> check_members_know(std::span<const Member> members,
+                                              const FactsByAddress& answers, std::uint64_t feature,
+                                              std::string why);
 
 }  // namespace coterie

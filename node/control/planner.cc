@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/wire/feature_bits.h"
 #include "node/control/known_kinds.h"
 #include "ring/birth.h"
 #include "ring/plan/members.h"
@@ -47,6 +48,18 @@ bool has_nothing_to_do(const plan::Plan& plan, const FactsByAddress& answers) {
   return plan.staged.empty() && plan.handovers.empty() &&
          !std::ranges::all_of(plan.next.voters(),
                               [&answers](NodeId voter) { return has_answered(answers, voter); });
+}
+
+/// Refuses a resize unless all members can read its epochs. Nodes that the plan removes as dead
+/// need not.
+Result<void> check_resize(const plan::Plan& plan, const FactsByAddress& answers) {
+  if (!plan.next.is_resizing()) return {};
+  std::vector<Member> members = plan.next.contents().members;
+  std::erase_if(members, [&plan](const Member& member) {
+    return std::ranges::binary_search(plan.removed, member.id);
+  });
+  return check_members_know(members, answers, wire::resize_feature,
+                            "the number of copies can change only when all members can take part");
 }
 
 }  // namespace
@@ -134,6 +147,7 @@ Result<void> Planner::check_voters(const FactsByAddress& answers) const {
 /// Returns an error if the plan must not be committed, not even by force.
 Result<void> Planner::check(const plan::Plan& plan, const FactsByAddress& answers) const {
   if (auto fine = check_voters(answers); !fine) return fine;
+  if (auto fine = check_resize(plan, answers); !fine) return fine;
   // Both the voters during the change and the voters after it must be able to decide epochs.
   for (const auto& voters : {plan.next.contents().voters, choose_voters(plan.members)}) {
     const auto away = too_many_away(voters, answers);

@@ -16,6 +16,7 @@ namespace {
 
 constexpr const char* staged_file = "staged";
 constexpr std::uint16_t staged_format = 1;
+constexpr std::uint16_t staged_format_with_replicas = 2;
 constexpr std::size_t checksum_bytes = 8;
 
 using plan::StagedChange;
@@ -51,6 +52,7 @@ struct StagedWriter {
   }
   void operator()(const plan::Leave& leave) const { node(leave.node); }
   void operator()(const plan::Remove& remove) const { node(remove.node); }
+  void operator()(const plan::Replicas& replicas) const { writer.u32(replicas.count); }
 };
 
 struct Read {
@@ -89,6 +91,8 @@ struct Read {
         return plan::Leave{.node = node()};
       case 5:
         return plan::Remove{.node = node()};
+      case 6:
+        return plan::Replicas{.count = reader.u32()};
       default:
         return std::nullopt;
     }
@@ -118,6 +122,9 @@ struct IsDoneBy {
   }
   bool operator()(const plan::Leave& leave) const { return leaves(epoch, leave.node); }
   bool operator()(const plan::Remove& remove) const { return leaves(epoch, remove.node); }
+  bool operator()(const plan::Replicas& replicas) const {
+    return plan::target_replicas(epoch, {}) == replicas.count;
+  }
 };
 
 }  // namespace
@@ -125,7 +132,10 @@ struct IsDoneBy {
 Bytes Staging::encode(const Kept& kept) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u16(staged_format);
+  const bool has_replicas = std::ranges::any_of(kept.staged, [](const StagedChange& change) {
+    return std::holds_alternative<plan::Replicas>(change);
+  });
+  writer.u16(has_replicas ? staged_format_with_replicas : staged_format);
   writer.varint(kept.staged.size());
   for (const StagedChange& change : kept.staged) {
     writer.u8(static_cast<std::uint8_t>(change.index()));
@@ -146,7 +156,8 @@ Result<Staging::Kept> Staging::decode(BytesView bytes) {
   const BytesView body = bytes.substr(0, bytes.size() - checksum_bytes);
   ByteReader reader(body);
   if (ByteReader(bytes.substr(body.size())).u64() != hash64(body)) return corrupt();
-  if (reader.u16() != staged_format) {
+  const std::uint16_t version = reader.u16();
+  if (version != staged_format && version != staged_format_with_replicas) {
     return fail(
         ErrorCode::unsupported_version,
         "the staged changes of this node are lost, because another version wrote their file");

@@ -170,7 +170,6 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
          active.proposer.begin(
              {.configuration = active.configuration,
               .groups = active.owners.groups,
-              .replicas = active.owners.replicas,
               .floor = replica::register_floor(active.generation),
               .now = now.wall,
               .local = local ? std::move(local->record) : Bytes(),

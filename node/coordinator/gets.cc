@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/spare_buffers.h"
+#include "node/coordinator/asked_quorum.h"
 #include "node/coordinator/visible.h"
 #include "storage/versions.h"
 
@@ -83,8 +84,7 @@ void Gets::start(const Start& start, const Now& now) {
     return refuse(request_error(ErrorCode::not_owner,
                                 "this node does not own the key; fetch the ring again"));
   }
-  const Result<std::uint32_t> r = resolve(start.get.r, start.bucket.r, owners.replicas);
-  if (!r) return refuse(r.error());
+  if (asks_too_many(start.get.r, owners)) return refuse(too_many_asked(start.get.r, owners));
   if (start.deadline <= now.time) {
     return refuse(request_error(ErrorCode::expired, "the deadline passed before the read began"));
   }
@@ -101,13 +101,14 @@ void Gets::start(const Start& start, const Now& now) {
   operation.waits = {.since = now.time};
   operation.bucket = start.bucket.id;
   operation.partition = start.placement.partition;
-  operation.plan(start.placement, owners, *r, parts_.load);
-  operation.r = static_cast<std::uint8_t>(*r);
+  operation.set_r(start.get.r, start.bucket, owners);
+  operation.plan(start.placement, owners, operation.r, parts_.load);
   operation.is_sloppy = start.placement.is_sloppy;
-  operation.w = static_cast<std::uint8_t>(start.bucket.lowest_w());
+  operation.w = static_cast<std::uint8_t>(
+      owners.readers() == owners.replicas ? start.bucket.lowest_w()
+                                          : among_new({start.bucket.r, start.bucket.w}, owners).w);
   operation.resolver = start.bucket.resolver;
   operation.durability = start.bucket.durability;
-  operation.is_weak = *r < start.bucket.r;
   operation.wants_evidence = start.get.want_evidence;
   parts_.hedges.earn();
   advance(*id, operation, now);

@@ -53,7 +53,7 @@ void Gets::restart(std::uint64_t id, Operation& operation, const Now& now) {
 /// does not know a later one yet.
 bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
-    again.raise_r(parts_.outbox);
+    again.renew_r(parts_.outbox, later.owners);
     // W decides whether the result may replace a damaged record. It may have been lowered since the
     // read began. Other reads raise their R to make up for that, but a weak read does not. So
     // assume the lowest possible W.
@@ -142,7 +142,7 @@ bool Gets::may_replace_damaged(const Operation& operation) {
     const Answer& answer = operation.answers[owner];
     if (answer.read == Read::answered && answer.is_settled) ++answered;
   }
-  return answered + operation.w > operation.owners.replicas;
+  return answered + operation.w > operation.owners.readers();
 }
 
 void Gets::repair(std::uint64_t id, Operation& operation, std::uint8_t owner) {

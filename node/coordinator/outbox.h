@@ -10,6 +10,7 @@
 #include "base/wire/messages_registers.h"
 #include "node/coordinator/local_replica.h"
 #include "node/coordinator/placement.h"
+#include "ring/transition/resize.h"
 
 namespace coterie::coordinator {
 
@@ -56,8 +57,8 @@ class Outbox {
   /// Returns the partition as this node knows it now, for a request that continues after a change
   /// of owners. The result is valid until the next call.
   [[nodiscard]] virtual Placement placement(PartitionId partition, bool is_sloppy, bool is_put) = 0;
-  /// Returns the bucket's R as this node knows it now, or 0 if it does not know the bucket.
-  [[nodiscard]] virtual std::uint32_t read_quorum(BucketId bucket) const = 0;
+  /// Returns the bucket's R and W as this node knows them now. Both are 1 for an unknown bucket.
+  [[nodiscard]] virtual transition::Quorums quorums(BucketId bucket) const = 0;
 
   /// Stores a hint: `target` may lack the current record of this key. The record is sent once the
   /// target can be reached.

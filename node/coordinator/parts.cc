@@ -14,19 +14,6 @@ namespace {
 constexpr Duration deadline_look = std::chrono::milliseconds(250);
 }
 
-Result<std::uint32_t> resolve(wire::Quorum asked, std::uint32_t of_bucket, std::size_t owners) {
-  const auto all = static_cast<std::uint32_t>(owners);
-  if (asked.count == wire::Quorum::bucket_default) return of_bucket;
-  if (asked.count == wire::Quorum::quorum) return all / 2 + 1;
-  if (asked.count == wire::Quorum::all) return all;
-  if (asked.count > all) {
-    return fail(ErrorCode::invalid_argument, "the request asks for " + std::to_string(asked.count) +
-                                                 " of " + std::to_string(all) +
-                                                 " owners; ask for fewer");
-  }
-  return asked.count;
-}
-
 void Parts::watch(Tag tag, Instant deadline, Instant now) {
   timers.add(std::min<Instant>(deadline, now + deadline_look), tag);
 }
@@ -52,18 +39,20 @@ Owners owners_of(const Placement& placement, NodeId self) {
   check(placement.owners.size() <= places_most, "a partition has at most 7 owners, twice");
   Owners owners{.count = static_cast<std::uint8_t>(placement.owners.size()),
                 .groups = placement.groups};
-  owners.replicas = owners.count;
+  owners.replicas = owners.new_replicas = owners.count;
   if (owners.groups.old_owners == 0) {
     owners.groups.old_owners = (transition::Places{1} << owners.count) - 1;
   } else {
     owners.replicas = static_cast<std::uint8_t>(std::popcount(owners.groups.old_owners));
+    const auto new_owners = static_cast<std::uint8_t>(std::popcount(owners.groups.new_owners));
+    owners.new_replicas = new_owners == 0 ? owners.replicas : new_owners;
   }
   for (const Owner& owner : placement.owners) owners.nodes[owners.total++] = owner.node;
   for (const NodeId fallback : placement.fallbacks) {
     if (owners.total == places_most) break;
     owners.nodes[owners.total++] = fallback;
   }
-  owners.readable = static_cast<std::uint8_t>(owners.replicas + owners.total - owners.count);
+  owners.readable = static_cast<std::uint8_t>(owners.readers() + owners.total - owners.count);
   const auto end = owners.nodes.begin() + owners.total;
   owners.self =
       static_cast<std::uint8_t>(std::find(owners.nodes.begin(), end, self) - owners.nodes.begin());
@@ -92,14 +81,14 @@ bool is_in_reach(const Placement& placement, const Owners& owners, std::size_t p
 
 }  // namespace
 
-bool may_reach(std::uint32_t w, const Placement& placement, const Owners& owners) {
+bool may_reach(transition::Needed w, const Placement& placement, const Owners& owners) {
   transition::Places counted_on = 0;
   for (std::size_t place = 0; place < owners.count; ++place) {
     if (is_in_reach(placement, owners, place)) counted_on |= transition::Places{1} << place;
   }
   const auto quorum = transition::PlaceQuorum::of_write(owners.groups, w);
   if (quorum.is_reached(counted_on)) return true;
-  return quorum.held(counted_on) + owners.total - owners.count >= w;
+  return quorum.spare(counted_on) + owners.total - owners.count >= 0;
 }
 
 std::string in_reach_in_words(const Placement& placement, const Owners& owners) {

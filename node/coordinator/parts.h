@@ -143,18 +143,24 @@ struct Owners {
   std::uint8_t count = 0;
   std::uint8_t total = 0;  ///< the number of owners and fallbacks together
   std::uint8_t self = 0;   ///< this node's place, or `total` if it is not among these nodes
-  /// The number of copies (N); during a change, there are N old and N new owners.
+  /// The number of copies (N); during a change, the number of old owners.
   std::uint8_t replicas = 0;
-  std::uint8_t readable = 0;  ///< the number of nodes that a read may ask
+  std::uint8_t new_replicas = 0;  ///< differs from `replicas` only in a resize
+  std::uint8_t readable = 0;      ///< the number of nodes that a read may ask
   transition::Groups groups;
 
   /// Returns the quorum of a read. Every fallback that answers counts towards it.
   [[nodiscard]] transition::PlaceQuorum of_read(std::uint32_t r) const {
     const auto all = (transition::Places{1} << total) - 1;
     const auto of_owners = (transition::Places{1} << count) - 1;
-    return {r, groups.readers() | (all & ~of_owners), 0};
+    return {{r, r}, groups.readers() | (all & ~of_owners), 0};
   }
 
+  [[nodiscard]] bool is_resizing() const { return replicas != new_replicas; }
+  /// Returns the number of owners that answer reads.
+  [[nodiscard]] std::uint8_t readers() const {
+    return groups.stage == Stage::cut_over ? new_replicas : replicas;
+  }
   [[nodiscard]] bool is_fallback(std::size_t place) const { return place >= count; }
   /// Returns true if this node is a fallback. It then coordinates without a copy of its own,
   /// because no owner can be reached.
@@ -192,7 +198,8 @@ struct Later {
 
 /// Returns true if enough nodes can be reached for W. Fallbacks count if they may take an owner's
 /// place.
-[[nodiscard]] bool may_reach(std::uint32_t w, const Placement& placement, const Owners& owners);
+[[nodiscard]] bool may_reach(transition::Needed w, const Placement& placement,
+                             const Owners& owners);
 /// Returns in words how many nodes can be reached for a write.
 [[nodiscard]] std::string in_reach_in_words(const Placement& placement, const Owners& owners);
 

@@ -53,9 +53,4 @@ struct Placement {
   bool are_hints_full = false;
 };
 
-/// Returns how many of `owners` must answer. This is the number that the request asks for, or else
-/// the bucket's. Returns `invalid_argument` if there are fewer owners.
-[[nodiscard]] Result<std::uint32_t> resolve(wire::Quorum asked, std::uint32_t of_bucket,
-                                            std::size_t owners);
-
 }  // namespace coterie::coordinator

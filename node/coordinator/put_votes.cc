@@ -12,7 +12,7 @@ void PutVotes::reset() {
   late = 0;
 }
 
-void PutVotes::place(const Owners& among, std::uint32_t w) {
+void PutVotes::place(const Owners& among, transition::Needed w) {
   owners = among;
   quorum = transition::PlaceQuorum::of_write(owners.groups, w);
   for (std::size_t place = owners.count; place < owners.total; ++place) {

@@ -32,7 +32,7 @@ struct PutVotes {
 
   void reset();
   /// Begins to count the votes of these nodes.
-  void place(const Owners& among, std::uint32_t w);
+  void place(const Owners& among, transition::Needed w);
   void set(std::size_t place, Vote vote);
   /// Notes that the fallback at `place` is asked to keep the write for `owner`.
   void ask_stand_in(std::uint8_t place, std::uint8_t owner);

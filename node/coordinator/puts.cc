@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/spare_buffers.h"
+#include "node/coordinator/asked_quorum.h"
 #include "storage/versions.h"
 
 namespace coterie::coordinator {
@@ -47,7 +48,7 @@ std::uint64_t expiry_of(const wire::Put& put, const Bucket& bucket, WallTime now
   return static_cast<std::uint64_t>(now.time_since_epoch().count()) + std::min(ttl_ms, most);
 }
 
-Error unavailable(std::uint32_t w, const Placement& placement, const Owners& owners) {
+Error unavailable(Needed w, const Placement& placement, const Owners& owners) {
   if (placement.are_hints_full) {
     return {
         .code = ErrorCode::hints_full,
@@ -55,9 +56,11 @@ Error unavailable(std::uint32_t w, const Placement& placement, const Owners& own
             "owners are away, and the fallbacks have no room for more hints; nothing was executed",
         .retry_after_ms = hints_full_retry_ms};
   }
+  std::string needed = std::to_string(w.of_old);
+  if (owners.is_resizing()) needed += " of the old and " + std::to_string(w.of_new) + " of the new";
   return {.code = ErrorCode::unavailable,
-          .message = in_reach_in_words(placement, owners) + ", but W=" + std::to_string(w) +
-                     "; nothing was executed",
+          .message =
+              in_reach_in_words(placement, owners) + ", but W=" + needed + "; nothing was executed",
           .retry_after_ms = unavailable_retry_ms};
 }
 
@@ -105,25 +108,28 @@ void Puts::start(const Start& start, const Now& now) {
                   {.code = ErrorCode::not_owner,
                    .message = "this node does not own the key; fetch the ring again"});
   }
-  const Result<std::uint32_t> w = resolve(start.put.w, start.bucket.w, owners.replicas);
-  if (!w) return refuse(start.client, w.error());
+  const Needed w = resolve(start.put.w, w_of({start.bucket.r, start.bucket.w}, owners), owners);
   if (!start.put.id.is_zero()) {
     if (RequestMemory::Entry* known = memory_.find(start.put.id, now.time)) {
       ++parts_.counters.recognised;
-      return try_again(start, owners, *w, *known, now);
+      return try_again(start, owners, w, *known, now);
     }
+  }
+  // A retry skips this check, because its first try may have run while there were more copies.
+  if (asks_too_many(start.put.w, owners)) {
+    return refuse(start.client, too_many_asked(start.put.w, owners));
   }
   if (start.deadline <= now.time) {
     return refuse(start.client, {.code = ErrorCode::expired,
                                  .message = "the deadline passed before the write began"});
   }
-  if (!may_reach(*w, start.placement, owners)) {
-    return refuse(start.client, unavailable(*w, start.placement, owners));
+  if (!may_reach(w, start.placement, owners)) {
+    return refuse(start.client, unavailable(w, start.placement, owners));
   }
-  mint(start, owners, *w, now);
+  mint(start, owners, w, now);
 }
 
-void Puts::mint(const Start& start, const Owners& owners, std::uint32_t w, const Now& now) {
+void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& now) {
   const std::optional<std::uint64_t> id = begin(start, owners, w, now);
   if (!id) {
     return refuse(start.client,
@@ -171,26 +177,32 @@ void Puts::mint(const Start& start, const Owners& owners, std::uint32_t w, const
 
 /// Serves a put that was minted before and so has its dot already. The put succeeds, or its outcome
 /// is unknown. It must not fail as "not executed".
-void Puts::try_again(const Start& start, const Owners& owners, std::uint32_t w,
+void Puts::try_again(const Start& start, const Owners& owners, Needed w,
                      RequestMemory::Entry& known, const Now& now) {
   if (known.key_hash != hash64(start.key)) {
     return refuse(start.client,
                   {.code = ErrorCode::invalid_argument,
                    .message = "this request id was already used for another key; use a new one"});
   }
-  if (join_running(start, w, known)) return;
+  if (join_running(start, owners, w, known)) return;
   send_again(start, owners, w, known, now);
 }
 
-bool Puts::join_running(const Start& start, std::uint32_t w, const RequestMemory::Entry& known) {
+bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
+                        const RequestMemory::Entry& known) {
   Operation* running = known.operation == 0 ? nullptr : operations_.find(known.operation);
   if (running == nullptr) return false;
   if (!satisfies(running->durability, durability_of(start.put, start.bucket))) return false;
-  if (running->quorum.held(running->yes) >= w) {
-    answer(*running, start.client, w < start.bucket.w);
+  // `w` says nothing about votes that were counted among another number of owners.
+  if (running->owners.replicas != owners.replicas ||
+      running->owners.new_replicas != owners.new_replicas) {
+    return false;
+  }
+  if (running->quorum.held(running->yes) >= std::max(w.of_old, w.of_new)) {
+    answer(*running, start.client, w.is_below(w_of({start.bucket.r, start.bucket.w}, owners)));
     return true;
   }
-  if (running->is_answered || running->w < w) return false;
+  if (running->is_answered || running->w.is_below(w)) return false;
   if (running->clients.size() >= limits::clients_a_put) {
     refuse(start.client, unknown("too many tries of this write already wait"));
     return true;
@@ -204,7 +216,7 @@ bool Puts::join_running(const Start& start, std::uint32_t w, const RequestMemory
 /// sends the owners the stored record, which holds the write or one that replaced it.
 /// If this node has lost the record, the client gets its own context back, so that its next put
 /// replaces only what it has seen.
-void Puts::send_again(const Start& start, const Owners& owners, std::uint32_t w,
+void Puts::send_again(const Start& start, const Owners& owners, Needed w,
                       RequestMemory::Entry& known, const Now& now) {
   const std::optional<std::uint64_t> id = begin(start, owners, w, now);
   if (!id) return refuse(start.client, unknown("this node has too many operations in progress"));
@@ -224,7 +236,8 @@ void Puts::send_again(const Start& start, const Owners& owners, std::uint32_t w,
     operation.siblings =
         static_cast<std::uint16_t>(std::min<std::size_t>(record->siblings.size(), UINT16_MAX));
   }
-  if (known.votes >= w && satisfies(known.durability, operation.durability)) {
+  const bool has_votes = known.replicas == owners.replicas && known.votes >= w.of_old;
+  if (has_votes && satisfies(known.durability, operation.durability)) {
     if (!is_here) operation.context = start.put.context;
     operation.stand_ins_known = known.stand_ins;
     answer(operation);
@@ -242,7 +255,7 @@ void Puts::send_again(const Start& start, const Owners& owners, std::uint32_t w,
   }
 }
 
-std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owners, std::uint32_t w,
+std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owners, Needed w,
                                          const Now& now) {
   const std::optional<std::uint64_t> id = operations_.take(parts_.options.operations);
   if (!id) return std::nullopt;
@@ -255,12 +268,14 @@ std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owner
   operation.request = start.put.id;
   operation.partition = start.placement.partition;
   operation.configuration = start.placement.configuration;
-  operation.w = static_cast<std::uint8_t>(w);
+  operation.bucket = start.bucket.id;
+  operation.asked_w = start.put.w;
+  operation.w = w;
   operation.place(owners, w);
   operation.is_sloppy = start.placement.is_sloppy;
-  operation.owners_needed = static_cast<std::uint8_t>(std::max(w, start.bucket.w));
+  operation.owners_needed = static_cast<std::uint8_t>(std::max(w.of_old, start.bucket.w));
   operation.durability = durability_of(start.put, start.bucket);
-  operation.is_weak = w < start.bucket.w;
+  operation.is_weak = w.is_below(w_of({start.bucket.r, start.bucket.w}, owners));
   operation.wants_evidence = start.put.want_evidence;
   return id;
 }
@@ -475,12 +490,6 @@ void Puts::give_up(Operation& operation, std::string_view why) {
   const Answering answering(parts_, operation.waits);
   for (const ClientHandle client : operation.clients) refuse(client, error);
   operation.is_answered = true;
-}
-
-void Puts::refuse(ClientHandle client, const Error& error) {
-  ++parts_.counters.failed;
-  if (error.code == ErrorCode::unknown_outcome) ++parts_.counters.unknown;
-  parts_.outbox.fail(client, error);
 }
 
 }  // namespace coterie::coordinator

@@ -57,7 +57,10 @@ class Puts {
     RequestId request;
     PartitionId partition;
     Dot dot;
-    std::uint8_t w = 0;
+    BucketId bucket;
+    transition::Needed
+        w;  // the numbers of owners that `asked_w` means in the current configuration
+    wire::Quorum asked_w;
     // How many owners must hold the write before a fallback may erase its hint.
     std::uint8_t owners_needed = 0;
     Durability durability = Durability::commit;
@@ -96,15 +99,15 @@ class Puts {
     bool is_durable = false;  // whether the record is durable on this node
   };
 
-  void mint(const Start& start, const Owners& owners, std::uint32_t w, const Now& now);
-  void try_again(const Start& start, const Owners& owners, std::uint32_t w,
+  void mint(const Start& start, const Owners& owners, transition::Needed w, const Now& now);
+  void try_again(const Start& start, const Owners& owners, transition::Needed w,
                  RequestMemory::Entry& known, const Now& now);
-  [[nodiscard]] bool join_running(const Start& start, std::uint32_t w,
+  [[nodiscard]] bool join_running(const Start& start, const Owners& owners, transition::Needed w,
                                   const RequestMemory::Entry& known);
-  void send_again(const Start& start, const Owners& owners, std::uint32_t w,
+  void send_again(const Start& start, const Owners& owners, transition::Needed w,
                   RequestMemory::Entry& known, const Now& now);
   [[nodiscard]] std::optional<std::uint64_t> begin(const Start& start, const Owners& owners,
-                                                   std::uint32_t w, const Now& now);
+                                                   transition::Needed w, const Now& now);
   void replicate(std::uint64_t id, const Message& message, const Now& now);
   [[nodiscard]] bool send_current(const TagParts& tag, Operation& operation, Generation purged);
   [[nodiscard]] bool send_record(const TagParts& tag, Operation& operation, Generation least);
@@ -113,6 +116,7 @@ class Puts {
                                    const Now& now);
   [[nodiscard]] bool has_left(const Operation& operation) const;
   [[nodiscard]] bool move_on(std::uint64_t id, Operation& operation, const Now& now);
+  void renew_w(Operation& operation, const Owners& owners) const;
   void send_moved(std::uint64_t id, Operation& operation, bool has_left, const Now& now);
   void drop(std::uint64_t id, Operation& operation);
   // The functions from here to add_late_timer() are defined in puts_stand_ins.cc.

@@ -6,6 +6,12 @@
 
 namespace coterie::coordinator {
 
+void Puts::refuse(ClientHandle client, const Error& error) {
+  ++parts_.counters.failed;
+  if (error.code == ErrorCode::unknown_outcome) ++parts_.counters.unknown;
+  parts_.outbox.fail(client, error);
+}
+
 void Puts::give_up_waiting(Operation& operation) {
   for (std::size_t place = 0; place < operation.owners.total; ++place) {
     if (operation.votes[place] == Vote::waiting) vote(operation, place, Vote::no);
@@ -15,6 +21,10 @@ void Puts::give_up_waiting(Operation& operation) {
 /// Stores the votes of a put that has ended, for later tries of the same request. If the tries
 /// asked for different durabilities, only the votes for the stronger one are kept.
 void Puts::remember(RequestMemory::Entry& entry, const Operation& operation) {
+  // One number cannot describe the votes of two groups that need different numbers.
+  if (operation.owners.is_resizing()) return;
+  if (entry.replicas != operation.owners.replicas) entry.votes = 0;
+  entry.replicas = operation.owners.replicas;
   const auto votes = static_cast<std::uint8_t>(operation.quorum.held(operation.yes));
   if (entry.durability == operation.durability) {
     if (votes >= entry.votes) entry.stand_ins = operation.stand_ins();

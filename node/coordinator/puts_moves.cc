@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/coordinator/asked_quorum.h"
 #include "node/coordinator/move_on.h"
 #include "node/coordinator/puts.h"
 #include "storage/versions.h"
@@ -66,6 +67,7 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
     again.context = std::move(operation.context);
     again.clients = std::move(operation.clients);
     again.configuration = later.placement.configuration;
+    renew_w(again, owners);
     again.place(owners, again.w);
 #ifdef COTERIE_PLANT_CARRIED_VOTES  // A bug planted on purpose that a test must find.
     again.yes = operation.yes;
@@ -78,6 +80,17 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
     send_moved(next, again, has_left, now);
   };
   return coordinator::move_on(parts_, operations_, operation, Kind::put, go_on, end);
+}
+
+/// Sets the W of a put that continues under a later configuration. The bucket's W and the number of
+/// copies may have changed, so reads could miss a write with the old W. The put does not become
+/// weak.
+void Puts::renew_w(Operation& operation, const Owners& owners) const {
+  const Needed of_bucket = w_of(parts_.outbox.quorums(operation.bucket), owners);
+  operation.w = resolve(operation.asked_w, of_bucket, owners);
+  if (operation.is_weak) return;
+  operation.w.of_old = std::max(operation.w.of_old, of_bucket.of_old);
+  operation.w.of_new = std::max(operation.w.of_new, of_bucket.of_new);
 }
 
 /// Sends the stored record under a later configuration. `has_left` says that this node does not own

@@ -2,12 +2,21 @@
 
 #include <algorithm>
 #include <bit>
+#include "node/coordinator/asked_quorum.h"
 
 namespace coterie::coordinator {
 
-void AskedRead::raise_r(const Outbox& outbox) {
-  if (is_weak) return;
-  r = std::max(r, static_cast<std::uint8_t>(outbox.read_quorum(bucket)));
+void AskedRead::set_r(wire::Quorum asked, const Bucket& of, const Owners& among) {
+  const std::uint32_t of_bucket = among_readers({of.r, of.w}, among).r;
+  asked_r = asked;
+  r = static_cast<std::uint8_t>(resolve(asked, of_bucket, among.readers()));
+  is_weak = r < of_bucket;
+}
+
+void AskedRead::renew_r(const Outbox& outbox, const Owners& among) {
+  const std::uint32_t of_bucket = among_readers(outbox.quorums(bucket), among).r;
+  const std::uint32_t asked = resolve(asked_r, of_bucket, among.readers());
+  r = static_cast<std::uint8_t>(is_weak ? asked : std::max(asked, of_bucket));
 }
 
 void ReadPlan::plan(const Placement& placement, const Owners& among, std::uint32_t r,

@@ -15,15 +15,17 @@ struct AskedRead {
   Waits waits;
   BucketId bucket;
   PartitionId partition;
-  std::uint8_t r = 0;
+  wire::Quorum asked_r;
+  std::uint8_t r = 0;  ///< the number of owners that `asked_r` means in the current configuration
   Resolver resolver = Resolver::siblings;
   bool is_sloppy = false;
   bool is_weak = false;
 
-  /// Raises `r` to the bucket's current R, if that is higher. Call this when the read continues
-  /// under a newer configuration. A bucket that got a higher R may also have got a lower W, so a
-  /// read with the old R could miss writes.
-  void raise_r(const Outbox& outbox);
+  /// Sets `asked_r`, `r` and `is_weak` for a read that begins.
+  void set_r(wire::Quorum asked, const Bucket& of, const Owners& among);
+  /// Sets `r` for a read that continues under a newer configuration. The bucket's R and the number
+  /// of copies may have changed, so the old `r` could miss writes. The read does not become weak.
+  void renew_r(const Outbox& outbox, const Owners& among);
 };
 
 /// The nodes that a get or a scan may ask under one configuration of its partition, and how many of

@@ -29,6 +29,8 @@ class RequestMemory {
     std::uint16_t siblings = 0;
     /// The greatest W that the put is known to have reached in any of its tries.
     std::uint8_t votes = 0;
+    /// The number of copies when `votes` were counted. With another number, they prove nothing.
+    std::uint8_t replicas = 0;
     /// How many of the votes came from fallbacks.
     std::uint8_t stand_ins = 0;
     Durability durability = Durability::interval;

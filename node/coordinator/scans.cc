@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "node/coordinator/asked_quorum.h"
 #include "node/coordinator/move_on.h"
 #include "node/coordinator/scan_range.h"
 #include "node/coordinator/visible.h"
@@ -77,8 +78,7 @@ void Scans::start(const Start& start, const Now& now) {
   // chosen.
   const wire::Quorum asked =
       start.bucket.is_linearizable() ? wire::Quorum{wire::Quorum::quorum} : start.scan.r;
-  const Result<std::uint32_t> r = resolve(asked, start.bucket.r, owners.replicas);
-  if (!r) return refuse(r.error());
+  if (asks_too_many(asked, owners)) return refuse(too_many_asked(asked, owners));
   const Result<Bytes> from = decode_cursor(start.range, start.scan.cursor);
   if (!from) return refuse(from.error());
   if (start.deadline <= now.time) {
@@ -101,14 +101,13 @@ void Scans::start(const Start& start, const Now& now) {
   operation.waits = {.since = now.time};
   operation.bucket = start.bucket.id;
   operation.partition = start.placement.partition;
-  operation.plan(start.placement, owners, *r, parts_.load);
+  operation.set_r(asked, start.bucket, owners);
+  operation.plan(start.placement, owners, operation.r, parts_.load);
   operation.limit_records =
       start.scan.limit_records == 0 ? most : std::min(start.scan.limit_records, most);
-  operation.r = static_cast<std::uint8_t>(*r);
   operation.is_sloppy = start.placement.is_sloppy;
   operation.resolver = start.bucket.resolver;
   operation.is_linearizable = start.bucket.is_linearizable();
-  operation.is_weak = *r < start.bucket.r;
   if (operation.is_weak) ++parts_.counters.weak;
   advance(*id, operation, now);
   if (operations_.find(*id) == nullptr) return;
@@ -130,7 +129,7 @@ void Scans::add_timers(std::uint64_t id, const Operation& operation, const Now& 
 /// does not know a later one yet.
 bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
-    again.raise_r(parts_.outbox);
+    again.renew_r(parts_.outbox, later.owners);
     again.plan(later.placement, later.owners, again.r, parts_.load);
     release(id, operation);
     add_timers(next, again, now);

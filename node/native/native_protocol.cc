@@ -30,6 +30,19 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
                   std::to_string(limits::siblings_a_frame));
 }
 
+/// Returns the epoch without a resize and without deleted buckets. Clients need neither, and older
+/// clients cannot read them. As in every change, the old owners take requests until it finishes.
+std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epoch) {
+  if (!epoch->is_resizing() && epoch->contents().highest_deleted_bucket == BucketId{}) return epoch;
+  EpochContents contents = epoch->contents();
+  contents.highest_deleted_bucket = {};
+  contents.changes.clear();
+  contents.stages.assign(contents.partitions, Stage::stable);
+  auto plain = Epoch::make(std::move(contents));
+  check(plain.has_value(), "an epoch without its changes is valid");
+  return std::make_shared<const Epoch>(*std::move(plain));
+}
+
 /// Encodes the epoch without its linearizable buckets. Returns no bytes if the epoch has no such
 /// buckets.
 Bytes encode_eventual(const Epoch& epoch) {
@@ -48,8 +61,9 @@ NativeProtocol::NativeProtocol(const Parts& parts)
 
 void NativeProtocol::set_view(std::shared_ptr<const RingView> view) {
   if (view_ == nullptr || view_->epoch != view->epoch) {
-    epoch_bytes_ = encode_epoch(*view->epoch);
-    epoch_of_eventual_ = encode_eventual(*view->epoch);
+    const auto epoch = for_clients(view->epoch);
+    epoch_bytes_ = encode_epoch(*epoch);
+    epoch_of_eventual_ = encode_eventual(*epoch);
   }
   view_ = std::move(view);
 }

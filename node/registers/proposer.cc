@@ -1,6 +1,7 @@
 #include "node/registers/proposer.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/codec.h"
@@ -13,6 +14,10 @@ Result<Register> contents_of(BytesView key, BytesView record) {
   return record.empty() ? Register{} : decode_register(key, record);
 }
 
+std::uint32_t majority_of(transition::Places group) {
+  return static_cast<std::uint32_t>(std::popcount(group) / 2 + 1);
+}
+
 }  // namespace
 
 Orders Proposer::begin(Situation situation) {
@@ -20,10 +25,11 @@ Orders Proposer::begin(Situation situation) {
   // A round always needs a majority of the old owners and a majority of the new ones. With smaller
   // quorums, two coordinators could decide different things. With a quorum of only one group, a
   // coordinator would miss what the other group has chosen.
-  const auto majority = static_cast<std::uint32_t>(situation_.replicas / 2 + 1);
+  const transition::Needed majority{majority_of(situation_.groups.old_owners),
+                                    majority_of(situation_.groups.new_owners)};
   quorum_ = transition::PlaceQuorum::of_write(situation_.groups, majority);
 #ifdef COTERIE_PLANT_ONE_GROUP  // a bug planted on purpose, which a test must find
-  quorum_ = transition::PlaceQuorum::of_read(situation_.groups, majority);
+  quorum_ = transition::PlaceQuorum::of_read(situation_.groups, majority.of_old);
 #endif
   base_ = std::move(situation_.local);
   chosen_ = {};

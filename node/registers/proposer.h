@@ -20,8 +20,6 @@ namespace coterie::registers {
 struct Situation {
   ConfigurationNumber configuration;
   transition::Groups groups;
-  /// the number of old owners; during a change, there are as many new ones
-  std::size_t replicas = 0;
   std::uint64_t floor = 0;  ///< replica::register_floor() of this node's copy
   WallTime now;
   Bytes local;  ///< empty if this node has no such register, or cannot read it

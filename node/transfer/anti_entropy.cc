@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "node/transfer/yielding.h"
+#include "ring/transition/entries.h"
 
 namespace coterie::transfer {
 
@@ -61,7 +62,8 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
       }
     }
     std::erase_if(refills_, [this](const auto& refill) {
-      return !epoch_->holds(options_.self, refill.first);
+      return !epoch_->holds(options_.self, refill.first) ||
+             epoch_->readers(refill.first).size() == 1;
     });
     find_unsure(now);
     forget_verified();
@@ -115,9 +117,10 @@ std::vector<NodeId> AntiEntropy::other_owners(PartitionId partition) const {
 }
 
 RefillQuorum AntiEntropy::quorum(PartitionId partition) const {
-  std::uint32_t w = epoch_->replicas();
-  for (const auto& bucket : epoch_->buckets()) w = std::min(w, bucket.lowest_w());
-  return {.others = other_owners(partition).size(), .needed = epoch_->replicas() - w + 1};
+  const auto smallest = transition::smallest_quorums(*epoch_);
+  const auto w = epoch_->stage(partition) == Stage::cut_over ? smallest.new_w : smallest.w;
+  return {.others = other_owners(partition).size(),
+          .needed = epoch_->readers(partition).size() - w + 1};
 }
 
 void AntiEntropy::on_damaged(PartitionId partition, BytesView key) {
@@ -417,8 +420,10 @@ void AntiEntropy::on_refilled_from(const RoundResult& result) {
   }
   std::size_t full = 0;
   std::size_t definite = 0;
+  const auto owners = other_owners(partition);
   for (const auto& [node, passes] : state.passes) {
-    if (passes < passes_of_a_refill) continue;
+    // The quorum is one of the current owners, so former owners do not count.
+    if (passes < passes_of_a_refill || std::ranges::count(owners, node) == 0) continue;
     ++definite;
     if (!state.unsure.contains(node)) ++full;
   }

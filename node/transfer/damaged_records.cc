@@ -30,6 +30,7 @@ bool DamagedRecords::step(Instant now) {
   const auto* copy = env_.copies.copy(next->first);
   if (copy != nullptr) {
     gathered_->generation = copy->generation();
+    gathered_->quorum = env_.quorum(next->first);
     const wire::ReplicaRecords message{.scope = {.partition = next->first,
                                                  .configuration = copy->configuration(),
                                                  .generation = copy->generation()},
@@ -72,8 +73,7 @@ void DamagedRecords::take(const wire::ReplicaRecordsReply& reply) {
 }
 
 void DamagedRecords::conclude(Instant /*now*/) {
-  const auto quorum = env_.quorum(gathered_->key.first);
-  if (quorum.is_reached(gathered_->full, gathered_->definite) && replace()) {
+  if (gathered_->quorum.is_reached(gathered_->full, gathered_->definite) && replace()) {
     keys_.erase(gathered_->key);
     ++refilled_;
   } else if (env_.copies.copy(gathered_->key.first) == nullptr) {

@@ -168,7 +168,7 @@ class Handoff {
   [[nodiscard]] bool send_to(NodeId owner, NodeId target, const Bytes& hint,
                              HandoffStream::InFlight& sent);
   [[nodiscard]] std::vector<NodeId> owners_ready(NodeId target, PartitionId partition) const;
-  [[nodiscard]] std::size_t lacking(PartitionId partition, std::uint32_t w,
+  [[nodiscard]] std::size_t lacking(const Bytes& hint, std::uint32_t w,
                                     const std::vector<NodeId>& held_by) const;
   [[nodiscard]] bool send_on(NodeId target, const Bytes& hint, HandoffStream::InFlight& sent);
   void on_record_answer(NodeId target, const Bytes& hint, NodeId owner, const Result<void>& answer);

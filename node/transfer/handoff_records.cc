@@ -5,6 +5,9 @@
 #include <utility>
 
 #include "node/transfer/handoff.h"
+#include "ring/transition/entries.h"
+#include "ring/transition/place_quorum.h"
+#include "storage/key.h"
 #include "storage/record.h"
 
 namespace coterie::transfer {
@@ -37,8 +40,7 @@ void Handoff::send_record(NodeId target, Stream& stream, const Bytes& hint) {
                         .configuration = epoch_->configuration(parts.partition),
                         .asked = {},
                         .held_by = {}};
-  const std::size_t away =
-      lacking(parts.partition, kept->owners, owners_ready(target, parts.partition));
+  const std::size_t away = lacking(hint, kept->owners, owners_ready(target, parts.partition));
   if (stream.is_detour && away > 0) {
     return refuse("the target and " + std::to_string(away) +
                   " other owners that need the record are away");
@@ -87,18 +89,26 @@ std::vector<NodeId> Handoff::owners_ready(NodeId target, PartitionId partition) 
 /// Returns how many owners must still confirm a record, besides those in `held_by`. During a
 /// change, W of the old owners and W of the new ones must hold it. This node does not count, even
 /// if it has become an owner, because it holds the record only as a hint.
-std::size_t Handoff::lacking(PartitionId partition, std::uint32_t w,
+std::size_t Handoff::lacking(const Bytes& hint, std::uint32_t w,
                              const std::vector<NodeId>& held_by) const {
-  const auto lacking_of = [&](std::span<const NodeId> group) {
+  const auto lacking_of = [&](std::span<const NodeId> group, std::uint32_t of_bucket) {
     const auto others =
         group.size() - static_cast<std::size_t>(std::ranges::count(group, options_.self));
     const auto holders = static_cast<std::size_t>(std::ranges::count_if(
         group, [&](NodeId owner) { return std::ranges::count(held_by, owner) != 0; }));
-    const auto enough = std::min<std::size_t>(w, others);
+    const auto enough = std::min<std::size_t>(std::max(w, of_bucket), others);
     return enough - std::min(enough, holders);
   };
-  const auto configuration = epoch_->at(partition);
-  return std::max(lacking_of(configuration.old_owners), lacking_of(configuration.new_owners));
+  const auto parts = *decode_hint_key(hint);
+  // A resize may have raised the bucket's W since the hint was stored.
+  transition::Needed least;
+  const auto key = decode_key(parts.key);
+  if (const Bucket* bucket = key ? epoch_->bucket(key->bucket) : nullptr) {
+    least = {bucket->lowest_w(), transition::among_new(*epoch_, *bucket).lowest_w()};
+  }
+  const auto configuration = epoch_->at(parts.partition);
+  return std::max(lacking_of(configuration.old_owners, least.of_old),
+                  lacking_of(configuration.new_owners, least.of_new));
 }
 
 /// Sends the record to the next owner that can be reached. Returns false if there is none.
@@ -125,7 +135,7 @@ void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
   if (answer) {
     stream.failures = 0;
     sent.held_by.push_back(owner);
-    const auto away = lacking(partition, kept.owners, sent.held_by);
+    const auto away = lacking(hint, kept.owners, sent.held_by);
     if (sent.configuration != epoch_->configuration(partition)) {
       // The owners have changed since the record was sent, so the delivery begins anew.
       stream.has_failed = true;

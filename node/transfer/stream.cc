@@ -70,8 +70,8 @@ void Streams::on_view(std::shared_ptr<const Epoch> epoch) {
     for (const Handover& handover : change.handovers) {
       const auto partition = handover.partition;
       if (partition.value % options_.shards != options_.shard.value) continue;
-      const auto gained = transition::gained(epoch_->at(partition));
-      if (std::ranges::count(gained, options_.self) != 0) wanted.emplace(partition, &change);
+      const auto receivers = transition::receivers(epoch_->at(partition));
+      if (std::ranges::count(receivers, options_.self) != 0) wanted.emplace(partition, &change);
     }
   }
   std::vector<PartitionId> ended;
@@ -106,7 +106,7 @@ void Streams::add(PartitionId partition, const Change& change) {
   auto& incoming = incoming_[partition];
   incoming.change = change.id;
   incoming.opened = configuration.number;
-  incoming.displaced = *transition::displaced_by(configuration, options_.self);
+  incoming.displaced = transition::first_source(configuration, options_.self);
   // If the log is damaged, records that were received before may be lost. Then all records are
   // streamed again.
   const auto damaged = env_.store.status().damaged;
@@ -193,8 +193,18 @@ bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {
     return false;
   }
   if (!env_.port.filling(partition)) {
-    hold_here(incoming, {.code = ErrorCode::unavailable, .message = "it has no copy to fill yet"});
+    const bool stays = incoming.sources.contains(options_.self);
+    hold_here(incoming, {.code = ErrorCode::unavailable,
+                         .message = stays ? "its copy must be refilled first"
+                                          : "it has no copy to fill yet"});
     return false;
+  }
+  // An owner that stays in a resize counts its own copy as a source.
+  const auto own = incoming.sources.find(options_.self);
+  if (own != incoming.sources.end() && !own->second.state.is_covered) {
+    own->second.state.is_covered = true;
+    report(partition, incoming);
+    if (is_enough(partition, incoming)) return false;
   }
   if (incoming.session != 0) return ask_batch(partition, incoming);
   // A source that fails is not returned again until some time has passed, so this loop ends.
@@ -216,7 +226,8 @@ bool Streams::is_useful(const Source& source) {
 /// Returns true while only the owner that this node displaces may be asked. Other owners may be
 /// asked only after that owner has failed several times.
 bool Streams::waits_for_displaced(const Incoming& incoming) {
-  const auto& first = incoming.sources.at(incoming.displaced);
+  if (!incoming.displaced) return false;
+  const auto& first = incoming.sources.at(*incoming.displaced);
   return is_useful(first) && first.failures < limits::stream_tries;
 }
 
@@ -226,7 +237,7 @@ Instant Streams::due_of(const Incoming& incoming) {
   for (const auto& [node, source] : incoming.sources) {
     if (is_useful(source)) due = std::min(due, source.retry_at);
   }
-  if (waits_for_displaced(incoming)) due = incoming.sources.at(incoming.displaced).retry_at;
+  if (waits_for_displaced(incoming)) due = incoming.sources.at(*incoming.displaced).retry_at;
   return std::max(due, incoming.retry_at);
 }
 
@@ -236,7 +247,7 @@ std::optional<NodeId> Streams::source_of(PartitionId partition, const Incoming& 
     const auto& source = incoming.sources.at(node);
     return is_useful(source) && source.retry_at <= now;
   };
-  if (may_ask(incoming.displaced)) return incoming.displaced;
+  if (incoming.displaced && may_ask(*incoming.displaced)) return incoming.displaced;
   if (waits_for_displaced(incoming)) return std::nullopt;
   for (const NodeId owner : epoch_->owners(partition)) {
     if (may_ask(owner)) return owner;

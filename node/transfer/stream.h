@@ -95,12 +95,12 @@ class Streams {
     bool is_paused = false;
     bool is_filled = false;  // whether the copy is complete
     std::map<NodeId, Source> sources;
-    NodeId displaced;
-    std::uint64_t session = 0;  // the id of the open session, or 0
-    NodeId current;             // the source that was asked last
-    std::uint64_t asked = 0;    // the number of the question that is not answered yet, or 0
-    Instant retry_at;           // when to continue after this node itself could not store records
-    std::string why;            // the message of the last problem
+    std::optional<NodeId> displaced;  // the source to ask first: see transition::first_source()
+    std::uint64_t session = 0;        // the id of the open session, or 0
+    NodeId current;                   // the source that was asked last
+    std::uint64_t asked = 0;          // the number of the question that is not answered yet, or 0
+    Instant retry_at;  // when to continue after this node itself could not store records
+    std::string why;   // the message of the last problem
     RateMeter rate;
   };
   using Entry = std::map<PartitionId, Incoming>::value_type;

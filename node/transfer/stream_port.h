@@ -36,7 +36,8 @@ class StreamPort {
     bool began_empty = false;
   };
   /// Returns the state of a copy that receives its records. Returns nullopt if no change gives this
-  /// node the partition, or if the copy cannot take records now.
+  /// node the partition, or if the copy cannot take records now. An owner that stays in a resize
+  /// takes records only while its copy is sound.
   [[nodiscard]] virtual std::optional<Filling> filling(PartitionId partition) const = 0;
   /// Call this before a copy takes records from another owner. It raises the copy's generation, and
   /// the generation of its last purge, to these values, unless they are higher already. Errors:

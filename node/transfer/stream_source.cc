@@ -60,10 +60,10 @@ Result<const replica::PartitionCopy*> StreamSource::copy_for(const wire::Replica
   if (scope.configuration > now.number) {
     return fail(ErrorCode::unsure, "this node does not know yet about the change of owners");
   }
-  const auto gained = now.is_changing() ? transition::gained(now) : std::vector<NodeId>{};
+  const auto receivers = now.is_changing() ? transition::receivers(now) : std::vector<NodeId>{};
   const bool is_meant = now.stage == Stage::open &&
                         std::ranges::count(now.old_owners, self_) != 0 &&
-                        std::ranges::count(gained, receiver) != 0;
+                        std::ranges::count(receivers, receiver) != 0;
   if (!is_meant) {
     return fail(ErrorCode::refused,
                 "this node has no data to send to this node in the current change");

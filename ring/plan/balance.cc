@@ -6,16 +6,20 @@
 
 #include "base/limits.h"
 #include "ring/shares.h"
+#include "ring/transition/resize.h"
 
 namespace coterie::plan {
 namespace {
 
 /// Returns the greatest R or W of all buckets. Without buckets it returns a majority, which is what
 /// most buckets have.
-std::uint32_t greatest_quorum(const Epoch& epoch) {
+std::uint32_t greatest_quorum(const Epoch& epoch, std::uint32_t replicas) {
   std::uint32_t out = 0;
-  for (const Bucket& bucket : epoch.buckets()) out = std::max({out, bucket.r, bucket.w});
-  return out == 0 ? epoch.replicas() / 2 + 1 : out;
+  for (const Bucket& bucket : epoch.buckets()) {
+    const Bucket then = transition::resized(bucket, {epoch.replicas(), replicas});
+    out = std::max({out, then.r, then.w});
+  }
+  return out == 0 ? replicas / 2 + 1 : out;
 }
 
 /// Returns a sentence if fewer nodes or zones (`thing`) may fail after the change, otherwise an
@@ -76,13 +80,13 @@ Tolerance tolerance_of(const Epoch& epoch, std::span<const Member> members,
   for (const Member& member : members) {
     if (std::ranges::count(lost, member.id) == 0) zone_of[member.id] = member.zone;
   }
-  const std::uint32_t needed = greatest_quorum(epoch);
-  Tolerance out{.nodes = epoch.replicas(), .zones = static_cast<std::uint32_t>(limits::zones)};
+  const auto replicas = static_cast<std::uint32_t>(owners.size() / epoch.partitions());
+  const std::uint32_t needed = greatest_quorum(epoch, replicas);
+  Tolerance out{.nodes = replicas, .zones = static_cast<std::uint32_t>(limits::zones)};
   for (std::uint32_t partition = 0; partition < epoch.partitions(); ++partition) {
     std::map<std::string_view, std::uint32_t> copies;
     std::uint32_t up = 0;
-    for (const NodeId owner :
-         owners.subspan(std::size_t{partition} * epoch.replicas(), epoch.replicas())) {
+    for (const NodeId owner : owners.subspan(std::size_t{partition} * replicas, replicas)) {
       const auto zone = zone_of.find(owner);
       const bool is_unsure = is_marked(unsure, owner, PartitionId{partition}, epoch.partitions());
       if (zone == zone_of.end() || is_unsure) continue;

@@ -26,6 +26,7 @@ struct Apply {
   void operator()(const Rezone& rezone) const { members.at(rezone.node).zone = rezone.zone; }
   void operator()(const Leave& leave) const { members.erase(leave.node); }
   void operator()(const Remove& remove) const { members.erase(remove.node); }
+  void operator()(const Replicas& /*replicas*/) const {}
 };
 
 /// Returns why the node must stay a member of `next`, or an empty string if it may leave.

@@ -23,12 +23,14 @@ std::unexpected<Error> no_plan(std::string why) {
 }
 
 /// Checks that the staged changes are still valid for `base`. Joins come first, because members may
-/// be able to leave only after others have joined.
+/// be able to leave only after others have joined. The number of copies follows, for the same
+/// reason.
 Result<std::vector<StagedChange>> staged_again(const Epoch& base,
                                                std::span<const StagedChange> staged,
                                                std::span<const NodeId> former) {
   std::vector<StagedChange> ordered(staged.begin(), staged.end());
   std::ranges::sort(ordered, {}, [](const StagedChange& change) {
+    if (std::holds_alternative<Replicas>(change)) return std::pair(std::size_t{1}, NodeId{});
     return std::pair(change.index(), nodes_of(change).front());
   });
   std::vector<StagedChange> out;
@@ -46,9 +48,10 @@ Result<std::vector<NodeId>> target_owners(const Epoch& base, std::span<const Sta
                                           const std::vector<Member>& members) {
   PlacementInput wanted{.nodes = {},
                         .partitions = base.partitions(),
-                        .replicas = base.replicas(),
+                        .replicas = target_replicas(base, staged),
                         .previous_owners = owners_when_ended(base),
-                        .fixed = fixed_partitions(base)};
+                        .fixed = fixed_partitions(base),
+                        .previous_replicas = base.replicas()};
   for (const StagedChange& change : staged) {
     if (const auto* replace = std::get_if<Replace>(&change)) {
       std::ranges::replace(wanted.previous_owners, replace->node, replace->by.id);
@@ -64,9 +67,10 @@ Result<std::vector<NodeId>> target_owners(const Epoch& base, std::span<const Sta
 
 std::vector<Handover> handovers_to(const Epoch& base, std::span<const NodeId> owners) {
   std::vector<Handover> out;
+  const std::size_t replicas = owners.size() / base.partitions();
   for (std::uint32_t number = 0; number < base.partitions(); ++number) {
     const PartitionId partition{number};
-    const auto target = owners.subspan(std::size_t{number} * base.replicas(), base.replicas());
+    const auto target = owners.subspan(number * replicas, replicas);
     if (base.stage(partition) != Stage::stable) continue;
     if (std::ranges::equal(base.owners(partition), target)) continue;
     out.push_back({.partition = partition, .new_owners = {target.begin(), target.end()}});
@@ -157,6 +161,12 @@ Result<Plan> make_plan(const Epoch& base, std::span<const StagedChange> staged,
                        std::span<const NodeId> former) {
   auto again = staged_again(base, staged, former);
   if (!again) return std::unexpected(std::move(again.error()));
+  const bool resizes = base.is_resizing() || target_replicas(base, *again) != base.replicas();
+  if (resizes && !base.changes().empty()) {
+    return no_plan("waits for change " + std::to_string(base.changes().front().id) +
+                   ", because no other change can run while the number of copies changes; run "
+                   "`plan` again after it has ended");
+  }
   if (auto free = check_free_to_go(base, *again); !free) {
     return std::unexpected(std::move(free.error()));
   }

@@ -49,7 +49,7 @@ struct Plan {
 /// If changes are under way, the plan runs beside them. Their partitions count for shares and zones
 /// as if those changes had ended, and only other partitions move. A node cannot leave while such a
 /// change holds one of its partitions. If fewer copies can move than must wait, the whole plan
-/// waits.
+/// waits. A resize includes all partitions, so it runs beside no other change.
 ///
 /// Errors: those of stage(), because the staged changes may be older than `base`; `refused` if the
 /// plan must wait for a change under way, or if there is nothing to do.

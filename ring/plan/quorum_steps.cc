@@ -11,6 +11,7 @@
 
 #include "ring/transition/joint_quorum.h"
 #include "ring/transition/place_quorum.h"
+#include "ring/transition/resize.h"
 
 namespace coterie::plan {
 namespace {
@@ -36,8 +37,7 @@ struct Shape {
   }
 };
 
-/// R and W of a bucket.
-using Numbers = std::pair<std::uint32_t, std::uint32_t>;
+using Numbers = transition::Quorums;
 
 /// Returns the groups of owners whose answers count at a step. `open` has the old and new owners of
 /// the change. The stage in `open` is ignored.
@@ -61,6 +61,22 @@ Groups groups_at(QuorumStep step, const Groups& open) {
       return out;
   }
   return stable;
+}
+
+struct RequestQuorums {
+  PlaceQuorum write;
+  PlaceQuorum read;
+};
+
+/// Returns the quorums at a step, for a bucket that has `numbers` before the change.
+RequestQuorums quorums_at(QuorumStep step, const Groups& open, Numbers numbers) {
+  const auto from = static_cast<std::uint32_t>(std::popcount(open.old_owners));
+  const auto to = static_cast<std::uint32_t>(std::popcount(open.new_owners));
+  const Numbers after = to == 0 ? numbers : transition::resized(numbers, {from, to});
+  if (step == QuorumStep::finished) numbers = after;
+  const Groups groups = groups_at(step, open);
+  return {.write = PlaceQuorum::of_write(groups, {numbers.w, after.w}),
+          .read = PlaceQuorum::of_read(groups, step == QuorumStep::cut_over ? after.r : numbers.r)};
 }
 
 /// Returns the steps whose reads must see what was written at `step`.
@@ -110,7 +126,7 @@ std::vector<QuorumStep> steps_of(const Shape& shape, QuorumStep step) {
 bool all_meet(const Shape& shape, QuorumStep step, const std::set<Numbers>& numbers) {
   return std::ranges::all_of(steps_of(shape, step), [&](QuorumStep at) {
     return std::ranges::all_of(numbers, [&](const Numbers& of_bucket) {
-      return reads_meet_writes(at, shape.groups(), of_bucket.first, of_bucket.second);
+      return reads_meet_writes(at, shape.groups(), of_bucket.r, of_bucket.w);
     });
   });
 }
@@ -123,16 +139,12 @@ struct Reach {
 };
 
 void look_at(Reach& out, const Shape& shape, QuorumStep step, const std::set<Numbers>& numbers) {
-  const Groups groups = groups_at(step, shape.groups());
-  for (const auto& [r, w] : numbers) {
-    const auto write = PlaceQuorum::of_write(groups, w);
-    const auto read = PlaceQuorum::of_read(groups, r);
+  for (const Numbers& of_bucket : numbers) {
+    const auto [write, read] = quorums_at(step, shape.groups(), of_bucket);
     out.is_written = out.is_written && write.is_reachable_without(shape.lost);
     out.is_read = out.is_read && read.is_reachable_without(shape.lost);
-    const auto writers = write.held(~shape.lost);
-    const auto readers = read.held(~shape.lost);
-    out.spare =
-        std::min({out.spare, writers - std::min(writers, w), readers - std::min(readers, r)});
+    const int spare = std::min(write.spare(~shape.lost), read.spare(~shape.lost));
+    out.spare = std::min(out.spare, static_cast<std::uint32_t>(std::max(spare, 0)));
   }
 }
 
@@ -167,11 +179,11 @@ Shape shape_of(const Epoch& next, PartitionId partition, std::span<const NodeId>
 std::set<Numbers> numbers_of(const Epoch& epoch) {
   std::set<Numbers> out;
   for (const Bucket& bucket : epoch.buckets()) {
-    out.emplace(bucket.r, bucket.w);
-    out.emplace(bucket.lowest_r(), bucket.lowest_w());
+    out.insert({bucket.r, bucket.w});
+    out.insert({bucket.lowest_r(), bucket.lowest_w()});
   }
   const auto majority = epoch.replicas() / 2 + 1;
-  if (out.empty()) out.emplace(majority, majority);
+  if (out.empty()) out.insert({majority, majority});
   return out;
 }
 
@@ -194,9 +206,9 @@ std::string_view name(QuorumStep step) {
 }
 
 bool reads_meet_writes(QuorumStep step, const Groups& open, std::uint32_t r, std::uint32_t w) {
-  const auto write = PlaceQuorum::of_write(groups_at(step, open), w);
+  const auto write = quorums_at(step, open, {r, w}).write;
   return std::ranges::all_of(readers_of(step), [&](QuorumStep reader) {
-    const auto read = PlaceQuorum::of_read(groups_at(reader, open), r);
+    const auto read = quorums_at(reader, open, {r, w}).read;
     return meet(write, read, open.old_owners | open.new_owners);
   });
 }
@@ -214,7 +226,8 @@ std::vector<StepQuorums> quorum_steps(const Plan& plan, std::span<const NodeId> 
   std::vector<StepQuorums> out;
   for (const QuorumStep step : all_steps) {
     if (plan.handovers.empty() && step != QuorumStep::before) continue;
-    StepQuorums of{.step = step, .may_fail = plan.next.replicas()};
+    StepQuorums of{.step = step,
+                   .may_fail = std::max(plan.next.replicas(), plan.next.new_replicas())};
     for (const auto& [shape, partitions] : shapes) {
       count(of, shape, partitions, numbers);
       const auto [known, is_new] =

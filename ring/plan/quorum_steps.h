@@ -21,7 +21,8 @@ enum class QuorumStep : std::uint8_t { before, open, cut_over, finished, abortin
 /// Checks that reads at `step` and the steps that may follow see all writes acknowledged at `step`.
 /// They do if every write quorum for `w` shares an owner with every read quorum for `r`.
 ///
-/// `open` has the old owners and, if the partition changes, the new ones.
+/// `open` has the old owners and, if the partition changes, the new ones. In a resize, `r` and `w`
+/// are those of the old owners.
 [[nodiscard]] bool reads_meet_writes(QuorumStep step, const transition::Groups& open,
                                      std::uint32_t r, std::uint32_t w);
 

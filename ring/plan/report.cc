@@ -78,9 +78,10 @@ class Reporter {
     for (const auto& [id, node] : nodes_) out_.nodes.push_back(node);
     out_.changing = static_cast<std::uint32_t>(plan_.handovers.size());
     out_.zones_violated_before = zones_violated(members_, owners_, base_.replicas());
-    out_.zones_violated_after = zones_violated(plan_.members, plan_.owners, base_.replicas());
+    out_.zones_violated_after =
+        zones_violated(plan_.members, plan_.owners, plan_.next.new_replicas());
     out_.fullest_before = fullest_node(members_, owners_, base_.replicas());
-    out_.fullest_after = fullest_node(plan_.members, plan_.owners, base_.replicas());
+    out_.fullest_after = fullest_node(plan_.members, plan_.owners, plan_.next.new_replicas());
     out_.steps = quorum_steps(plan_, lost_, facts_.unsure);
     estimate_time();
     compare_tolerance();
@@ -111,7 +112,7 @@ class Reporter {
   void count_handover(PartitionId partition) {
     const auto configuration = plan_.next.at(partition);
     const auto arriving = transition::gained(configuration);
-    if (arriving.empty()) ++out_.reordered;
+    if (arriving.empty() && !configuration.is_resizing()) ++out_.reordered;
     for (const NodeId owner : configuration.old_owners) {
       if (!has(configuration.new_owners, owner)) ++nodes_.at(owner).lost;
     }
@@ -119,6 +120,8 @@ class Reporter {
       NodeReport& node = nodes_.at(owner);
       ++node.gained;
       node.needs.data_bytes += bytes_of(partition);
+    }
+    for (const NodeId owner : transition::receivers(configuration)) {
       count_sources(configuration, owner, partition);
     }
   }
@@ -137,22 +140,26 @@ class Reporter {
   }
 
   /// Counts the nodes that send a new owner its copy. Normally this is only the old owner that it
-  /// replaces. If that one is lost, several other owners must send their copies.
+  /// replaces. If that one is lost, or in a resize, several other owners must send their copies.
   void count_sources(const transition::Configuration& configuration, NodeId new_owner,
                      PartitionId partition) {
     const auto smallest = transition::smallest_quorums(base_);
-    const auto displaced = *transition::displaced_by(configuration, new_owner);
+    std::vector<NodeId> asked;
+    if (has(configuration.old_owners, new_owner)) asked.push_back(new_owner);
+    if (const auto first = transition::first_source(configuration, new_owner))
+      asked.push_back(*first);
+    asked.insert(asked.end(), configuration.old_owners.begin(), configuration.old_owners.end());
     const auto is_whole = [&](NodeId owner) {
       return !has(lost_, owner) && !is_marked(facts_.unsure, owner, partition, base_.partitions());
     };
     std::vector<NodeId> sources;
-    if (is_whole(displaced)) sources.push_back(displaced);
-    for (const NodeId owner : configuration.old_owners) {
+    for (const NodeId owner : asked) {
       if (transition::is_covered(configuration, new_owner, sources, {}, smallest)) break;
-      if (is_whole(owner)) sources.push_back(owner);
+      if (is_whole(owner) && !has(sources, owner)) sources.push_back(owner);
     }
     if (!transition::is_covered(configuration, new_owner, sources, {}, smallest))
       ++out_.without_source;
+    std::erase(sources, new_owner);
     for (const NodeId source : sources) {
       PairReport& pair = pairs_[{source, new_owner}];
       pair.source = source;
@@ -167,7 +174,7 @@ class Reporter {
     const auto copies = static_cast<double>(plan_.owners.size());
     for (auto& [id, node] : nodes_) {
       node.node = id;
-      node.share_before = node.partitions_before / copies;
+      node.share_before = node.partitions_before / static_cast<double>(owners_.size());
       node.share_after = node.partitions_after / copies;
       const auto shards = facts_.shards.find(id);
       node.needs =

@@ -70,6 +70,28 @@ class Check {
   Result<void> operator()(const Leave& leave) const { return check_member(leave.node); }
   Result<void> operator()(const Remove& remove) const { return check_member(remove.node); }
 
+  Result<void> operator()(const Replicas& replicas) const {
+    if (replicas.count == 0 || replicas.count > limits::replicas_most) {
+      return wrong("the number of copies must be from 1 to " +
+                   std::to_string(limits::replicas_most));
+    }
+    const std::string count = std::to_string(replicas.count);
+    for (const StagedChange& change : staged_) {
+      if (!std::holds_alternative<Replicas>(change)) continue;
+      return refuse("\"" + words(change) +
+                    "\" is staged already; commit it first, or remove it with `clear`");
+    }
+    if (replicas.count == target_replicas(base_, {})) {
+      return refuse(replicas.count == base_.replicas()
+                        ? "the number of copies is " + count + " already"
+                        : "a change to " + count + " copies is under way already");
+    }
+    const std::size_t members = target_members(base_, staged_).size();
+    if (members >= replicas.count) return {};
+    return refuse(count + " copies need as many nodes, but the cluster would have " +
+                  std::to_string(members) + "; stage a `join` for each missing node first");
+  }
+
  private:
   [[nodiscard]] Result<void> check_member(NodeId node) const {
     if (base_.is_leaving(node)) {
@@ -147,11 +169,12 @@ Result<void> check_once(std::span<const StagedChange> staged, const StagedChange
 
 Result<void> check_sizes(const Epoch& base, std::span<const StagedChange> staged) {
   const auto members = target_members(base, staged);
-  if (members.size() < base.replicas()) {
+  const std::uint32_t replicas = target_replicas(base, staged);
+  if (members.size() < replicas) {
     return refuse("only " + std::to_string(members.size()) +
-                  " members would be left, but each partition needs " +
-                  std::to_string(base.replicas()) +
-                  " copies on different nodes; stage a `join` first, or use `replace`");
+                  " members would be left, but each partition needs " + std::to_string(replicas) +
+                  " copies on different nodes; stage a `join` first, or use `replace`, or stage "
+                  "fewer `replicas`");
   }
   if (members.size() > limits::nodes) {
     return refuse("a cluster has at most " + std::to_string(limits::nodes) + " members");
@@ -185,6 +208,9 @@ struct Words {
   std::string operator()(const Remove& remove) const {
     return "remove dead " + to_hex(remove.node);
   }
+  std::string operator()(const Replicas& replicas) const {
+    return "replicas " + std::to_string(replicas.count);
+  }
 };
 
 }  // namespace
@@ -206,7 +232,16 @@ std::vector<NodeId> nodes_of(const StagedChange& change) {
   if (const auto* weigh = std::get_if<Weigh>(&change)) return {weigh->node};
   if (const auto* rezone = std::get_if<Rezone>(&change)) return {rezone->node};
   if (const auto* leave = std::get_if<Leave>(&change)) return {leave->node};
-  return {std::get<Remove>(change).node};
+  if (const auto* remove = std::get_if<Remove>(&change)) return {remove->node};
+  return {};
+}
+
+std::uint32_t target_replicas(const Epoch& base, std::span<const StagedChange> staged) {
+  for (const StagedChange& change : staged) {
+    if (const auto* replicas = std::get_if<Replicas>(&change)) return replicas->count;
+  }
+  const bool is_aborted = base.is_resizing() && base.changes().front().stage == Stage::aborting;
+  return is_aborted ? base.replicas() : base.new_replicas();
 }
 
 std::string words(const StagedChange& change) {

@@ -57,8 +57,15 @@ struct Remove {
   bool operator==(const Remove&) const = default;
 };
 
+/// Gives every partition `count` copies.
+struct Replicas {
+  std::uint32_t count = 0;
+
+  bool operator==(const Replicas&) const = default;
+};
+
 /// Each node has at most one staged change.
-using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove>;
+using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, Replicas>;
 
 /// Adds `change` to `staged`. All changes in `staged` must have been added by this function.
 /// `former` lists the nodes that were members once. If there is an error, `staged` stays as it was,
@@ -70,7 +77,12 @@ using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove>;
                                  std::vector<StagedChange>& staged, StagedChange change);
 
 /// Returns the node that the change concerns. For a `Replace`, returns the old and the new node.
+/// For `Replicas`, returns no node.
 [[nodiscard]] std::vector<NodeId> nodes_of(const StagedChange& change);
+
+/// Returns the number of copies once the changes under way and the staged ones have finished.
+[[nodiscard]] std::uint32_t target_replicas(const Epoch& base,
+                                            std::span<const StagedChange> staged);
 
 /// Describes the change for people, as in "leave 0011...".
 [[nodiscard]] std::string words(const StagedChange& change);

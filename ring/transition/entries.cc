@@ -41,6 +41,14 @@ void move_to(EpochContents& next, const Handover& handover, Step step) {
       next.owners.begin() + static_cast<std::ptrdiff_t>(std::size_t{partition} * next.replicas));
 }
 
+/// Gives the epoch the new number of copies. If that differs, the caller must set all owners anew.
+void adopt_replicas(EpochContents& next) {
+  const Resize resize{.from = next.replicas, .to = next.new_replicas()};
+  for (Bucket& bucket : next.buckets) bucket = resized(bucket, resize);
+  next.replicas = resize.to;
+  next.owners.resize(std::size_t{next.partitions} * resize.to);
+}
+
 bool takes_part(const EpochContents& contents, const Change& change, NodeId node) {
   // The change waits for a leaving node even if that node owns nothing, because it must still hand
   // over its hints.
@@ -67,7 +75,19 @@ SmallestQuorums smallest_quorums(const Epoch& epoch) {
     out.w = std::min(out.w, bucket.lowest_w());
 #endif
   }
+  if (!epoch.is_resizing()) return {.r = out.r, .w = out.w};
+  out.new_r = out.new_w = epoch.new_replicas();
+  for (const Bucket& bucket : epoch.buckets()) {
+    const Quorums after =
+        resized(Quorums{bucket.r, bucket.w}, {epoch.replicas(), epoch.new_replicas()});
+    out.new_r = std::min(out.new_r, after.r);
+    out.new_w = std::min(out.new_w, after.w);
+  }
   return out;
+}
+
+Bucket among_new(const Epoch& epoch, const Bucket& bucket) {
+  return resized(bucket, {epoch.replicas(), epoch.new_replicas()});
 }
 
 EpochContents following(const Epoch& base) {
@@ -145,6 +165,7 @@ Result<void> take_step(EpochContents& next, std::uint64_t change, Step step) {
   if (moving.is_paused && step == Step::cut_over) {
     return fail(ErrorCode::refused, "change " + std::to_string(change) + " is paused");
   }
+  if (step == Step::finish) adopt_replicas(next);
   for (const Handover& handover : moving.handovers) move_to(next, handover, step);
   if (step == Step::finish && change_of_all(next) == &moving) {
     for (Bucket& bucket : next.buckets) bucket.least_r = 0;

@@ -7,6 +7,7 @@
 #include "base/ids.h"
 #include "ring/change.h"
 #include "ring/epoch.h"
+#include "ring/transition/resize.h"
 #include "ring/transition/sources.h"
 #include "ring/transition/step.h"
 
@@ -18,6 +19,9 @@ namespace coterie::transition {
 /// Returns the smallest R and the smallest W that any bucket of the epoch ever had. Without
 /// buckets, both are the number of replicas.
 [[nodiscard]] SmallestQuorums smallest_quorums(const Epoch& epoch);
+
+/// Returns the bucket with the R and W that it has among the new owners of the epoch's changes.
+[[nodiscard]] Bucket among_new(const Epoch& epoch, const Bucket& bucket);
 
 /// Returns the contents of `base` with the next epoch number.
 [[nodiscard]] EpochContents following(const Epoch& base);

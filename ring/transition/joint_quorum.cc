@@ -41,16 +41,18 @@ Groups groups_of(const Configuration& configuration) {
           .new_owners = places_of(both.all(), configuration.new_owners)};
 }
 
-Quorum Quorum::of_write(const Configuration& configuration, std::uint32_t w) {
-  check(w >= 1 && w <= configuration.old_owners.size(), "W is from 1 to the number of owners");
+Quorum Quorum::of_write(const Configuration& configuration, Needed w) {
+  check(w.of_old >= 1 && w.of_old <= configuration.old_owners.size(),
+        "W is from 1 to the number of owners");
   if (!configuration.is_changing()) return {w, configuration.old_owners, {}};
   return {w, configuration.old_owners, configuration.new_owners};
 }
 
 Quorum Quorum::of_read(const Configuration& configuration, std::uint32_t r) {
-  check(r >= 1 && r <= configuration.old_owners.size(), "R is from 1 to the number of owners");
   const bool is_of_new = configuration.stage == Stage::cut_over;
-  return {r, is_of_new ? configuration.new_owners : configuration.old_owners, {}};
+  const auto readers = is_of_new ? configuration.new_owners : configuration.old_owners;
+  check(r >= 1 && r <= readers.size(), "R is from 1 to the number of owners");
+  return {{r, r}, readers, {}};
 }
 
 std::vector<NodeId> Quorum::targets() const {

@@ -23,7 +23,10 @@ namespace coterie::transition {
 class Quorum {
  public:
   /// `w` and `r` are those of the bucket or the request, from 1 to the number of owners.
-  [[nodiscard]] static Quorum of_write(const Configuration& configuration, std::uint32_t w);
+  [[nodiscard]] static Quorum of_write(const Configuration& configuration, Needed w);
+  [[nodiscard]] static Quorum of_write(const Configuration& configuration, std::uint32_t w) {
+    return of_write(configuration, {w, w});
+  }
   [[nodiscard]] static Quorum of_read(const Configuration& configuration, std::uint32_t r);
 
   /// Returns all owners of both groups without duplicates, the first group first, in the order of
@@ -37,12 +40,12 @@ class Quorum {
   [[nodiscard]] bool is_joint() const { return !second_.empty(); }
 
  private:
-  Quorum(std::uint32_t needed, std::span<const NodeId> first, std::span<const NodeId> second)
+  Quorum(Needed needed, std::span<const NodeId> first, std::span<const NodeId> second)
       : needed_(needed), first_(first), second_(second) {}
 
   [[nodiscard]] PlaceQuorum over(std::span<const NodeId> targets) const;
 
-  std::uint32_t needed_;
+  Needed needed_;
   std::span<const NodeId> first_;
   std::span<const NodeId> second_;  // empty if there is only one group
 };

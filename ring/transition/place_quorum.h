@@ -14,6 +14,19 @@ namespace coterie::transition {
 /// Quorum::targets() of a write have the same order.
 using Places = std::uint32_t;
 
+/// How many of the old and of the new owners must answer. The numbers differ only in a resize.
+struct Needed {
+  std::uint32_t of_old = 0;
+  std::uint32_t of_new = 0;
+
+  [[nodiscard]] std::uint32_t of_readers(Stage stage) const {
+    return stage == Stage::cut_over ? of_new : of_old;
+  }
+  [[nodiscard]] bool is_below(Needed other) const {
+    return of_old < other.of_old || of_new < other.of_new;
+  }
+};
+
 /// The old and new owners of a configuration as sets of bits.
 struct Groups {
   Stage stage = Stage::stable;
@@ -32,14 +45,14 @@ struct Groups {
 class PlaceQuorum {
  public:
   PlaceQuorum() = default;
-  /// `needed` owners of each group must answer. `second` is 0 if there is only one group.
-  PlaceQuorum(std::uint32_t needed, Places first, Places second)
+  /// `needed.of_old` applies to the group `first`. `second` is 0 if there is only one group.
+  PlaceQuorum(Needed needed, Places first, Places second)
       : needed_(needed), first_(first), second_(second) {}
-  [[nodiscard]] static PlaceQuorum of_write(const Groups& groups, std::uint32_t w) {
+  [[nodiscard]] static PlaceQuorum of_write(const Groups& groups, Needed w) {
     return {w, groups.old_owners, groups.new_owners};
   }
   [[nodiscard]] static PlaceQuorum of_read(const Groups& groups, std::uint32_t r) {
-    return {r, groups.readers(), 0};
+    return {{r, r}, groups.readers(), 0};
   }
 
   /// Counts the fallback at `place` as a stand-in for `owner`, in each group that the owner belongs
@@ -60,29 +73,37 @@ class PlaceQuorum {
 #ifdef COTERIE_PLANT_W_PLUS_PENDING  // a bug planted on purpose, which a test must find
     const auto pending = static_cast<std::uint32_t>(std::popcount(second_ & ~first_));
     return static_cast<std::uint32_t>(std::popcount(answered & (first_ | second_))) >=
-           needed_ + pending;
+           needed_.of_old + pending;
 #else
-    return has_needed(answered & first_) && (second_ == 0 || has_needed(answered & second_));
+    return has(needed_.of_old, answered & first_) &&
+           (second_ == 0 || has(needed_.of_new, answered & second_));
 #endif
   }
   [[nodiscard]] bool is_reachable_without(Places lost) const {
-    return held(~lost) >= needed_;
+    return spare(~lost) >= 0;
+  }
+  /// Returns how many of the answers could be missing, whichever these are. A negative result says
+  /// how many more answers are needed.
+  [[nodiscard]] int spare(Places answered) const {
+    const int of_first = std::popcount(answered & first_) - static_cast<int>(needed_.of_old);
+    if (second_ == 0) return of_first;
+    return std::min(of_first, std::popcount(answered & second_) - static_cast<int>(needed_.of_new));
   }
   /// Returns all owners of each group in which too few have answered.
   [[nodiscard]] Places lacking(Places answered) const {
-    return (has_needed(answered & first_) ? 0 : first_) |
-           (has_needed(answered & second_) ? 0 : second_);
+    return (has(needed_.of_old, answered & first_) ? 0 : first_) |
+           (has(needed_.of_new, answered & second_) ? 0 : second_);
   }
 
  private:
-  /// Returns true if at least needed_ bits are set. It avoids std::popcount, which is a slow
+  /// Returns true if at least `needed` bits are set. It avoids std::popcount, which is a slow
   /// function call in builds without the processor's popcount instruction.
-  [[nodiscard]] bool has_needed(Places places) const {
-    for (std::uint32_t more = needed_; more > 1; --more) places &= places - 1;
+  [[nodiscard]] static bool has(std::uint32_t needed, Places places) {
+    for (std::uint32_t more = needed; more > 1; --more) places &= places - 1;
     return places != 0;
   }
 
-  std::uint32_t needed_ = 0;
+  Needed needed_;
   Places first_ = 0;
   Places second_ = 0;
 };

@@ -24,13 +24,21 @@ std::vector<NodeId> gained(const Configuration& configuration) {
   return without(configuration.new_owners, configuration.old_owners);
 }
 
+std::vector<NodeId> receivers(const Configuration& configuration) {
+  return configuration.is_resizing() ? without(configuration.new_owners, {})
+                                     : gained(configuration);
+}
+
 std::optional<NodeId> displaced_by(const Configuration& configuration, NodeId new_owner) {
-  const auto arriving = gained(configuration);
+  return configuration.is_resizing() ? std::nullopt : first_source(configuration, new_owner);
+}
+
+std::optional<NodeId> first_source(const Configuration& configuration, NodeId receiver) {
+  const auto arriving = receivers(configuration);
   const auto leaving = without(configuration.old_owners, configuration.new_owners);
-  check(arriving.size() == leaving.size(), "a change keeps the number of owners");
-  const auto place = std::ranges::find(arriving, new_owner);
-  if (place == arriving.end()) return std::nullopt;
-  return leaving[static_cast<std::size_t>(place - arriving.begin())];
+  const auto place = std::ranges::find(arriving, receiver);
+  if (place == arriving.end() || leaving.empty()) return std::nullopt;
+  return leaving[static_cast<std::size_t>(place - arriving.begin()) % leaving.size()];
 }
 
 bool may_serve_stream(ConfigurationNumber fenced, ConfigurationNumber opened) {
@@ -44,10 +52,12 @@ bool may_serve_stream(ConfigurationNumber fenced, ConfigurationNumber opened) {
 bool is_covered(const Configuration& configuration, NodeId new_owner,
                 std::span<const NodeId> covered, std::span<const NodeId> removed,
                 SmallestQuorums smallest) {
-  if (std::ranges::count(configuration.old_owners, new_owner) != 0) return true;
-  const auto displaced = displaced_by(configuration, new_owner);
-  check(displaced.has_value(), "a gained owner displaces one");
-  if (std::ranges::count(covered, *displaced) != 0) return true;
+  if (!configuration.is_resizing()) {
+    if (std::ranges::count(configuration.old_owners, new_owner) != 0) return true;
+    const auto displaced = displaced_by(configuration, new_owner);
+    check(displaced.has_value(), "a gained owner displaces one");
+    if (std::ranges::count(covered, *displaced) != 0) return true;
+  }
   const auto sources = std::ranges::count_if(configuration.old_owners, [covered](NodeId owner) {
     return std::ranges::count(covered, owner) != 0;
   });

@@ -15,15 +15,25 @@ namespace coterie::transition {
 struct SmallestQuorums {
   std::uint32_t r = 1;
   std::uint32_t w = 1;
+  /// In a resize, the smallest R and W that any bucket has among the new owners.
+  std::uint32_t new_r = r;
+  std::uint32_t new_w = w;
 };
 
 /// Returns the owners that the partition gains by the change, sorted by id. Here and below,
 /// `configuration` must not be stable.
 [[nodiscard]] std::vector<NodeId> gained(const Configuration& configuration);
+/// Returns the new owners that need records from old ones before the cut-over, sorted by id. These
+/// are the gained owners. In a resize they are all new owners, also those that stay.
+[[nodiscard]] std::vector<NodeId> receivers(const Configuration& configuration);
 /// Returns the old owner that `new_owner` replaces. Each gained owner replaces a different one.
-/// Returns nullopt if `new_owner` was an owner before.
+/// Returns nullopt if `new_owner` was an owner before, or if the change is a resize.
 [[nodiscard]] std::optional<NodeId> displaced_by(const Configuration& configuration,
                                                  NodeId new_owner);
+/// Returns the owner that a receiver asks first, which is one that loses the partition. Returns
+/// nullopt if no owner loses it.
+[[nodiscard]] std::optional<NodeId> first_source(const Configuration& configuration,
+                                                 NodeId receiver);
 
 /// Returns true if an old owner may send its copy to a new owner. Its fence for the configuration
 /// `opened` must be durable first. Otherwise it could send a record, and then accept a write to
@@ -37,6 +47,9 @@ struct SmallestQuorums {
 /// - `covered` has the owner that the node replaces. Any other single owner may have missed a
 ///   write.
 /// - `covered` has at least N-W+1 old owners.
+///
+/// In a resize, only the last condition counts. An owner that stays is then one of its own sources,
+/// if its copy is sound.
 ///
 /// If an operator has `removed` so many owners that fewer than N-W+1 are left, the remaining ones
 /// are enough. Writes that only removed owners had are lost; the plan has warned of that.

@@ -26,7 +26,7 @@ std::size_t lacking(std::span<const NodeId> group, const Evidence& evidence, std
 
 void require_coverage(const Configuration& configuration, const Evidence& evidence,
                       SmallestQuorums smallest, Missing& out) {
-  for (const NodeId owner : gained(configuration)) {
+  for (const NodeId owner : receivers(configuration)) {
     std::vector<NodeId> sources;
     for (const auto& coverage : evidence.covered) {
       if (coverage.new_owner == owner) sources.push_back(coverage.source);
@@ -38,11 +38,16 @@ void require_coverage(const Configuration& configuration, const Evidence& eviden
 
 void require_fences(const Configuration& configuration, const Evidence& evidence,
                     SmallestQuorums smallest, Missing& out) {
-  const auto needed = fences_needed(configuration.old_owners.size(), smallest);
 #ifndef COTERIE_PLANT_SKIPPED_FENCE  // a bug planted on purpose, which a test must find
+  const auto needed = fences_needed(configuration.old_owners.size(), smallest);
   out.old_fences = lacking(configuration.old_owners, evidence, needed, out.unfenced);
 #endif
-  out.new_fences = lacking(configuration.new_owners, evidence, needed, out.unfenced);
+  // Before a cut-over, every quorum includes a quorum of the old owners. So an aborted resize can
+  // end without the new owners. They may be the majority, and their death the reason for the abort.
+  if (configuration.is_resizing() && configuration.stage == Stage::aborting) return;
+  const auto of_new =
+      fences_needed(configuration.new_owners.size(), {.r = smallest.new_r, .w = smallest.new_w});
+  out.new_fences = lacking(configuration.new_owners, evidence, of_new, out.unfenced);
 }
 
 }  // namespace

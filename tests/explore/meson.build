@@ -72,11 +72,11 @@ foreach plant : [
     objects: explore_stages.extract_objects('stages_test.cc'),
     implicit_include_directories: false, override_options: unit_options,
     link_with: explore_stages_lib, dependencies: [unit_main, base, ring]),
-    suite: 'planted', should_fail: true, timeout: 900)
+    args: '--abort-after=1', suite: 'planted', should_fail: true, timeout: 900)
 endforeach
 
 # Changes and reads of linearizable partition keys.
-explore_registers_lib = static_library('coterie_explore_registers', 'registers/judge.cc', 'registers/world.cc',
+explore_registers_lib = static_library('coterie_explore_registers', 'registers/judge.cc', 'registers/resize.cc', 'registers/world.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, storage, ring, replica, registers])
 explore_registers = executable('explore_registers', 'registers_test.cc',
@@ -101,5 +101,5 @@ foreach plant : [
     objects: explore_registers.extract_objects('registers_test.cc'),
     implicit_include_directories: false, override_options: unit_options,
     link_with: explore_registers_lib, dependencies: [unit_main, base, wire, storage, replica, registers]),
-    suite: 'planted', should_fail: true, timeout: 900)
+    args: '--test-case-exclude=*resize*', suite: 'planted', should_fail: true, timeout: 900)
 endforeach

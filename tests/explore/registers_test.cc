@@ -1,6 +1,9 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "tests/explore/explorer.h"
 #include "tests/explore/registers/world.h"
@@ -120,4 +123,51 @@ TEST_CASE("every order of a wide scope keeps the rules") {
               {.plans = {{0, 'a'}, {1, 'b'}, {.coordinator = 0, .letter = '?', .after = 1}}});
   explore_all("a condition, and its retry",
               {.plans = {{0, 'A'}, {1, 'b'}, {.coordinator = 1, .letter = 'A', .retries = 0}}});
+}
+
+TEST_CASE("every order of a resize keeps an acknowledged change") {
+  if (coterie::test::is_small()) return;
+  const std::vector<registers::Plan> plans = {{0, 'a'},
+                                              {.coordinator = 1, .letter = '?', .after = 0}};
+  explore_all("1 to 3", {.plans = plans, .rounds = 1, .from = 0b001, .to = 0b111});
+  explore_all("3 to 1", {.plans = plans, .rounds = 1, .from = 0b111, .to = 0b010});
+}
+
+TEST_CASE("coordinators compete during a resize, and no answer goes back") {
+  registers::Scope scope{.plans = {{0, 'a'},
+                                   {.coordinator = 0, .letter = 'b', .after = 0},
+                                   {.coordinator = 1, .letter = 'c', .after = 0},
+                                   {.coordinator = 1, .letter = '?', .after = 2}},
+                         .rounds = 6};
+  for (const auto& [from, to] : {std::pair(0b111U, 0b011U), {0b011U, 0b111U}, {0b001U, 0b111U}}) {
+    scope.from = from;
+    scope.to = to;
+    walk_through(scope);
+  }
+}
+
+TEST_CASE("a resize loses a chosen register if its streams leave out what a promise forbids") {
+  const auto outcome = [](bool skips_outbid) {
+    const registers::Scope scope{.plans = {{0, 'a'}, {0, 'b'}, {1, 'c'}},
+                                 .rounds = 3,
+                                 .from = 0b001,
+                                 .to = 0b111,
+                                 .skips_outbid = skips_outbid};
+    registers::World world(scope);
+    // 'a' is chosen at the only owner. During the resize, that owner alone accepts 'b'. The new
+    // owners then promise a higher ballot. Random walks rarely get here by themselves.
+    for (const char* step :
+         {"for a", "0 begins", "0 gets prepare", "0 gets accept", "next configuration",
+          "owner 0 hears", "for b", "0 begins", "0 gets prepare", "1 gets prepare", "0 gets accept",
+          "for c", "1 begins", "1 gets prepare", "2 gets prepare", "2 gets prepare"}) {
+      const auto actions = world.actions();
+      const auto next = std::ranges::find_if(
+          actions, [step](const auto& action) { return action.what.contains(step); });
+      REQUIRE_MESSAGE(next != actions.end(), std::string(step));
+      world.perform(*next);
+    }
+    return walk(world, 2000, 1);
+  };
+  CHECK(outcome(false) == "");
+  CHECK(outcome(true) != "");
 }

@@ -52,6 +52,24 @@ void explore_all(const std::string& name, stages::Scope scope) {
   MESSAGE(name << ": " << states << " states, depth " << depth << ", " << seconds << " s");
 }
 
+/// Explores a resize with each valid pair of R and W. Returns the first violation.
+std::string explore_resize(stages::Scope scope) {
+  const auto from = static_cast<std::uint32_t>(scope.from.size());
+  const auto to = static_cast<std::uint32_t>(scope.to.size());
+  std::size_t states = 0;
+  for (scope.r = 1; scope.r <= from; ++scope.r) {
+    for (scope.w = from + 1 - scope.r; scope.w <= from; ++scope.w) {
+      const auto after = transition::resized(transition::Quorums{scope.r, scope.w}, {from, to});
+      scope.smallest = {.r = scope.r, .w = scope.w, .new_r = after.r, .new_w = after.w};
+      const Explored explored = Explorer(stages::World(scope)).run();
+      if (!explored.violation.empty()) return explored.violation;
+      states += explored.states;
+    }
+  }
+  MESSAGE(from << " to " << to << " copies: " << states << " states");
+  return {};
+}
+
 }  // namespace
 
 TEST_CASE("at every stage of a change, whoever reads sees what was acknowledged") {
@@ -80,4 +98,24 @@ TEST_CASE("who is removed for dead by a change that is aborted may come back as 
                                                    .has_cut_over = false,
                                                    .has_crashes = true});
   }
+}
+
+TEST_CASE("at every stage of a resize, whoever reads sees what was acknowledged") {
+  CHECK(explore_resize({.from = ids_of({0}), .to = ids_of({0, 1}), .has_crashes = true}) == "");
+  CHECK(explore_resize({.from = ids_of({0, 1}), .to = ids_of({1}), .has_crashes = true}) == "");
+  if (coterie::test::is_small()) return;
+  CHECK(explore_resize({.from = ids_of({0}), .to = ids_of({0, 1, 2}), .has_crashes = true}) == "");
+  CHECK(explore_resize({.from = ids_of({0}), .to = ids_of({1, 2})}) == "");
+  CHECK(explore_resize({.from = ids_of({0, 1}), .to = ids_of({0, 1, 2})}) == "");
+  CHECK(explore_resize({.from = ids_of({0, 1, 2}), .to = ids_of({0, 1})}) == "");
+  CHECK(explore_resize({.from = ids_of({0, 1, 2}), .to = ids_of({0})}) == "");
+  CHECK(explore_resize({.from = ids_of({0, 1, 2}), .to = ids_of({3})}) == "");
+}
+
+TEST_CASE("a resize with the rules of other changes loses writes") {
+  using enum stages::Mistake;
+  CHECK(explore_resize({.from = ids_of({0, 1}), .to = ids_of({0}), .mistake = stayers_copy_nothing})
+            .contains("is not read"));
+  CHECK(explore_resize({.from = ids_of({0}), .to = ids_of({0, 1, 2}), .mistake = one_w})
+            .contains("is not read"));
 }

@@ -43,6 +43,11 @@ Changes::Changes(std::uint64_t seed)
   // A power loss may take writes to interval buckets. Only some runs use such buckets, so that the
   // others can check every write.
   settings.uses_interval = uses_interval_;
+  if (new_replicas_ != 0) {
+    // The oracles know only the first number of copies, so they could not judge other quorums.
+    settings.own_quorum = 0;
+    history_.w_after_resize = new_replicas_ / 2 + 1;
+  }
   workload_ = std::make_unique<Workload>(cluster_, history_, settings);
   if (seed >= first_with_registers) {
     registers_ = std::make_unique<RegisterClients>(cluster_, random_.fork());
@@ -54,6 +59,7 @@ Cluster::Settings Changes::draw_cluster() {
   settings.has_cold_reads = seed_ % 3 == 0;
   settings.has_registers = seed_ >= first_with_registers;
   settings.nodes = static_cast<std::size_t>(4 + random_.below(2));
+  if (seed_ >= first_with_resize) draw_resize(settings);
   settings.shards =
       random_.chance(0.5) ? std::vector<std::uint16_t>{1} : std::vector<std::uint16_t>{2, 1, 3};
   settings.store.segment_bytes = std::size_t{32768} << random_.below(4);
@@ -68,6 +74,16 @@ Cluster::Settings Changes::draw_cluster() {
   if (!is_sloppy_) settings.hints.hints = 0;
   if (writes_all_) settings.w = settings.replicas;
   return settings;
+}
+
+void Changes::draw_resize(Cluster::Settings& settings) {
+  settings.nodes += static_cast<std::size_t>(random_.below(2));
+  // A majority survives the loss of a node only if there are three copies.
+  const std::uint64_t least = wish_ == Wish::remove || wish_ == Wish::replace_dead ? 3 : 1;
+  settings.replicas = static_cast<std::uint32_t>(least + random_.below(settings.nodes - least));
+  new_replicas_ = static_cast<std::uint32_t>(1 + random_.below(settings.nodes - 2));
+  if (new_replicas_ >= settings.replicas) ++new_replicas_;
+  if (std::min(settings.replicas, new_replicas_) < 3) has_restores_ = false;
 }
 
 std::optional<Violation> Changes::run() {
@@ -234,8 +250,11 @@ void Changes::judge(std::uint64_t id) {
       }));
   if (moved == handovers.size()) {
     ++tally_["finished"];
+    if (opening->is_resizing())
+      ++tally_[epoch.replicas() > opening->replicas() ? "raised" : "lowered"];
   } else if (moved == 0) {
     ++tally_["aborted"];
+    if (opening->is_resizing()) ++tally_["resizes aborted"];
     has_aborted_ = true;
   } else {
     bad_ = {"one change", std::to_string(moved) + " of its partitions have changed"};

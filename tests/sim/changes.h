@@ -19,6 +19,9 @@ namespace coterie::sim {
 /// Counts how often each thing happened. changes_main.cc demands a minimum for each name.
 using Tally = std::map<std::string, std::uint64_t>;
 
+/// In runs from this seed on, the change also gives the cluster another number of copies.
+inline constexpr std::uint64_t first_with_resize = 1'000'000;
+
 /// A simulated world in which the owners of partitions change while clients write. Nodes crash,
 /// lose unsynced data, come back, or die for good. Some come back with an old data directory or an
 /// empty one. Operators pause the change, abort it, or ask for another one. In the end the change
@@ -45,6 +48,7 @@ class Changes {
   // These functions are in changes.cc.
   [[nodiscard]] static Wish draw_wish(Random& random);
   [[nodiscard]] Cluster::Settings draw_cluster();
+  void draw_resize(Cluster::Settings& settings);
   void choose();
   void write();
   void issue(OperationKind kind, KeyIndex key, SimNode& node);
@@ -98,6 +102,7 @@ class Changes {
   bool uses_interval_ = false;
   bool writes_all_ = false;  // all buckets have W = N and R = 1
   bool has_restores_ = false;
+  std::uint32_t new_replicas_ = 0;  // the number of copies that the operators want; 0: no other
   Cluster cluster_;
   EpochWatch watch_;
   History history_;

@@ -75,6 +75,11 @@ constexpr Floor floors_beside[] = {
     {"W lowered to 1 after a fence", 3},
 };
 
+/// Runs with resizes are fewer, so these floors apply from fewer seeds on.
+constexpr std::uint64_t floors_resize_from = 40;
+constexpr Floor floors_resize[] = {
+    {"raised", 5}, {"lowered", 5}, {"resizes aborted", 5}, {"register calls judged", 1000}};
+
 bool reaches_floors(const Tally& totals, std::span<const Floor> wanted) {
   bool reaches = true;
   for (const auto& [what, least] : wanted) {
@@ -102,8 +107,11 @@ int run(const SeedArguments& arguments) {
   for (const auto& [what, count] : totals) {
     std::printf("  %6llu %s\n", static_cast<unsigned long long>(count), what.c_str());
   }
-  const bool is_many = done.seeds >= floors_from && !arguments.stops_at_failure;
-  const auto wanted = arguments.has_own ? std::span<const Floor>(floors_beside) : floors;
+  const bool resizes = !arguments.has_own && arguments.first >= first_with_resize;
+  const bool is_many =
+      done.seeds >= (resizes ? floors_resize_from : floors_from) && !arguments.stops_at_failure;
+  auto wanted = arguments.has_own ? std::span<const Floor>(floors_beside) : floors;
+  if (resizes) wanted = floors_resize;
   return done.failed == 0 && (!is_many || reaches_floors(totals, wanted)) ? 0 : 1;
 }
 

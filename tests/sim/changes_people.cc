@@ -111,7 +111,8 @@ std::optional<EpochContents> Changes::wanted(const Epoch& base) {
   std::vector<plan::StagedChange> staged;
   switch (wish_) {
     case Wish::shuffle:
-      return shuffled(base);
+      if (new_replicas_ == 0) return shuffled(base);
+      break;
     case Wish::join:
       if (base.member(newcomer_->id()) == nullptr) staged = {plan::Join{.member = newcomer()}};
       break;
@@ -135,6 +136,7 @@ std::optional<EpochContents> Changes::wanted(const Epoch& base) {
       }
       break;
   }
+  if (new_replicas_ != 0) staged.emplace_back(plan::Replicas{.count = new_replicas_});
   auto planned = plan::make_plan(base, staged, {});
   if (!planned) {
     bad_ = {"plan", planned.error().message};
@@ -270,7 +272,7 @@ bool Changes::is_fulfilled() const {
   if (has_aborted_ && !is_dead_) return true;
   switch (wish_) {
     case Wish::shuffle:
-      return true;
+      return new_replicas_ == 0 || epoch.replicas() == new_replicas_;
     case Wish::join:
       return !epoch.partitions_of(newcomer_->id()).empty();
     case Wish::leave:

@@ -81,13 +81,17 @@ void EpochWatch::check_barriers(const Epoch& before, const Epoch& after) {
 /// down may have done so or not, so only running nodes are counted.
 void EpochWatch::check_fences(const Epoch& before, const Change& change, PartitionId partition) {
   const auto configuration = before.at(partition);
-  // The smallest quorum is computed here again, so that an error in the production code is noticed.
-  std::uint32_t smallest = before.replicas();
-  for (const auto& [number, epoch] : epochs_) {
-    for (const Bucket& bucket : epoch->buckets())
-      smallest = std::min({smallest, bucket.r, bucket.w});
-  }
   for (const auto group : {configuration.old_owners, configuration.new_owners}) {
+    // An aborted resize does not wait for the new owners.
+    if (change.stage == Stage::aborting && group.size() != before.replicas()) continue;
+    // The smallest quorum is computed here again, so that an error in the production code is
+    // noticed.
+    auto smallest = static_cast<std::uint32_t>(group.size());
+    for (const auto& [number, epoch] : epochs_) {
+      if (epoch->replicas() != group.size()) continue;
+      for (const Bucket& bucket : epoch->buckets())
+        smallest = std::min({smallest, bucket.r, bucket.w});
+    }
     const auto unfenced = std::ranges::count_if(group, [&](NodeId owner) {
       if (std::ranges::count(change.removed, owner) != 0) return false;
       const auto* node = cluster_.find(owner);
@@ -105,7 +109,7 @@ void EpochWatch::check_fences(const Epoch& before, const Change& change, Partiti
 
 void EpochWatch::check_coverage(const Epoch& before, const Change& change, PartitionId partition) {
   const auto configuration = before.at(partition);
-  for (const NodeId owner : transition::gained(configuration)) {
+  for (const NodeId owner : transition::receivers(configuration)) {
     const auto* node = cluster_.find(owner);
     const bool can_tell =
         node != nullptr && node->is_ready() && node->covered_at(partition) == configuration.number;

@@ -106,6 +106,8 @@ struct Emptying {
 /// Everything that the clients of a run saw, and the faults that matter for it. The oracles use
 /// this to judge the run.
 struct History {
+  /// The least W that buckets have after the resize. Empty if the run has no resize.
+  std::optional<std::uint32_t> w_after_resize;
   std::uint32_t owners = 3;  // N, the number of owners of each partition
   std::vector<KeyHistory> keys;
   std::vector<Operation> operations;

@@ -110,6 +110,8 @@ test('sim changes', sim_changes,
   priority: 80)
 test('sim changes registers', sim_changes,
   args: ['--first', '10001', '--seeds', '60', '--small', '2'], suite: 'sim', timeout: 300)
+test('sim changes resize', sim_changes,
+  args: ['--first', '1000001', '--seeds', '40', '--small', '2'], suite: 'sim', timeout: 300)
 test('sim changes beside', sim_changes,
   args: ['--beside', '--first', '901', '--seeds', '100', '--small', '8'],
   suite: 'sim', timeout: 300)

@@ -63,8 +63,13 @@ class KeyCheck {
     const bool is_home = !write.is_hinted || (write.end < gone_at && gone_at <= get.begin);
     return write.outcome == Outcome::done && write.end < get.begin &&
            !may_power_take(write, get.end, destroyed(write, get, false)) && is_home &&
-           !get.is_hinted && write.quorum > destroyed(write, get, false) &&
+           !get.is_hinted && copies_of(write) > destroyed(write, get, false) &&
            write.quorum + get.quorum > history_.owners + destroyed(write, get, true);
+  }
+
+  /// Returns how many owners are sure to hold the write from its acknowledgement on.
+  [[nodiscard]] std::uint32_t copies_of(const Operation& write) const {
+    return std::min(write.quorum, history_.w_after_resize.value_or(write.quorum));
   }
 
   /// Counts the copies of the write that were destroyed before the read ended. If `only_silent` is
@@ -108,7 +113,7 @@ class KeyCheck {
     }
     const bool is_doubted = key_.bucket == interval_bucket && !write.is_hinted;
     if (!is_doubted || history_.is_loss_accepted) return !dark.empty();
-    return dark.size() + destroyed >= write.quorum;
+    return dark.size() + destroyed >= copies_of(write);
   }
 
   /// Whether the write began before the read ended, and may have been executed.
@@ -228,8 +233,9 @@ class KeyCheck {
     if (causality_.past(write).has(causality_.place(other))) return true;
     const auto& before = history_.operations[other];
     return before.outcome == Outcome::done && before.quorum == history_.owners &&
-           !before.is_hinted && before.end < history_.operations[write].begin &&
-           history_.damages.empty() && !may_power_take(before, Instant::max(), history_.owners);
+           !history_.w_after_resize && !before.is_hinted &&
+           before.end < history_.operations[write].begin && history_.damages.empty() &&
+           !may_power_take(before, Instant::max(), history_.owners);
   }
 
   const History& history_;

@@ -14,7 +14,6 @@ namespace {
 using coterie::registers::Orders;
 using Ask = Orders::Ask;
 
-const Bytes key = "the key";
 constexpr WallTime now{std::chrono::hours(1)};
 constexpr WallTime much_later{std::chrono::hours(2)};
 
@@ -72,14 +71,18 @@ World::World(const Scope& scope) : scope_(&scope), clients_(scope.plans.size()) 
 }
 
 transition::Groups World::groups(std::size_t configuration) const {
-  if (!scope_->replaces || configuration == 0) return {.old_owners = 0b0111};
-  if (configuration == 3) return {.old_owners = 0b1011};
+  const bool resizes = scope_->to != 0;
+  const transition::Places from = resizes ? scope_->from : 0b0111;
+  const transition::Places to = resizes ? scope_->to : 0b1011;
+  if ((!scope_->replaces && !resizes) || configuration == 0) return {.old_owners = from};
+  if (configuration == 3) return {.old_owners = to};
   return {.stage = configuration == 1 ? Stage::open : Stage::cut_over,
-          .old_owners = 0b0111,
-          .new_owners = 0b1011};
+          .old_owners = from,
+          .new_owners = to};
 }
 
 bool World::may_advance() const {
+  if (scope_->to != 0) return may_advance_resize();
   if (!scope_->has_change) return false;
   if (!scope_->replaces) return configuration_ == 0;
   const auto fenced = [this](std::size_t owner) {
@@ -167,6 +170,7 @@ std::vector<Action> World::actions() const {
         "the purge goes on at owner " + std::to_string(purge_step_ % 3) + ", step " +
             std::to_string(purge_step_ / 3));
   }
+  add_streams(out);
   if (may_advance()) add(Action::Act::advance, 0, 0, "the ring gets the next configuration");
   for (std::size_t i = 0; i < owners_.size(); ++i) {
     if (owners_[i].copy.configuration().value < configuration_ + 1U) {
@@ -193,6 +197,9 @@ void World::perform(const Action& action) {
       break;
     case Action::Act::copy:
       copy(action.from, action.who);
+      break;
+    case Action::Act::stream:
+      stream(action.from, action.who);
       break;
     case Action::Act::purge:
       purge(action.who);
@@ -244,7 +251,7 @@ void World::begin(std::size_t coordinator) {
   self.configuration = static_cast<std::uint8_t>(home.copy.configuration().value - 1);
   follow(coordinator, self.proposer.begin({.configuration = home.copy.configuration(),
                                            .groups = groups(self.configuration),
-                                           .replicas = 3,
+
                                            .floor = replica::register_floor(home.copy.generation()),
                                            .now = now,
                                            .local = home.record.value_or(""),
@@ -463,6 +470,7 @@ Bytes World::fingerprint() const {
   writer.u8(copies_);
   writer.u8(purge_step_);
   writer.u8(streamed_from_);
+  for (const std::uint8_t sources : sources_) writer.u8(sources);
   writer.sized(failed_);
   return out;
 }

@@ -16,6 +16,7 @@
 namespace coterie::explore::registers {
 
 inline constexpr std::size_t coordinators = 2;
+inline const Bytes key = "the key";
 
 /// What a client does at a coordinator. A small letter is appended to the value. A capital letter
 /// is put if there is no value yet. '-' deletes the record, and '?' reads it.
@@ -43,10 +44,25 @@ struct Scope {
   bool has_loss = false;
   /// Each change writes a second record too, and each record lies in a page of its own.
   bool has_pages = false;
+  /// The owners before and after a resize, as bits for the nodes 0 to 2. Both are 0 without one.
+  transition::Places from = 0;
+  transition::Places to = 0;
+  /// A mistake that the explorer must find: a stream leaves out a register that a promise forbids.
+  bool skips_outbid = false;
 };
 
 struct Action {
-  enum class Act : std::uint8_t { submit, begin, deliver, copy, purge, advance, adopt, lose };
+  enum class Act : std::uint8_t {
+    submit,
+    begin,
+    deliver,
+    copy,
+    purge,
+    advance,
+    adopt,
+    lose,
+    stream
+  };
   Act act = Act::begin;
   std::uint8_t who = 0;
   std::uint8_t from = 0;
@@ -118,6 +134,11 @@ class World {
   void purge(std::size_t owner);
   void lose(std::size_t owner);
   void judge(const coterie::registers::Answer& answer);
+  // The next three functions are in resize.cc.
+  void add_streams(std::vector<Action>& out) const;
+  void stream(std::size_t from, std::size_t to);
+  [[nodiscard]] bool may_advance_resize() const;
+
   [[nodiscard]] bool may_advance() const;
   [[nodiscard]] bool can_matter(const Request& request) const;
   [[nodiscard]] transition::Groups groups(std::size_t configuration) const;
@@ -138,6 +159,7 @@ class World {
   std::uint64_t purged_digest_ = 0;
   std::uint8_t streamed_from_ = 0;  // the sources of node 3: a bit for each owner
   Bytes failed_;                    // the letters of changes that were answered as not applied
+  std::array<std::uint8_t, 3> sources_{};  // in a resize: the sources of each node, as bits
   std::string violation_;
 };
 

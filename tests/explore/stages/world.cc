@@ -74,12 +74,27 @@ Configuration World::configuration(std::uint8_t version) const {
   return out;
 }
 
+transition::Quorums World::among(std::span<const NodeId> owners) const {
+  return transition::resized(
+      transition::Quorums{scope_->r, scope_->w},
+      {static_cast<std::uint32_t>(scope_->from.size()), static_cast<std::uint32_t>(owners.size())});
+}
+
+Quorum World::write_quorum(std::uint8_t version) const {
+  const Configuration then = configuration(version);
+  const std::uint32_t of_new = scope_->mistake == Mistake::one_w ? scope_->w : among(scope_->to).w;
+  return Quorum::of_write(then, {among(then.old_owners).w, of_new});
+}
+
 Evidence World::evidence() const {
   Evidence out{.fenced = {}, .covered = {}, .removed = scope_->removed};
   for (std::size_t i = 0; i < nodes_most; ++i) {
     if (nodes_[i].fenced == newest()) out.fenced.push_back(id_of(i));
     for (std::size_t to = 0; to < nodes_most; ++to) {
-      if (!streams_[i][to].is_given) continue;
+      // An owner that stays is its own source, once it has fenced the change.
+      const bool stays = std::ranges::count(scope_->from, id_of(to)) != 0 && nodes_[to].fenced > 0;
+      const bool is_own = stays && (i == to || scope_->mistake == Mistake::stayers_copy_nothing);
+      if (!streams_[i][to].is_given && !is_own) continue;
       out.covered.push_back({.new_owner = id_of(to), .source = id_of(i)});
     }
   }
@@ -134,9 +149,10 @@ void World::add_nodes(std::vector<Action>& out) const {
 
 void World::add_streams(std::vector<Action>& out) const {
   constexpr ConfigurationNumber opened{1};
+  const auto receivers = transition::receivers(configuration(1));
   for (const NodeId source_id : scope_->from) {
-    for (const NodeId to_id : scope_->to) {
-      if (std::ranges::count(scope_->from, to_id) != 0) continue;
+    for (const NodeId to_id : receivers) {
+      if (to_id == source_id) continue;
       const auto source = static_cast<std::uint8_t>(source_id.low);
       const auto to = static_cast<std::uint8_t>(to_id.low);
       const Stream& stream = streams_[source][to];
@@ -163,7 +179,7 @@ void World::add_write(std::vector<Action>& out) const {
   // The write has enough owners. With more of them it would only be easier to read, so that is not
   // explored.
   if (is_acknowledged_) return;
-  const auto quorum = Quorum::of_write(configuration(write_version_), scope_->w);
+  const auto quorum = write_quorum(write_version_);
   const auto targets = quorum.targets();
   for (std::uint8_t i = 0; i < nodes_most; ++i) {
     const Node& node = nodes_[i];
@@ -247,7 +263,7 @@ void World::propose(Step step) {
 void World::write_to(std::size_t node) {
   nodes_[node].has_write = true;
   holders_ = static_cast<std::uint8_t>(holders_ | (1U << node));
-  const auto quorum = Quorum::of_write(configuration(write_version_), scope_->w);
+  const auto quorum = write_quorum(write_version_);
   is_acknowledged_ = quorum.is_reached(ids_of(holders_));
 }
 
@@ -276,10 +292,10 @@ Bytes World::fingerprint() const {
 std::string World::violation() const {
   const bool is_joint_write = write_version_ == 1 || write_version_ == 2;
   if (is_joint_write && !is_acknowledged_ && count_in(scope_->from, holders_) >= scope_->w &&
-      count_in(scope_->to, holders_) >= scope_->w) {
+      count_in(scope_->to, holders_) >= among(scope_->to).w) {
     return "W of the old and W of the new owners hold a write, and it is not acknowledged";
   }
-  for (const NodeId owner : Quorum::of_write(configuration(newest()), scope_->w).targets()) {
+  for (const NodeId owner : write_quorum(newest()).targets()) {
     if (nodes_[owner.low].is_erased) return "an owner that writes still count has deleted its copy";
   }
   if (!is_acknowledged_) return {};
@@ -305,7 +321,9 @@ std::string World::read_violation(const Configuration& configuration) const {
     const bool passes = passes_fence(ConfigurationNumber{node.fenced}, configuration.number);
     if (passes && !node.is_erased && !node.has_write) without.push_back(id_of(i));
   }
-  const auto quorum = Quorum::of_read(configuration, scope_->r);
+  const bool is_of_new = configuration.stage == Stage::cut_over;
+  const auto quorum = Quorum::of_read(
+      configuration, among(is_of_new ? configuration.new_owners : configuration.old_owners).r);
   if (!quorum.is_reached(without)) return {};
   return "the acknowledged write is not read under configuration " +
          std::to_string(configuration.number.value);

@@ -3,12 +3,14 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/bytes.h"
 #include "ring/transition/configuration.h"
 #include "ring/transition/joint_quorum.h"
+#include "ring/transition/resize.h"
 #include "ring/transition/sources.h"
 #include "ring/transition/step.h"
 
@@ -21,6 +23,13 @@ inline constexpr std::uint8_t versions = 4;
 [[nodiscard]] constexpr NodeId id_of(std::size_t node) {
   return {.high = 1, .low = node};
 }
+
+/// Wrong rules for a resize, which the explorer must find.
+enum class Mistake : std::uint8_t {
+  none,
+  stayers_copy_nothing,  // only the gained owners receive records, as in other changes
+  one_w,                 // a write needs the old W of the new owners, too
+};
 
 struct Scope {
   std::vector<NodeId> from;  // the owners before the change, as ids of id_of()
@@ -35,6 +44,7 @@ struct Scope {
   /// True if nodes may crash. A new fence is first only in memory, and a crash loses it if it was
   /// not synced.
   bool has_crashes = false;
+  Mistake mistake = Mistake::none;
 };
 
 enum class Act : std::uint8_t {
@@ -97,6 +107,9 @@ class World {
     return static_cast<std::uint8_t>(stages_.size() - 1);
   }
   [[nodiscard]] Stage stage() const { return stages_.back(); }
+  /// Returns R and W of the bucket among these owners.
+  [[nodiscard]] transition::Quorums among(std::span<const NodeId> owners) const;
+  [[nodiscard]] transition::Quorum write_quorum(std::uint8_t version) const;
   [[nodiscard]] transition::Evidence evidence() const;
   [[nodiscard]] bool may(transition::Step step) const;
   [[nodiscard]] bool is_owner(std::size_t node) const;

@@ -63,7 +63,7 @@ TEST_CASE(
   const auto verdict = judge(all);
   CHECK(verdict.level == Level::ok);
   CHECK(verdict.text.starts_with("the cluster keeps only one copy of each record"));
-  CHECK(contains(verdict.text, "make a new cluster with cluster.replicas = 3"));
+  CHECK(contains(verdict.text, "cluster-admin replicas "));
   member(all, 2).sight = Sight::dead;
   CHECK(codes(judge(all)) == Codes{"node_dead"});
 }

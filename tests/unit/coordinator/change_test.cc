@@ -299,3 +299,35 @@ TEST_CASE("a fallback counts to the groups of the owner that it stands in for") 
     CHECK(world.holders() == std::vector<std::size_t>{0, 2, 4});
   }
 }
+
+TEST_CASE("in a resize, the bucket's W, quorum and all are counted in each group") {
+  Cluster world(1, 1, 1);
+  world.add_nodes(2);
+  for (const auto& node : world.nodes) node->learn(world.changing(Stage::open, 2, {0, 1, 2}));
+  world.nodes[0]->cut_from = {2};
+  CHECK(world.put_now(0, key, "v").is_ok());
+  CHECK(world.put_now(0, key, "v", {.w = wire::Quorum::quorum}).is_ok());
+  CHECK_FALSE(world.put_now(0, key, "v", {.w = wire::Quorum::all}).is_ok());
+  world.nodes[0]->cut_from = {1, 2};
+  CHECK_FALSE(world.put_now(0, key, "v").is_ok());
+  CHECK_FALSE(world.put_now(0, key, "v", {.w = wire::Quorum::quorum}).is_ok());
+  CHECK(world.put_now(0, key, "v", {.w = 1}).weak);
+  CHECK(world.get_now(0, key).is_ok());
+  world.nodes[0]->learn(world.changing(Stage::cut_over, 3, {0, 1, 2}));
+  CHECK_FALSE(world.get_now(0, key).is_ok());
+}
+
+TEST_CASE("requests that are under way when a resize begins take the quorums of the new owners") {
+  for (const bool is_raised : {false, true}) {
+    World world;
+    world.add_nodes(1);
+    const auto put = world.put(0, key, "v");
+    const auto get = world.get(0, key);
+    world.all_learn(is_raised ? world.changing(Stage::cut_over, 3, {0, 1, 2, 3, 4})
+                              : world.changing(Stage::cut_over, 3, {0}));
+    for (const std::size_t node : {2U, 3U, 4U}) world.cut_off(node);
+    world.deliver_all();
+    CHECK(world.answer(put).is_ok() == !is_raised);
+    CHECK(world.answer(get).is_ok() == !is_raised);
+  }
+}

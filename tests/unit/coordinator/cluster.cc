@@ -244,9 +244,9 @@ coordinator::Placement Node::placement(PartitionId of, bool, bool) {
   return cluster_.placement(*this);
 }
 
-std::uint32_t Node::read_quorum(BucketId bucket) const {
+transition::Quorums Node::quorums(BucketId bucket) const {
   CHECK(bucket == cluster_.bucket.id);
-  return cluster_.bucket.r;
+  return {cluster_.bucket.r, cluster_.bucket.w};
 }
 
 void Node::learn(const Ring& later) {

@@ -190,7 +190,7 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
   void leave_hint(PartitionId of, BytesView key, NodeId target) override;
   void seek_epoch(NodeId from, EpochNumber epoch) override;
   coordinator::Placement placement(PartitionId of, bool is_sloppy, bool is_put) override;
-  std::uint32_t read_quorum(BucketId bucket) const override;
+  transition::Quorums quorums(BucketId bucket) const override;
   /// Gives the node a newer ring. Requests that waited for it continue.
   void learn(const Ring& later);
   [[nodiscard]] const std::vector<std::size_t>& sought() const { return sought_; }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "node/coordinator/asked_quorum.h"
 #include "node/coordinator/latency_tracker.h"
 #include "node/coordinator/peer_load.h"
 #include "node/coordinator/request_memory.h"
@@ -176,13 +177,15 @@ TEST_CASE("outstanding requests are counted a peer") {
 }
 
 TEST_CASE("quorums by number and by name") {
-  const auto resolved = [](std::uint8_t asked, std::size_t owners) {
-    return resolve({asked}, 2, owners).value_or(0);
+  const auto resolved = [](std::uint8_t asked, std::uint32_t owners) {
+    return resolve({asked}, 2, owners);
   };
   CHECK(resolved(wire::Quorum::bucket_default, 3) == 2);
   CHECK(resolved(wire::Quorum::quorum, 3) == 2);
   CHECK(resolved(wire::Quorum::quorum, 4) == 3);
   CHECK(resolved(wire::Quorum::all, 5) == 5);
   CHECK(resolved(3, 3) == 3);
-  CHECK(resolve({4}, 2, 3).error().code == ErrorCode::invalid_argument);
+  CHECK(resolved(3, 2) == 2);
+  CHECK(asks_too_many({4}, {.replicas = 3}));
+  CHECK_FALSE(asks_too_many({wire::Quorum::all}, {.replicas = 3}));
 }

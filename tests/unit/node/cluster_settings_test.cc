@@ -35,7 +35,8 @@ kind = "linearizable"
       "the cluster has no bucket \"pages\" although the configuration contains it; to create it, "
       "run: cluster-admin bucket create pages --kind linearizable";
   const std::vector<std::string> expected{
-      "cluster.replicas = 5" + ignored + "3; it cannot be changed after the cluster was made",
+      "cluster.replicas = 5" + ignored +
+          "3; remove the line; only `cluster-admin replicas` changes the number",
       "bucket.commit.r = 3" + ignored +
           "2; to change it, run: cluster-admin bucket set commit --r 3",
       "bucket.commit.w = 3" + ignored +

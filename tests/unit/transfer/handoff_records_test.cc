@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "node/transfer/handoff.h"
+#include "storage/key.h"
 #include "storage/record.h"
 #include "tests/unit/node/changes.h"
 #include "tests/unit/transfer/handoff_world.h"
@@ -35,14 +36,15 @@ struct FallbackWorld : World {
       if (!epoch->owns(node_id(4), PartitionId{p})) return PartitionId{p};
     }
   }
-  void keep(NodeId target, std::uint64_t actor = 1, std::uint8_t owners = 2) {
+  void keep(NodeId target, std::uint64_t actor = 1, std::uint8_t owners = 2,
+            BytesView key = "key") {
     Record record;
     record.context.add({.actor = ActorId{actor}, .sequence = 1});
     record.siblings.push_back({.dot = {.actor = ActorId{actor}, .sequence = 1}, .value = "v"});
     REQUIRE(hints->keep({.target = target,
                          .partition = foreign(),
-                         .key = "key",
-                         .record = encode_record("key", record),
+                         .key = key,
+                         .record = encode_record(key, record),
                          .generation = Generation{3},
                          .owners = owners},
                         clock.wall_now()));
@@ -176,4 +178,13 @@ TEST_CASE(
     CHECK(world.port.sent[0].to == target);
     CHECK(world.port.sent[0].scope.configuration == ConfigurationNumber{3});
   }
+}
+
+TEST_CASE("a hint from before a resize stays until the bucket's new W owners hold the record") {
+  FallbackWorld world;
+  world.keep(world.owners()[0], 1, 1, *encode_key({.bucket = BucketId{1}, .partition_key = "k"}));
+  world.port.answer();
+  REQUIRE(world.hints_left() == 1);
+  world.port.answer();
+  CHECK(world.hints_left() == 0);
 }

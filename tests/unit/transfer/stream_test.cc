@@ -37,6 +37,18 @@ TEST_CASE("a new owner takes all that the owner it displaces holds, whole and on
   CHECK(world.streams->status().records == put.size());
 }
 
+TEST_CASE("a stream does not leave out a record that a promise forbids, but asks for it again") {
+  StreamWorld world;
+  const auto partition = world.moving.front();
+  const Bytes key = world.put(world.displaced(partition), partition, 1);
+  world.port->trouble = Error{.code = ErrorCode::outbid, .message = "promised"};
+  world.tell(world.open);
+  world.run(1s);
+  world.port->trouble.reset();
+  world.run();
+  CHECK(world.has(key, 1));
+}
+
 TEST_CASE("batches are bounded in bytes and records, but hold one record at least") {
   StreamWorld world;
   const auto partition = world.moving.front();

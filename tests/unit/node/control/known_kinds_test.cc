@@ -81,4 +81,18 @@ TEST_CASE("a node that does not know linearizable buckets cannot join a cluster 
   CHECK(ring.commit(ring.at(3), join)->member(fresh.identity.node) != nullptr);
 }
 
+TEST_CASE("not even force begins a resize while a member runs an older version") {
+  RingWorld ring;
+  install(ring, ring.at(2), true);
+  const auto staged =
+      ring.order(ring.at(1), topology::Stage{plan::StagedChange{plan::Replicas{2}}});
+  REQUIRE(staged);
+  const topology::Commit commit{.hash = staged->plan->hash, .is_forced = true};
+  const auto refused = ring.order(ring.at(1), commit);
+  REQUIRE(!refused);
+  CHECK(has(refused.error().message, "on these nodes first: " + to_hex(node_id(2))));
+  install(ring, ring.at(2), false);
+  CHECK(ring.order(ring.at(1), commit));
+}
+
 }  // namespace coterie::known_kinds_test

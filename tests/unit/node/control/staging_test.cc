@@ -36,6 +36,21 @@ std::shared_ptr<const Epoch> changed(const Epoch& base, auto change) {
 
 }  // namespace
 
+TEST_CASE("a staged number of copies is kept in format 2, and other changes keep format 1") {
+  Disk disk;
+  const auto body = [&disk] {
+    const Bytes bytes = **read_file(disk.files, "staged");
+    return bytes.substr(0, bytes.size() - 8);
+  };
+  auto staging = disk.opened();
+  REQUIRE(staging.add(*sample_epoch(4), {}, plan::Replicas{2}));
+  CHECK(body() == Bytes("\2\0\1\6\2\0\0\0\0", 9));
+  CHECK(disk.opened().staged() == staging.staged());
+  REQUIRE(staging.clear());
+  REQUIRE(staging.add(*sample_epoch(4), {}, plan::Leave{node_id(1)}));
+  CHECK(body().starts_with(Bytes("\1\0\1\4", 4)));
+}
+
 TEST_CASE("what is staged is there again after a restart, in its order") {
   Disk disk;
   const auto epoch = sample_epoch(7);

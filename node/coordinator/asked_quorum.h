@@ -1,0 +1,61 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "base/error.h"
+#include "base/wire/messages.h"
+#include "node/coordinator/parts.h"
+#include "ring/transition/resize.h"
+
+/// These functions turn the R or W of a request into numbers of old and new owners.
+namespace coterie::coordinator {
+
+using transition::Needed;
+
+/// Returns the R and W that the bucket has among the new owners.
+[[nodiscard]] inline transition::Quorums among_new(transition::Quorums bucket,
+                                                   const Owners& owners) {
+  if (!owners.is_resizing()) return bucket;
+  return transition::resized(bucket, {owners.replicas, owners.new_replicas});
+}
+
+/// Returns the R and W that the bucket has among the owners that answer reads.
+[[nodiscard]] inline transition::Quorums among_readers(transition::Quorums bucket,
+                                                       const Owners& owners) {
+  return owners.groups.stage == Stage::cut_over ? among_new(bucket, owners) : bucket;
+}
+
+[[nodiscard]] inline Needed w_of(transition::Quorums bucket, const Owners& owners) {
+  return {bucket.w, among_new(bucket, owners).w};
+}
+
+/// Returns true if the request names a number above the number of copies.
+[[nodiscard]] inline bool asks_too_many(wire::Quorum asked, const Owners& owners) {
+  return asked.count > owners.replicas && asked.count != wire::Quorum::quorum &&
+         asked.count != wire::Quorum::all;
+}
+
+[[nodiscard]] inline Error too_many_asked(wire::Quorum asked, const Owners& owners) {
+  return {.code = ErrorCode::invalid_argument,
+          .message = "the request asks for " + std::to_string(asked.count) + " of " +
+                     std::to_string(owners.replicas) + " owners; ask for fewer"};
+}
+
+/// Returns how many of a group of `owners` must answer. This is the number that the request asks
+/// for, or else the bucket's. If a resize has made the group smaller than that, all must answer.
+[[nodiscard]] inline std::uint32_t resolve(wire::Quorum asked, std::uint32_t of_bucket,
+                                           std::uint32_t owners) {
+  if (asked.count == wire::Quorum::bucket_default) return of_bucket;
+  if (asked.count == wire::Quorum::quorum) return owners / 2 + 1;
+  if (asked.count == wire::Quorum::all) return owners;
+  return std::min<std::uint32_t>(asked.count, owners);
+}
+
+[[nodiscard]] inline Needed resolve(wire::Quorum asked, Needed of_bucket, const Owners& owners) {
+  return {resolve(asked, of_bucket.of_old, owners.replicas),
+          resolve(asked, of_bucket.of_new, owners.new_replicas)};
+}
+
+}  // namespace coterie::coordinator
