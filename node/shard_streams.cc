@@ -46,7 +46,11 @@ Result<void> StreamPerformer::adopt_purges(PartitionId partition, Generation gen
 
 Result<void> StreamPerformer::keep(PartitionId partition, Generation generation, BytesView key,
                                    BytesView record) {
-  return parts_.copies.keep(partition, generation, key, record, false);
+  auto kept = parts_.copies.keep(partition, generation, key, record, false);
+  // This copy has promised a higher ballot. The stream must not leave the register out, because it
+  // also holds what was chosen before the change. Once it is decided anew, the stream can go on.
+  if (!kept && kept.error().code == ErrorCode::outbid) parts_.repaired.settle(partition, key);
+  return kept;
 }
 
 /// Called when a copy has received all records. An unsure copy then answers reads again. For any

@@ -373,11 +373,6 @@ Result<void> Streams::take(PartitionId partition, Incoming& incoming,
   const Instant now = env_.clock.now();
   for (const auto& [key, record] : reply.entries) {
     kept = env_.port.keep(partition, reply.generation, key, record);
-    // A partition key of a linearizable bucket may refuse the record, because this copy has
-    // promised a higher ballot in the new configuration. The record can be left out: most new
-    // owners already hold what was chosen in the new configuration. The stream only has to bring
-    // what was chosen before.
-    if (!kept && kept.error().code == ErrorCode::outbid) kept = {};
     if (!kept) {
       state.cursor = key;
       break;
