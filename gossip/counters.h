@@ -22,6 +22,8 @@ struct Counters {
   std::uint64_t dropped_own = 0;          // packets that this node sent and received back
   std::uint64_t dropped_misdirected = 0;  // pings that reached this node but name another node id
   std::uint64_t dropped_table_full = 0;   // new members refused by a full member table
+  std::uint64_t dropped_plain = 0;        // not encrypted, although tls.mode requires it
+  std::uint64_t dropped_replayed = 0;     // encrypted packets that came twice or may be old
 
   std::uint64_t probes = 0;
   std::uint64_t probes_indirect = 0;  // probes that needed the help of other members

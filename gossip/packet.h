@@ -25,7 +25,7 @@
 /// of an exchange is a varint count and that many table entries, with the sender's own entry first.
 namespace coterie::gossip {
 
-inline constexpr std::uint8_t packet_version = 1;
+inline constexpr std::uint8_t packet_version = 1;  // 2 marks an encrypted packet
 inline constexpr std::size_t envelope_bytes = 76;  // size of an envelope without its body
 inline constexpr std::size_t accusers_most = 8;    // the most accusers that a SuspectClaim can name
 /// Incarnations from this number on are refused, so that adding one never overflows.

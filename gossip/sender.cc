@@ -34,7 +34,7 @@ void Sender::send(const Address& to, const NodeId& reader, std::initializer_list
 
 void Sender::send_with(const Address& to, const NodeId& reader, const std::vector<NodeId>& members,
                        std::initializer_list<Message> messages, Outbox& out) {
-  EnvelopeWriter packet(EnvelopeKind::packet, header(), core_.seal, limits::gossip_packet_bytes);
+  EnvelopeWriter packet(EnvelopeKind::packet, header(), core_.seal, core_.settings.packet_bytes);
   const Member* known = core_.table.find(reader);
   if (known != nullptr && known->state != MemberState::alive && reader != core_.self_id) {
     packet.add(encode_claim(core_, *known));
@@ -51,7 +51,7 @@ void Sender::send_with(const Address& to, const NodeId& reader, const std::vecto
 }
 
 void Sender::send_rumours(const Member& to, Outbox& out) {
-  EnvelopeWriter packet(EnvelopeKind::packet, header(), core_.seal, limits::gossip_packet_bytes);
+  EnvelopeWriter packet(EnvelopeKind::packet, header(), core_.seal, core_.settings.packet_bytes);
   core_.rumours.fill(packet, to.id, core_.rumour_limit());
   if (!packet.empty()) post(to.address, packet, out);
 }

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 
 #include "base/instant.h"
+#include "base/limits.h"
 
 namespace coterie::gossip {
 
@@ -58,6 +60,9 @@ struct Settings {
   /// If a timer fires too late by more than this, the process was stalled. Probes that were running
   /// then do not count against any member.
   Duration stall_slack = 50ms;
+
+  /// The largest packet that this node makes. A node that encrypts packets needs a lower value.
+  std::size_t packet_bytes = limits::gossip_packet_bytes;
 };
 
 }  // namespace coterie::gossip

@@ -100,6 +100,8 @@ class Node {
   /// Calls Control::order() on the control loop, where `done` is called, too. It may be called from
   /// any thread. Returns false if the node is too busy or stopping.
   bool order(topology::Order order, Control::Answered done);
+  /// Works like order(), but calls Control::order_keys().
+  bool order_keys(KeyOrder order, KeysAnswered done);
   /// Runs `task` on the thread of the shard that holds the partition. It may be called from any
   /// thread. Returns false if the node is too busy or stopping. If no shards serve, the task is
   /// dropped.

@@ -42,6 +42,13 @@ bool Node::ask_activity(activity::Survey::Done done) {
   });
 }
 
+bool Node::order_keys(KeyOrder order, KeysAnswered done) {
+  return loop_.mailbox().post([this, order, done = std::move(done)]() mutable {
+    if (lifecycle_.is_stopping()) return done(fail(ErrorCode::unavailable, "the node is stopping"));
+    lifecycle_.control().order_keys(order, std::move(done));
+  });
+}
+
 void Node::collect_status(Duration patience, std::function<void(NodeStatus)> done) {
   const Control& control = lifecycle_.control();
   const Control::Options& options = lifecycle_.options();
@@ -57,7 +64,7 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->double_trouble = control.double_trouble();
   status->shards_total = options.identity.shards;
   status->changes = control.changes();
-  status->gossip = control.gossip().counters();
+  status->gossip = control.gossip_counters();
   status->clock = control.clock_status();
   status->local_health = control.gossip().local_health_multiplier();
   status->resident_bytes = resident_bytes();

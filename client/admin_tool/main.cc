@@ -24,7 +24,8 @@ std::vector<Command> all_commands() {
           zone_command(),          replicas_command(),  remove_command(),  plan_command(),
           commit_command(),        unstage_command(),   clear_command(),   abort_command(),
           pause_command(),         resume_command(),    drain_command(),   bucket_command(),
-          force_lineage_command(), transfers_command(), config_command(),  certificates_command()};
+          force_lineage_command(), transfers_command(), config_command(),  certificates_command(),
+          keys_command()};
 }
 
 constexpr const char* exit_codes =

@@ -5,7 +5,7 @@ admin_tool_lib = static_library('coterie_admin_tool',
   'stage_commands.cc', 'status_command.cc', 'status_merge.cc', 'status_view.cc', 'stream_views.cc', 'table.cc', 'talk.cc', 'transfer_views.cc',
   'transfers_command.cc', 'view_commands.cc', 'views.cc',
   'waiting.cc', 'watch.cc',
-  'certificates.cc', 'certificates_command.cc', 'pem_files.cc',
+  'certificates.cc', 'certificates_command.cc', 'pem_files.cc', 'keys_command.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: unhurried,
   dependencies: [base, client, cli11, command_line, nlohmann_json, httplib, libcrypto, threads])

@@ -52,6 +52,7 @@ Source Asker::source() {
                             Bytes key) { return inspect(partition, std::move(key)); },
           .on_all_shards = [this](const ShardTask& task) { return on_all_shards(task); },
           .order = [this](const topology::Order& what) { return order(what); },
+          .order_keys = [this](const KeyOrder& what) { return order_keys(what); },
           .stop = [this] { node_.stop(); },
           .activity = [this] { return reports(); }};
 }
@@ -106,6 +107,17 @@ Result<topology::Answer> Asker::order(const topology::Order& what) {
   {
     auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
     (void)node_.order(what, [promise](Answer answer) { promise->set(std::move(answer)); });
+  }
+  auto answer = wait_for(slot, limits::admin_order_patience);
+  return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));
+}
+
+Result<KeyReport> Asker::order_keys(const KeyOrder& what) {
+  using Answer = Result<KeyReport>;
+  auto slot = std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_});
+  {
+    auto promise = std::make_shared<Slot<Answer>::Promise>(slot);
+    (void)node_.order_keys(what, [promise](Answer answer) { promise->set(std::move(answer)); });
   }
   auto answer = wait_for(slot, limits::admin_order_patience);
   return answer ? *std::move(answer) : std::unexpected(std::move(answer.error()));

@@ -41,6 +41,7 @@ class Asker {
   [[nodiscard]] Result<std::vector<Inspection>> inspect(PartitionId partition, Bytes key);
   [[nodiscard]] Result<std::vector<Result<std::uint64_t>>> on_all_shards(const ShardTask& task);
   [[nodiscard]] Result<topology::Answer> order(const topology::Order& what);
+  [[nodiscard]] Result<KeyReport> order_keys(const KeyOrder& what);
 
   Node& node_;
   std::shared_ptr<Waiting> waiting_;

@@ -93,6 +93,8 @@ void write_gossip(Page& page, const NodeStatus& status) {
   dropped("own", g.dropped_own);
   dropped("misdirected", g.dropped_misdirected);
   dropped("table_full", g.dropped_table_full);
+  dropped("plain", g.dropped_plain);
+  dropped("replayed", g.dropped_replayed);
   page.counter("gossip_probes_total",
                "Probes that this node sent to check whether another node is alive.", g.probes);
   page.counter(

@@ -14,6 +14,7 @@
 #include "node/admin/explain.h"
 #include "node/admin/facts.h"
 #include "node/admin/handoff_admin.h"
+#include "node/admin/keys_admin.h"
 #include "node/admin/metrics.h"
 #include "node/admin/repair_admin.h"
 #include "node/admin/scrub_admin.h"
@@ -182,6 +183,10 @@ HttpAnswer order_scrub(const NodeStatus&, const HttpRequest& request, const Sour
   return answer_of(act_on_scrub(request, source));
 }
 
+HttpAnswer gossip_keys(const NodeStatus&, const HttpRequest& request, const Source& source) {
+  return answer_of(answer_keys(request, source));
+}
+
 HttpAnswer transfers(const NodeStatus& status, const HttpRequest&, const Source&) {
   return {.body = transfers_document(status)};
 }
@@ -236,6 +241,8 @@ constexpr Route all_routes[] = {
      "staged changes, their plan, and changes under way; POST: stage, unstage, clear, commit, "
      "abort, pause, resume, create_bucket, set_bucket, force_lineage",
      changes, order_changes},
+    {"/v1/keys", "the ids of the keys that encrypt gossip; POST: add, use, retire", gossip_keys,
+     gossip_keys},
     {"/v1/drain", "POST: stops this node cleanly", no_get, order_drain},
     {"/v1/transfers", "changes of owners under way, and the partitions that this node receives",
      transfers},

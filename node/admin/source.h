@@ -27,6 +27,8 @@ struct Source {
   std::function<Result<std::vector<Result<std::uint64_t>>>(ShardTask)> on_all_shards;
   /// Carries out an order with Control::order(), and returns its answer or error.
   std::function<Result<topology::Answer>(const topology::Order&)> order;
+  /// Carries out an order with Control::order_keys().
+  std::function<Result<KeyReport>(const KeyOrder&)> order_keys;
   /// Stops this node cleanly, like Node::stop(). It does not wait for the end.
   std::function<void()> stop;
   /// Fetches the activity reports of all nodes.

@@ -13,6 +13,11 @@
 namespace coterie {
 namespace {
 
+std::optional<TlsMode> tls_mode_of(const Config& config) {
+  if (config.tls.certificate.empty()) return std::nullopt;
+  return config.tls.mode;
+}
+
 gossip::Gossip::Options gossip_options(const Control::Options& options) {
   const auto& config = options.config;
   const Announced own = announced(config);
@@ -32,6 +37,7 @@ gossip::Gossip::Options gossip_options(const Control::Options& options) {
   out.meta = encode_meta(meta);
   out.cluster.name_hash = hash64(config.cluster.name);
   out.settings = options.gossip;
+  if (tls_mode_of(config)) out.settings.packet_bytes -= gossip::encryption_bytes;
   return out;
 }
 
@@ -72,9 +78,11 @@ Control::Control(Environment environment, Options options, Random random, OnView
       epochs_(env_.files),
       voting_(options_.identity.node, env_.files, epochs_, env_.log),
       calls_(env_.timers, [this] { return hello(); }),
+      keys_({env_.files, env_.log, calls_, options_.secret_bits}, tls_mode_of(options_.config)),
       gossip_({.clock = env_.clock,
                .timers = env_.timers,
                .calls = calls_,
+               .keys = keys_,
                .on_event = [this](const auto& event) { news_.take(event); },
                .on_step = [this](bool has_events) { views_.on_step(has_events); }},
               gossip_options(options_), seal_of(options_.config), random.fork()),
@@ -113,8 +121,8 @@ Control::Control(Environment environment, Options options, Random random, OnView
       address_({env_.clock, env_.log, members_, decisions_},
                announced(options_.config).gossip.text(), random.fork()),
       news_({env_.log, strangers_, fetcher_}, options_.identity.node),
-      requests_({calls_, epochs_, gossip_, founding_, fetcher_, voting_, decisions_, changes_,
-                 restore_, witness_, survey_}) {}
+      requests_({calls_, epochs_, gossip_, keys_, founding_, fetcher_, voting_, decisions_,
+                 changes_, restore_, witness_, survey_}) {}
 
 RestoreCheck::Seams Control::restore_seams() {
   return {.clock = env_.clock,
@@ -160,6 +168,7 @@ Orders::Seams Control::orders_seams() {
 }
 
 Result<void> Control::open() {
+  keys_.open();
   if (auto opened = epochs_.open(); !opened) return opened;
   if (auto opened = voting_.open(); !opened) return opened;
   if (auto opened = orders_.open(); !opened) return opened;

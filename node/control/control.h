@@ -12,6 +12,7 @@
 #include "base/env/clock.h"
 #include "base/env/datagrams.h"
 #include "base/env/file.h"
+#include "base/env/system.h"
 #include "base/env/timers.h"
 #include "base/env/transport.h"
 #include "base/env/worker.h"
@@ -28,6 +29,7 @@
 #include "node/control/founding.h"
 #include "node/control/gossip_driver.h"
 #include "node/control/gossip_news.h"
+#include "node/control/key_orders.h"
 #include "node/control/membership.h"
 #include "node/control/node_survey.h"
 #include "node/control/orders.h"
@@ -84,6 +86,8 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// reveals if this node is restored from an old copy. With 0, nodes remember nothing about each
     /// other.
     std::size_t witnesses = limits::witnesses;
+    /// Returns unpredictable bits for keys and nonces. Only simulations replace this function.
+    std::function<std::uint64_t()> secret_bits = random_bits;
   };
   /// Called on this loop whenever the ring or the state of a member has changed. The first call
   /// comes with the first epoch.
@@ -119,6 +123,10 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// - overloaded: too many orders came at once
   using Answered = std::move_only_function<void(Result<topology::Answer>)>;
   void order(topology::Order order, Answered done);
+  /// Carries out an order about the keys of gossip packets. key_orders.h names the errors.
+  void order_keys(const KeyOrder& order, KeysAnswered done) {
+    carry_out(order, keys_, members_, std::move(done));
+  }
 
   /// Fetches the epoch of `from`, which is known to have a newer one. Does nothing if an epoch is
   /// being fetched already.
@@ -180,6 +188,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// member.
   [[nodiscard]] std::vector<std::string> blockers() const { return standing_.blockers(); }
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_.gossip(); }
+  [[nodiscard]] gossip::Counters gossip_counters() const { return gossip_.counters(); }
   [[nodiscard]] NodeSurvey& survey() { return survey_; }
   [[nodiscard]] ClockStatus clock_status() const { return views_.clock().status(); }
   /// Returns true once this node's clock has been compared with other clocks, or no node answered
@@ -206,6 +215,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   EpochLog epochs_;
   Voting voting_;
   Calls calls_;
+  GossipKeys keys_;
   GossipDriver gossip_;
   Membership members_;
   Strangers strangers_;

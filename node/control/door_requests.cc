@@ -22,6 +22,10 @@ struct DoorRequests::Table {
   static void push_pull(DoorRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.gossip.answer(frame.body, frame.envelope()));
   }
+  static void gossip_keys(DoorRequests& self, const Frame& frame) {
+    const Remote asker = self.transport_->remote(frame.connection);
+    self.answer(frame, self.parts_.keys.answer(asker, frame.body, frame.envelope()));
+  }
   static void birth_info(DoorRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.founding.answer_info(frame.envelope()));
   }
@@ -44,6 +48,7 @@ struct DoorRequests::Table {
 
   static constexpr std::array rows = {
       Row{wire::Kind::push_pull, push_pull},
+      Row{wire::Kind::gossip_keys, gossip_keys},
       Row{wire::Kind::birth_info, birth_info},
       Row{wire::Kind::birth_accept, birth_accept},
       Row{wire::Kind::epoch_fetch, epoch_fetch},
@@ -54,6 +59,7 @@ struct DoorRequests::Table {
       Row{wire::Kind::life_mark, life_mark},
       Row{wire::Kind::error, reply},
       Row{wire::Kind::push_pull_reply, reply},
+      Row{wire::Kind::gossip_keys_reply, reply},
       Row{wire::Kind::birth_info_reply, reply},
       Row{wire::Kind::epoch_reply, reply},
       Row{wire::Kind::epoch_vote, reply},

@@ -27,6 +27,7 @@ class DoorRequests {
     Calls& calls;
     const EpochLog& epochs;
     GossipDriver& gossip;
+    GossipKeys& keys;
     Founding& founding;
     const EpochFetcher& fetcher;
     Voting& voting;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/gossip_limits.h"
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/wire/codec.h"
@@ -23,7 +24,8 @@ GossipDriver::GossipDriver(Seams seams, gossip::Gossip::Options options,
                            std::unique_ptr<gossip::PacketSeal> seal, Random random)
     : seams_(std::move(seams)),
       seal_(std::move(seal)),
-      gossip_(seams_.clock.now(), std::move(options), *seal_, random) {}
+      gossip_(seams_.clock.now(), std::move(options), *seal_, random),
+      cipher_(seams_.keys.make_cipher(seams_.clock.now(), gossip_.self().id)) {}
 
 GossipDriver::~GossipDriver() {
   seams_.timers.cancel(timer_);
@@ -34,12 +36,19 @@ GossipDriver::~GossipDriver() {
 void GossipDriver::perform() {
   gossip::Outbox work;
   std::swap(work, outbox_);
-  for (const auto& packet : work.packets) datagrams_->send(packet.to, packet.bytes);
+  for (const auto& packet : work.packets) send(packet);
   for (const auto& request : work.exchanges) exchange(request);
   for (const auto& event : work.events) take(event);
   seams_.on_step(!work.events.empty());
   wake_at(work.wake);
   if (on_left_ && gossip_.may_stop()) std::exchange(on_left_, nullptr)();
+}
+
+void GossipDriver::send(const gossip::OutPacket& packet) {
+  if (!cipher_) return datagrams_->send(packet.to, packet.bytes);
+  if (const auto bytes = cipher_->send(seams_.clock.now(), packet.bytes)) {
+    datagrams_->send(packet.to, *bytes);
+  }
 }
 
 void GossipDriver::take(const gossip::Event& event) {
@@ -51,6 +60,10 @@ void GossipDriver::take(const gossip::Event& event) {
       // The node may come back at another IP address under the same host name. So the name is
       // looked up again.
       datagrams_->doubt(event.member.address);
+      [[fallthrough]];
+    case gossip::EventKind::joined:
+      // The member may still have tls.mode "accept". It then cannot ask for the keys over TLS.
+      if (seams_.keys.mode() == TlsMode::send) seams_.keys.share_with(event.member.address);
       break;
     default:
       break;
@@ -68,6 +81,7 @@ void GossipDriver::wake_at(Instant when) {
 }
 
 void GossipDriver::exchange(const gossip::OutExchange& exchange) {
+  seams_.keys.share_with(exchange.to);
   const auto make = [&exchange](std::uint64_t id) {
     return wire::encode(wire::PushPull{.state = exchange.request}, wire::Kind::push_pull,
                         {.request_id = id});
@@ -95,6 +109,25 @@ Result<Bytes> GossipDriver::answer(BytesView body, const wire::Envelope& envelop
 }
 
 void GossipDriver::on_datagram(const Address& from, BytesView packet) {
+  if (!cipher_) return take_plain(from, packet);
+  const auto received = cipher_->receive(seams_.clock.now(), packet);
+  if (received.reply) datagrams_->send(from, *received.reply);
+  if (received.other_key_at) on_other_key(*received.other_key_at);
+  for (const Bytes& plain : received.packets) take_plain(from, plain);
+}
+
+/// Anybody can send a packet with an unknown key. So this node does not connect to the packet's
+/// address, but to the known address of the member that the packet names.
+void GossipDriver::on_other_key(std::uint32_t sender) {
+  const Instant now = seams_.clock.now();
+  if (now < next_key_exchange_) return;
+  next_key_exchange_ = now + limits::gossip_unknown_key_pause;
+  for (const auto* member : gossip_.members()) {
+    if (gossip::short_id(member->id) == sender) seams_.keys.share_with(member->address);
+  }
+}
+
+void GossipDriver::take_plain(const Address& from, BytesView packet) {
   gossip_.on_packet(seams_.clock.now(), seams_.clock.wall_now(), from, packet, outbox_);
   perform();
 }

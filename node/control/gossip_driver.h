@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -13,9 +15,11 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/random.h"
+#include "gossip/cipher.h"
 #include "gossip/gossip.h"
 #include "gossip/packet.h"
 #include "node/control/calls.h"
+#include "node/control/gossip_keys.h"
 #include "ring/epoch.h"
 
 namespace coterie {
@@ -27,6 +31,7 @@ class GossipDriver {
     const Clock& clock;
     Timers& timers;
     Calls& calls;
+    GossipKeys& keys;
     std::function<void(const gossip::Event&)> on_event;
     /// Called after each step of gossip. Before that, on_event is called for each event of the
     /// step.
@@ -59,9 +64,15 @@ class GossipDriver {
 
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_; }
   [[nodiscard]] const gossip::PacketSeal& seal() const { return *seal_; }
+  [[nodiscard]] gossip::Counters counters() const {
+    return cipher_ ? cipher_->add_drops(gossip_.counters()) : gossip_.counters();
+  }
 
  private:
   void perform();
+  void send(const gossip::OutPacket& packet);
+  void take_plain(const Address& from, BytesView packet);
+  void on_other_key(std::uint32_t sender);
   void exchange(const gossip::OutExchange& exchange);
   void take(const gossip::Event& event);
   void wake_at(Instant when);
@@ -69,6 +80,8 @@ class GossipDriver {
   Seams seams_;
   std::unique_ptr<gossip::PacketSeal> seal_;
   gossip::Gossip gossip_;
+  std::optional<gossip::Cipher> cipher_;  // only if this node has a certificate
+  Instant next_key_exchange_;             // until then, unknown keys cause no exchange
   gossip::Outbox outbox_;
   Datagrams* datagrams_ = nullptr;
   std::set<NodeId> greeted_;  // members whose addresses greet() has passed to gossip

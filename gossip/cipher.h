@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/instant.h"
+#include "base/security_modes.h"
+#include "gossip/counters.h"
+#include "gossip/encrypted_packet.h"
+#include "gossip/key_set.h"
+#include "gossip/replay_guard.h"
+
+namespace coterie::gossip {
+
+/// Stands between class Gossip and the network. It encrypts and decrypts packets, and drops forged
+/// and replayed ones.
+///
+/// A receiver cannot tell the age of the first packet from a process. So it keeps the packet and
+/// sends a challenge, which the sender answers. Each of these two messages repeats the stamp of the
+/// message before it, and thus proves that it was sent after that one.
+class Cipher {
+ public:
+  struct Options {
+    TlsMode mode = TlsMode::require;
+    NodeId node;
+    /// No other process may ever use the same bits, because they are part of each nonce.
+    Stamp::Process process{};
+  };
+  /// What the caller must do after a packet has arrived.
+  struct Received {
+    std::vector<Bytes> packets;  ///< give these plain packets to Gossip::on_packet()
+    std::optional<Bytes> reply;  ///< send this back to the sender
+    /// Exchange keys with the node that has this short_id(). It seems to use an unknown key.
+    std::optional<std::uint32_t> other_key_at;
+  };
+
+  /// `keys` must outlive this object, and may change between calls.
+  Cipher(Instant now, const Options& options, const KeySet& keys)
+      : options_(options), keys_(keys), started_(now) {}
+
+  /// Returns the bytes to send for a plain packet, or nullopt if the key for it is still missing.
+  [[nodiscard]] std::optional<Bytes> send(Instant now, BytesView packet);
+  [[nodiscard]] Received receive(Instant now, BytesView packet);
+  /// Returns `counters`, raised by the packets that this object has dropped.
+  [[nodiscard]] Counters add_drops(Counters counters) const;
+
+ private:
+  struct Decrypted {
+    EncryptedHeader header;
+    Bytes content;
+    Duration arrived{0};
+  };
+
+  [[nodiscard]] std::optional<Bytes> make_packet(Duration uptime, EncryptedHeader::Kind kind,
+                                                 BytesView content);
+  [[nodiscard]] std::optional<Decrypted> open(Duration uptime, BytesView packet, Received& out);
+  void take_gossip(Decrypted packet, Received& out);
+  void take_proof(const Decrypted& proof, Received& out);
+
+  Options options_;
+  const KeySet& keys_;
+  Instant started_;
+  Duration last_sent_{0};  // the uptime in the latest stamp of this process
+  ReplayGuard guard_;
+  std::deque<Decrypted> waiting_;  // packets whose senders have been challenged
+  Counters drops_;
+};
+
+}  // namespace coterie::gossip

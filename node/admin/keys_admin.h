@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+
+#include "base/error.h"
+#include "node/admin/http_door.h"
+#include "node/admin/source.h"
+
+namespace coterie::admin {
+
+/// Answers the requests /v1/keys at the admin door. A GET lists the keys of gossip packets. The
+/// body of a POST is {"action": "add"}, or {"action": "use" | "retire", "id": ID}. Errors:
+/// invalid_argument, refused, unavailable.
+[[nodiscard]] Result<std::string> answer_keys(const HttpRequest& request, const Source& source);
+
+}  // namespace coterie::admin

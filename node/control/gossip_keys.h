@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+
+#include "base/address.h"
+#include "base/bytes.h"
+#include "base/env/file.h"
+#include "base/env/transport.h"
+#include "base/error.h"
+#include "base/ids.h"
+#include "base/log.h"
+#include "base/security_modes.h"
+#include "base/wire/codec.h"
+#include "gossip/cipher.h"
+#include "gossip/key_set.h"
+#include "node/control/calls.h"
+
+namespace coterie {
+
+/// Stores the keys that encrypt gossip packets, and exchanges them with other nodes. Keys travel
+/// only over TLS connections on which both nodes have shown their certificates. If two nodes meet
+/// and neither has a key, the one that asked makes the first key.
+class GossipKeys {
+ public:
+  struct Seams {
+    FileSystem& files;
+    Log& log;
+    Calls& calls;
+    std::function<std::uint64_t()> secret_bits;
+  };
+  /// `mode` is nullopt if this node has no certificate. It then has no keys either.
+  GossipKeys(Seams seams, std::optional<TlsMode> mode);
+  GossipKeys(const GossipKeys&) = delete;
+  GossipKeys& operator=(const GossipKeys&) = delete;
+
+  /// Reads the stored keys. If they are damaged, the node gets them again from the others.
+  void open();
+  [[nodiscard]] const gossip::KeySet& set() const { return keys_; }
+  [[nodiscard]] std::optional<TlsMode> mode() const { return mode_; }
+  /// Returns true if this node encrypts its packets and the connections that it opens.
+  [[nodiscard]] bool encrypts() const { return mode_ && *mode_ != TlsMode::accept; }
+
+  /// Returns a cipher that works with these keys, or nullopt if this node has no certificate.
+  [[nodiscard]] std::optional<gossip::Cipher> make_cipher(Instant now, NodeId self) const;
+
+  /// Makes and stores a new key. Returns its id.
+  std::uint32_t add();
+  /// Calls KeySet::advance() and stores the result.
+  bool advance(std::uint32_t id, gossip::KeyStage stage);
+
+  /// Exchanges keys with the node at this gossip door, and passes that node's id to `done`.
+  /// encrypts() must be true.
+  void exchange(const Address& door, std::move_only_function<void(Result<NodeId>)> done);
+  /// Exchanges keys in the background. Does nothing if encrypts() is false, or if an earlier call
+  /// for this door still waits for its answer.
+  void share_with(const Address& door);
+  /// Answers a node that exchanges its keys with this one.
+  [[nodiscard]] Result<Bytes> answer(const Remote& asker, BytesView body,
+                                     const wire::Envelope& envelope);
+
+ private:
+  [[nodiscard]] Result<gossip::KeySet> merge(BytesView body);
+  void store(gossip::KeySet keys);
+
+  Seams seams_;
+  std::optional<TlsMode> mode_;
+  gossip::KeySet keys_;
+  std::set<Address> asked_;  // the doors for whose answers share_with() waits
+};
+
+}  // namespace coterie
