@@ -57,7 +57,7 @@ int complain(const coterie::Error& error) {
 }
 
 int run_node(Config config, const std::string& config_path, const coterie::BeginAnew& anew) {
-  auto log = coterie::make_log(config.log.level, config.log.file);
+  auto log = coterie::make_log(config.log.level, config.log.file, config.log.format);
   if (!log) return complain(log.error());
   coterie::warn_of_permissions(config, config_path, **log);
   report_bus_errors();

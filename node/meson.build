@@ -4,6 +4,7 @@ subdir('coordinator')
 subdir('transfer')
 
 tomlplusplus = dependency('tomlplusplus', include_type: 'system')
+nlohmann_json = dependency('nlohmann_json', include_type: 'system')
 cli11 = dependency('CLI11', include_type: 'system')
 node_lib = static_library('coterie_node',
   'cluster_name.cc',
@@ -66,7 +67,7 @@ node_lib = static_library('coterie_node',
   cpp_args: ['-DCOTERIE_VERSION="' + meson.project_version() + '"'],
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, env, ring, gossip, storage, coordinator, replica, transfer,
-                 tomlplusplus,
+                 tomlplusplus, nlohmann_json,
                  spdlog, threads])
 node = declare_dependency(link_with: node_lib, include_directories: root,
   dependencies: [base, wire, env, ring, gossip, storage, coordinator, replica, transfer])

@@ -211,21 +211,21 @@ void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, B
     });
   } else if (header.kind == wire::Kind::go_away) {
     links_.on_go_away(connection);
-  } else if (header.kind == wire::Kind::apply_reply) {
-    // The link and the service both need the time. They share one reading of the clock.
+  } else if (header.kind == wire::Kind::apply_reply ||
+             header.kind == wire::Kind::replica_read_reply) {
+    // The link and the request both need the time. They share one reading of the clock.
     const ClampedClock::Hold hold(clock_);
-    if (!links_.on_heard(connection) || !service_.on_frame(header, body)) ++frames_undecodable_;
-  } else if (const auto peer = links_.on_heard(connection)) {
-    on_answer(*peer, header, body);
+    on_answer(connection, header, body);
   } else {
-    ++frames_undecodable_;
+    on_answer(connection, header, body);
   }
   settle();
 }
 
-void Shard::on_answer(NodeId from, const wire::FrameHeader& header, BytesView body) {
-  if (service_.on_frame(header, body) || calls_.on_frame(header, body)) return;
-  if (!port_.on_frame(from, header, body)) ++frames_undecodable_;
+void Shard::on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
+  const auto from = links_.on_heard(connection);
+  if (from && (service_.on_frame(header, body) || calls_.on_frame(header, body))) return;
+  if (!from || !port_.on_frame(*from, header, body)) ++frames_undecodable_;
 }
 
 void Shard::on_store_progress() {

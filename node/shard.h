@@ -139,7 +139,7 @@ class Shard final : public TransportHandler {
   void on_closed(ConnectionId connection, const Error& why) override;
 
  private:
-  void on_answer(NodeId from, const wire::FrameHeader& header, BytesView body);
+  void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_store_progress();
   /// If links were lost since the last call, tells the parts that wait for answers over them.
   void report_lost_links();

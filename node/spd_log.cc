@@ -1,7 +1,10 @@
 #include "node/spd_log.h"
 
 #include <utility>
+#include <variant>
 #include <vector>
+
+#include <nlohmann/json.hpp>
 
 // spdlog takes long to compile, so only this file includes it.
 #include <spdlog/pattern_formatter.h>
@@ -27,16 +30,31 @@ spdlog::level::level_enum level_of(LogLevel level) {
   return spdlog::level::err;
 }
 
-spdlog::sink_ptr open_sink(const std::string& file) {
+spdlog::sink_ptr open_sink(const std::string& file, LogFormat format) {
   spdlog::sink_ptr sink;
   if (file.empty()) {
     sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
   } else {
     sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(file);
   }
-  sink->set_formatter(std::make_unique<spdlog::pattern_formatter>("%Y-%m-%dT%H:%M:%S.%eZ %-7l %v",
-                                                                  spdlog::pattern_time_type::utc));
+  const char* pattern = format == LogFormat::json
+                            ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",%v})"
+                            : "%Y-%m-%dT%H:%M:%S.%eZ %-7l %v";
+  sink->set_formatter(
+      std::make_unique<spdlog::pattern_formatter>(pattern, spdlog::pattern_time_type::utc));
   return sink;
+}
+
+/// Returns the members of a JSON object, without the braces around them.
+std::string json_members(std::string_view component, std::string_view line,
+                         std::span<const LogField> fields) {
+  using Json = nlohmann::ordered_json;
+  Json object = {{"component", component}, {"message", line}};
+  for (const LogField& field : fields) {
+    std::visit([&](auto value) { object[std::string(field.name)] = value; }, field.value);
+  }
+  const std::string text = object.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return text.substr(1, text.size() - 2);
 }
 
 Error cannot_open(const spdlog::spdlog_ex& error) {
@@ -45,22 +63,33 @@ Error cannot_open(const spdlog::spdlog_ex& error) {
 
 class SpdLog final : public RotatedLog {
  public:
-  SpdLog(spdlog::level::level_enum level, std::string file)
+  SpdLog(spdlog::level::level_enum level, std::string file, LogFormat format)
       : file_(std::move(file)),
-        sinks_(std::make_shared<spdlog::sinks::dist_sink_mt>(std::vector{open_sink(file_)})),
+        format_(format),
+        sinks_(
+            std::make_shared<spdlog::sinks::dist_sink_mt>(std::vector{open_sink(file_, format_)})),
         logger_("coterie", sinks_) {
     logger_.set_level(level);
     logger_.flush_on(spdlog::level::debug);
   }
 
   void write(LogLevel level, std::string_view component, std::string_view line) override {
-    logger_.log(level_of(level), "{} {}", component, line);
+    write_fields(level, component, line, {});
+  }
+
+  void write_fields(LogLevel level, std::string_view component, std::string_view line,
+                    std::span<const LogField> fields) override {
+    if (format_ == LogFormat::text) {
+      logger_.log(level_of(level), "{} {}", component, line);
+    } else if (logger_.should_log(level_of(level))) {
+      logger_.log(level_of(level), "{}", json_members(component, line, fields));
+    }
   }
 
   Result<void> reopen() override {
     if (file_.empty()) return {};
     try {
-      sinks_->set_sinks({open_sink(file_)});
+      sinks_->set_sinks({open_sink(file_, format_)});
       return {};
     } catch (const spdlog::spdlog_ex& error) {
       return std::unexpected(cannot_open(error));
@@ -69,16 +98,18 @@ class SpdLog final : public RotatedLog {
 
  private:
   std::string file_;
+  LogFormat format_;
   std::shared_ptr<spdlog::sinks::dist_sink_mt> sinks_;
   spdlog::logger logger_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<RotatedLog>> make_log(const std::string& level, const std::string& file) {
+Result<std::unique_ptr<RotatedLog>> make_log(const std::string& level, const std::string& file,
+                                             LogFormat format) {
   try {
-    return std::make_unique<SpdLog>(spdlog::level::from_str(level == "error" ? "err" : level),
-                                    file);
+    return std::make_unique<SpdLog>(spdlog::level::from_str(level == "error" ? "err" : level), file,
+                                    format);
   } catch (const spdlog::spdlog_ex& error) {
     return std::unexpected(cannot_open(error));
   }

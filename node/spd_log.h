@@ -20,6 +20,7 @@ class RotatedLog : public Log {
 /// Makes a log with spdlog. Each event is one line with time, level and component, in a file or on
 /// standard error. Errors: io (the file cannot be opened).
 [[nodiscard]] Result<std::unique_ptr<RotatedLog>> make_log(const std::string& level,
-                                                           const std::string& file);
+                                                           const std::string& file,
+                                                           LogFormat format = LogFormat::text);
 
 }  // namespace coterie

@@ -30,6 +30,8 @@ install_data('coterie.sysusers', rename: 'coterie.conf',
 meson.add_install_script('install_config', meson.current_source_dir() / 'node.toml',
   paths.get('sysconfdir') / 'coterie')
 
+install_subdir('monitoring', install_dir: get_option('datadir') / 'coterie')
+
 # The completions are made from the output of --help, which a cross build cannot ask for.
 if not meson.is_cross_build()
   meson.add_install_script('completions/install', get_option('prefix') / get_option('datadir'),

@@ -16,6 +16,7 @@ void RequestMeter::set_epoch(std::shared_ptr<const Epoch> epoch) {
   hot_keys_.set_partitions(epoch_->partitions());
   std::vector<OfBucket> next;
   for (const Bucket& bucket : epoch_->buckets()) {
+    if (bucket.is_system()) continue;
     OfBucket* known = find(bucket.id);
     next.push_back(known != nullptr ? std::move(*known) : OfBucket{.id = bucket.id});
   }

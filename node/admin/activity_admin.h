@@ -1,9 +1,8 @@
 #pragma once
 
-#include <functional>
 #include <string>
-#include <string_view>
 
+#include "node/admin/http_door.h"
 #include "node/node.h"
 
 /// The route /v1/activity (docs/metrics.md, The activity of all nodes).
@@ -17,7 +16,6 @@ namespace coterie::admin {
 /// Returns the activity report of this node as JSON, with all keys.
 [[nodiscard]] std::string activity_report(const NodeStatus& status);
 
-using MayRead = std::function<bool(std::string_view bucket, BytesView partition_key)>;
 /// Joins the reports of all nodes. It shows a key only if `may_read` allows that.
 [[nodiscard]] std::string activity_document(const NodeStatus& status,
                                             const activity::NodeReports& reports,

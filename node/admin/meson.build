@@ -1,4 +1,3 @@
-nlohmann_json = dependency('nlohmann_json', include_type: 'system')
 httplib = dependency('cpp-httplib', include_type: 'system')
 fmt = dependency('fmt', include_type: 'system')
 admin_lib = static_library('coterie_admin',
@@ -7,8 +6,8 @@ admin_lib = static_library('coterie_admin',
   'handoff_admin.cc', 'host_rules.cc', 'http_door.cc', 'lagging.cc', 'metrics.cc', 'metrics_page.cc',
   'orders.cc', 'repair_admin.cc', 'routes.cc', 'scrub_admin.cc', 'shard_metrics.cc',
   'verdict.cc', 'versions.cc', 'voters.cc',
-  'activity_admin.cc',
   'keys_admin.cc',
+  'activity_admin.cc', 'activity_metrics.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   dependencies: [node, nlohmann_json, httplib, fmt, threads])
 admin = declare_dependency(link_with: admin_lib, include_directories: root,

@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "node/admin/activity_metrics.h"
 #include "node/admin/facts.h"
 #include "node/admin/metrics_page.h"
 #include "node/admin/shard_metrics.h"
@@ -22,9 +23,9 @@ void write_node(Page& page, const NodeStatus& status) {
              status.resident_bytes);
   page.gauge("disk_free_bytes", "Free space on the disk that holds the data directory, in bytes.",
              status.disk_free_bytes);
-  page.process_gauge("open_fds", "Number of open file descriptors.", status.descriptors.open);
-  page.process_gauge("max_fds", "Greatest number of open file descriptors that the system allows.",
-                     status.descriptors.most);
+  page.process("open_fds", "Number of open file descriptors.", status.descriptors.open);
+  page.process("max_fds", "Greatest number of open file descriptors that the system allows.",
+               status.descriptors.most);
   page.gauge("shards", "Number of shards of this node.", status.shards_total);
   page.gauge("shards_answering", "Number of shards that answered this request for metrics.",
              status.shards.size());
@@ -160,6 +161,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict) {
   write_node(page, status);
   write_cluster(page, status, verdict);
   write_shards(page, status);
+  write_activity(page, status);
   write_gossip(page, status);
   write_clock(page, status);
   return page.take();

@@ -29,9 +29,10 @@ class Page {
     line(name, "", value);
   }
   /// Writes one of the standard Prometheus metrics whose names begin with `process_`.
-  void process_gauge(std::string_view name, std::string_view help, std::uint64_t value) {
-    text_ += fmt::format("# HELP process_{0} {1}\n# TYPE process_{0} gauge\nprocess_{0} {2}\n",
-                         name, help, value);
+  template <class Value>
+  void process(std::string_view name, std::string_view help, Value value) {
+    text_ += fmt::format("# HELP process_{0} {1}\n# TYPE process_{0} {2}\nprocess_{0} {3}\n", name,
+                         help, name.ends_with("_total") ? "counter" : "gauge", value);
   }
   void counter(std::string_view name, std::string_view help, std::uint64_t value) {
     head(name, "counter", help);

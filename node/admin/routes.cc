@@ -148,7 +148,9 @@ HttpAnswer all_activity(const NodeStatus& status, const HttpRequest& request,
   }
   const auto reports = source.activity();
   if (!reports) return refusal(reports.error());
-  const auto may_read = [&](std::string_view, BytesView) { return keys == "true"; };
+  const auto may_read = [&](std::string_view bucket, BytesView key) {
+    return keys == "true" && request.may_read(bucket, key);
+  };
   return {.body = activity_document(status, *reports, may_read, wall_now())};
 }
 

@@ -64,8 +64,9 @@ Service::Service(const Parts& parts, const Options& options)
       forwards_(
           parts.clock, parts.timers, parts.links,
           [this](ClientHandle client, const wire::FrameHeader& header, BytesView body) {
-            const auto* protocol = protocol_of(client);
-            if (protocol != nullptr) send(client, protocol->translate(header, body), {});
+            const Client* found = clients_.find(client.value);
+            if (found == nullptr) return;
+            send(client, *found, protocol_of(*found).translate(header, body), {});
           },
           [this](ClientHandle client, const Error& error) { fail(client, error); }),
       meter_(parts.log, options.slow) {}
@@ -406,13 +407,15 @@ void Service::on_passed(const PassedRequest& request) {
 }
 
 void Service::on_passed_answer(ClientHandle client, Bytes answer) {
-  send(client, std::move(answer), {});
+  if (const Client* found = clients_.find(client.value))
+    send(client, *found, std::move(answer), {});
 }
 
 void Service::fail(ClientHandle client, const Error& error) {
   ++counters_.failed;
-  const auto* protocol = protocol_of(client);
-  if (protocol != nullptr) send(client, protocol->encode(error), {.error = &error});
+  const Client* found = clients_.find(client.value);
+  if (found == nullptr) return;
+  send(client, *found, protocol_of(*found).encode(error), {.error = &error});
 }
 
 void Service::refuse(const Incoming& in, const Error& error) {
@@ -427,19 +430,11 @@ void Service::refuse(const Incoming& in, const Error& error) {
   }
 }
 
-const ClientProtocol* Service::protocol_of(ClientHandle client) {
-  const auto* found = clients_.find(client.value);
-  return found == nullptr ? nullptr : protocols_[found->protocol.value];
-}
-
-void Service::send(ClientHandle handle, Bytes answer, Ending ending) {
-  const auto* found = clients_.find(handle.value);
-  if (found == nullptr) return;
+void Service::send(ClientHandle handle, const Client& client, Bytes answer, Ending ending) {
   // The released slot keeps its contents until the next request is admitted.
-  const Client& client = *found;
   clients_.release(handle.value);
   if (client.patience.value != 0) parts_.timers.cancel(client.patience);
-  auto& protocol = *protocols_[client.protocol.value];
+  auto& protocol = protocol_of(client);
   const bool is_here = client.from.shard == options_.shard;
   coordinator::Admission::Connection elsewhere{.requests = 1, .bytes = client.bytes};
   auto* load = is_here ? protocol.load(client.from.connection) : &elsewhere;

@@ -104,11 +104,11 @@ class Service {
   // The coordinator calls these functions to answer a request.
   template <class Answer>
   void answer(coordinator::ClientHandle client, const Answer& answer) {
-    const auto* protocol = protocol_of(client);
-    if (protocol == nullptr) return;
-    auto encoded = protocol->encode(answer);
+    const Client* found = clients_.find(client.value);
+    if (found == nullptr) return;
+    auto encoded = protocol_of(*found).encode(answer);
     if (!encoded) return fail(client, encoded.error());
-    send(client, *std::move(encoded), ending_of(answer));
+    send(client, *found, *std::move(encoded), ending_of(answer));
   }
   void fail(coordinator::ClientHandle client, const Error& error);
 
@@ -190,10 +190,11 @@ class Service {
   [[nodiscard]] bool is_at_hand(const Incoming& in, BytesView key) const;
 
   void refuse(const Incoming& in, const Error& error);
-  /// Returns the protocol of a request, or null if the request has ended.
-  [[nodiscard]] const ClientProtocol* protocol_of(ClientHandle client);
+  [[nodiscard]] ClientProtocol& protocol_of(const Client& client) const {
+    return *protocols_[client.protocol.value];
+  }
   /// Ends a request, and sends its answer to where the request came from.
-  void send(ClientHandle client, Bytes answer, Ending ending);
+  void send(ClientHandle handle, const Client& client, Bytes answer, Ending ending);
   static Ending ending_of(const wire::GetReply& get) {
     return {.siblings = std::max<std::size_t>(get.siblings.size(), 1)};
   }

@@ -30,6 +30,7 @@ foreach name, suites : {
     'redis_port': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'redis_server': ['process', 'tsan'],
+    'activity': ['process'], 'monitoring': ['process'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],
     'election_faults': ['process'],
     'certificates': ['process'],
@@ -39,7 +40,7 @@ foreach name, suites : {
     env: {'COTERIE_BUILD': meson.project_build_root()},
     depends: [coterie_node, coterie_tool, cluster_admin, client_example, coordination_example, power_loss, load],
     suite: suites, timeout: 400,
-    is_parallel: name in ['faults', 'owners', 'soak', 'first_session'])
+    is_parallel: name in ['faults', 'monitoring', 'owners', 'soak', 'first_session'])
 endforeach
 test('process surroundings', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'surroundings_test.py'],

@@ -49,7 +49,8 @@ struct ShardWorld {
               Shard::Options{.node = node_id(1),
                              .run = RunId{9},
                              .shards = shards,
-                             .upkeep = {.anti_entropy = {.enabled = false}}},
+                             .upkeep = {.anti_entropy = {.enabled = false}},
+                             .slow = std::chrono::milliseconds(100)},
               Random(4), view()) {
     shard.attach(transport);
     shard.on_open(client, wire::Hello{.role = wire::Role::client});

@@ -344,6 +344,9 @@ void add_changes(std::vector<SampleFrame>& out) {
                                             .holds_nothing_for_others = true},
                         envelope)});
   out.push_back({"node_facts", encode(NodeFacts{.with_partitions = true}, envelope)});
+  out.push_back({"node_facts_activity", encode(NodeFacts{.with_activity = true}, envelope)});
+  out.push_back({"node_facts_reply_activity",
+                 encode(NodeFactsReply{.node = node_b, .activity = "{}"}, envelope)});
   out.push_back({"node_facts_reply", encode(NodeFactsReply{.node = node_b,
                                                            .standing = NodeStanding::member,
                                                            .cluster_name = "coterie",
