@@ -10,8 +10,10 @@
 
 namespace coterie {
 
-/// The name of the bucket that holds the accounts. No other bucket may have a space in its name.
+/// The name of the bucket that holds the accounts. Users cannot choose names with a space.
 inline constexpr std::string_view system_bucket_name = "system accounts";
+/// The name of a staging bucket begins with this text.
+inline constexpr std::string_view staging_prefix = "restoring ";
 
 /// The properties of a bucket. Epochs contain them, so all nodes with the same epoch use the same
 /// properties.
@@ -35,7 +37,12 @@ struct Bucket {
   /// of older epochs may still be under way, and old values may be on only `least_w` owners.
   std::uint32_t least_r = 0;
   std::uint32_t least_w = 0;
+  /// All revisions in a linearizable bucket are above this number. It keeps them from going back
+  /// when the bucket takes the place of a deleted one, or is restored from a backup.
+  std::uint64_t revision_base = 0;
 
+  /// Returns true while a restore fills this bucket. It gets its real name when it is complete.
+  [[nodiscard]] bool is_staging() const { return name.starts_with(staging_prefix); }
   [[nodiscard]] bool is_linearizable() const { return kind == BucketKind::linearizable; }
   [[nodiscard]] bool is_system() const { return name == system_bucket_name; }
   [[nodiscard]] std::uint32_t lowest_r() const { return least_r == 0 ? r : least_r; }

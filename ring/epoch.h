@@ -52,6 +52,8 @@ struct EpochContents {
   std::vector<Change> changes;  ///< sorted by id
   /// The highest id of all buckets that were deleted, or 0 if none was.
   BucketId highest_deleted_bucket{};
+  /// The lowest Bucket::revision_base for a new linearizable bucket.
+  std::uint64_t next_revision_base = 0;
 
   /// The number of copies once the changes under way have finished. A change that gives another
   /// number than `replicas` is called a resize. It includes all partitions.

@@ -27,6 +27,9 @@ void write(ByteWriter& writer, const Id128<Tag>& id) {
 std::uint16_t format_of(const EpochContents& contents) {
   const bool is_resizing = contents.new_replicas() != contents.replicas;
   if (is_resizing || contents.highest_deleted_bucket != BucketId{}) return format;
+  const bool is_restored = std::ranges::any_of(
+      contents.buckets, [](const Bucket& bucket) { return bucket.revision_base != 0; });
+  if (is_restored || contents.next_revision_base != 0) return format;
   const bool has_least = std::ranges::any_of(contents.buckets, [](const Bucket& bucket) {
     return bucket.least_r != 0 || bucket.least_w != 0;
   });
@@ -100,6 +103,7 @@ Bytes encode_contents(const EpochContents& contents) {
   if (version == format) {
     writer.u8(static_cast<std::uint8_t>(contents.new_replicas()));
     writer.varint(contents.highest_deleted_bucket.value);
+    writer.varint(contents.next_revision_base);
   }
   writer.varint(contents.members.size());
   for (const Member& member : contents.members) {
@@ -112,7 +116,10 @@ Bytes encode_contents(const EpochContents& contents) {
   writer.varint(contents.voters.size());
   for (const NodeId voter : contents.voters) places.write(voter);
   writer.varint(contents.buckets.size());
-  for (const Bucket& bucket : contents.buckets) write(writer, bucket, version >= format_raised);
+  for (const Bucket& bucket : contents.buckets) {
+    write(writer, bucket, version >= format_raised);
+    if (version == format) writer.varint(bucket.revision_base);
+  }
   for (std::size_t partition = 0; partition < contents.partitions; ++partition) {
     writer.u8(std::to_underlying(contents.stages[partition]));
     writer.varint(contents.configurations[partition].value);
@@ -178,6 +185,7 @@ class Decoder {
     if (format_ < format) return;
     new_replicas_ = reader_.u8();
     out_.highest_deleted_bucket = BucketId{static_cast<std::uint32_t>(reader_.varint())};
+    out_.next_revision_base = reader_.varint();
   }
 
   Result<void> read_members() {
@@ -226,6 +234,7 @@ class Decoder {
       bucket.least_r = reader_.u8();
       bucket.least_w = reader_.u8();
     }
+    if (format_ == format) bucket.revision_base = reader_.varint();
     if (!reader_.ok() || id != bucket.id.value || sloppy > 1) return corrupt("a malformed bucket");
     if (ttl_ms > static_cast<std::uint64_t>(limits::time_to_live_most.count())) {
       return corrupt("a bucket's time to live");

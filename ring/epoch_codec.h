@@ -9,11 +9,11 @@
 namespace coterie {
 
 /// Encodes the epoch for disk and network. The format is 1, or 2 while owners change, or 3 once a
-/// bucket's R or W has been raised. It is 4 during a resize, and once a bucket has been deleted.
-/// Numbers are little-endian:
+/// bucket's R or W has been raised. It is 4 during a resize, and once a bucket has been deleted
+/// or restored. Numbers are little-endian:
 ///   u16 format; u32 lineage; u64 number; u64 x 2 cluster id (high, low); u64 hash seed
 ///   u32 partitions; u8 replicas
-///   in format 4: u8 new replicas; varint highest id of a deleted bucket
+///   in format 4: u8 new replicas; varint highest id of a deleted bucket, next revision base
 ///   members: varint count, then for each:
 ///     u64 x 2 id (high, low), text zone, varint weight, text address
 ///   voters: varint count, then for each: member index
@@ -21,6 +21,7 @@ namespace coterie {
 ///     varint id, text name, u8 kind (0 eventual, 1 linearizable), u8 r, u8 w, u8 sloppy,
 ///     u8 durability, u8 resolver, varint default time to live (ms),
 ///     from format 3 on also: u8 least r, u8 least w (0: same as r, w)
+///     in format 4 also: varint revision base
 ///   for each partition: u8 stage, varint configuration, a member index for each replica
 ///   changes, from format 2 on: varint count (at least 1 in format 2), then for each:
 ///     varint id, u8 stage, u8 paused,
