@@ -31,6 +31,9 @@ void add_ignored(const Bucket& wanted, const Config& config, const Epoch& epoch,
                   "\" although the configuration contains it; to create it, run: cluster-admin "
                   "bucket create " +
                   wanted.name + (wanted.is_linearizable() ? " --kind linearizable" : ""));
+    if (epoch.contents().highest_deleted_bucket != BucketId{}) {
+      out.back() += "; if the bucket was deleted, take it out of the configuration";
+    }
     return;
   }
   for (const auto& setting : bucket_settings()) {

@@ -40,7 +40,8 @@ replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_
           .expires_ms = put.expires_ms,
           .resolver = put.resolver,
           .now = put.now,
-          .minted_before = minted_before};
+          .minted_before = minted_before,
+          .is_restore = put.is_restore};
 }
 
 Result<void> check_backlog(const Store& store) {

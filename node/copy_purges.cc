@@ -58,8 +58,9 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
     if (is_register(value)) {
       const auto contents = decode_register(key, value);
       const std::uint64_t digest = digest_of_encoded(value);
-      const auto what =
-          contents && digest != 0 ? replica::purgeable(*contents, next, now) : std::nullopt;
+      const auto what = contents && digest != 0
+                            ? replica::purgeable(*contents, next, now, revision_base_of(epoch, key))
+                            : std::nullopt;
       if (what) out.listing.entries.push_back({.key = Bytes(key), .digest = digest, .what = *what});
       if (contents && is_untidy(*contents, now)) out.untidy.emplace_back(key);
       return true;
@@ -99,9 +100,9 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
   for (const auto& entry : message.entries) {
     const auto stored = store_.get(Space::records, entry.key);
     if (!stored) return std::unexpected(stored.error());
-    auto done =
-        replica::purge(entry, *stored ? std::optional<BytesView>(**stored) : std::nullopt,
-                       resolver_of(held_.epoch(), entry.key), now, message.scope.generation);
+    auto done = replica::purge(entry, *stored ? std::optional<BytesView>(**stored) : std::nullopt,
+                               resolver_of(held_.epoch(), entry.key), now, message.scope.generation,
+                               revision_base_of(held_.epoch(), entry.key));
     if (!done || done->outcome == replica::PurgeOutcome::unchanged) continue;
     const bool is_erased = done->outcome == replica::PurgeOutcome::erase;
     Write write{.space = Space::records,

@@ -24,4 +24,19 @@ Resolver resolver_of(const Epoch& epoch, BytesView key) {
   return bucket == nullptr ? Resolver::siblings : bucket->resolver;
 }
 
+bool is_of_deleted_bucket(const Epoch& epoch, BytesView key) {
+  if (epoch.contents().highest_deleted_bucket == BucketId{}) return false;
+  const auto parts = decode_key(key);
+  return parts && epoch.was_deleted(parts->bucket);
+}
+
+std::unexpected<Error> bucket_is_deleted() {
+  return fail(ErrorCode::unknown_bucket, "the bucket has been deleted");
+}
+
+std::uint64_t revision_base_of(const Epoch& epoch, BytesView key) {
+  const auto* bucket = bucket_of(epoch, key);
+  return bucket == nullptr ? 0 : bucket->revision_base;
+}
+
 }  // namespace coterie

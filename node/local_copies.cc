@@ -89,6 +89,7 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
 Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation generation,
                                       BytesView key, BytesView record, Resolver resolver,
                                       bool replaces_damaged) {
+  if (is_of_deleted_bucket(held_.epoch(), key)) return bucket_is_deleted();
   if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
   if (auto adopted = held_.adopt_generation(copy, generation); !adopted) {
     return std::unexpected(adopted.error());
@@ -162,6 +163,9 @@ Result<RestsOn> LocalCopies::write(const wire::ReplicaWrite& message) {
 
 Result<CopyRead> LocalCopies::read(const wire::ReplicaRead& message) {
   const Bucket* bucket = bucket_of(held_.epoch(), message.key);
+  if (bucket == nullptr && is_of_deleted_bucket(held_.epoch(), message.key)) {
+    return bucket_is_deleted();
+  }
   const Durability durability = bucket == nullptr ? Durability::commit : bucket->durability;
   // If enough copies of a register are equal, a read concludes that their contents were decided. So
   // the answer to such a read counts as a vote.
@@ -187,7 +191,10 @@ Result<CopyRead> LocalCopies::read(const wire::ReplicaRead& message) {
 }
 
 Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
-  // Nodes with an older version send requests without a bucket.
+  if (message.bucket.value != 0 && held_.epoch().was_deleted(message.bucket)) {
+    return bucket_is_deleted();
+  }
+  // Backups, and nodes with an older version, send requests without a bucket.
   const Durability durability = message.bucket.value == 0
                                     ? Durability::interval
                                     : durability_of(held_.epoch(), message.bucket);
@@ -267,6 +274,7 @@ Result<void> LocalCopies::keep(PartitionId partition, Generation generation, Byt
   if (auto serving = held_.check_serving(); !serving) return serving;
   auto* copy = held_.find(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
+  if (is_of_deleted_bucket(held_.epoch(), key)) return {};
   if (generation < copy->purged()) {
     return fail(ErrorCode::stale_configuration,
                 "the record was read before a purge; read it again");

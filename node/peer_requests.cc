@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/spare_buffers.h"
+#include "node/coordinator/backup_page.h"
 
 namespace coterie {
 namespace {
@@ -331,7 +332,11 @@ Result<PeerRequests::Answer> PeerRequests::serve(const wire::ReplicaScan& messag
   wire::ReplicaScanReply reply{.truncated = page->is_truncated,
                                .generation = page->rests.generation,
                                .purged = page->rests.purged};
-  for (const auto& entry : page->entries) reply.entries.push_back({entry.key, entry.record});
+  reply.is_known =
+      message.known_hash != 0 && message.known_hash == coordinator::page_hash(page->entries);
+  if (!reply.is_known) {
+    for (const auto& entry : page->entries) reply.entries.push_back({entry.key, entry.record});
+  }
   return Answer{.rests = page->rests, .frame = wire::encode(reply, envelope)};
 }
 

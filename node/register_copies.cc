@@ -3,11 +3,13 @@
 #include <span>
 #include <utility>
 
+#include "node/key_bucket.h"
 #include "storage/record.h"
 
 namespace coterie {
 
 Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPrepare& message) {
+  if (is_of_deleted_bucket(held_.epoch(), message.key)) return bucket_is_deleted();
   if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
   // A copy that is still being filled may vote, because the old owners must vote as well, and they
   // hold all records.
@@ -36,6 +38,7 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
 }
 
 Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
+  if (is_of_deleted_bucket(held_.epoch(), message.key)) return bucket_is_deleted();
   if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
   const auto found = held_.find_voter(message.scope, replica::Use::write);
   if (!found) return std::unexpected(found.error());

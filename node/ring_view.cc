@@ -37,7 +37,8 @@ Bytes encode_meta(const MemberMeta& meta) {
   writer.varint(meta.weight);
   writer.sized(meta.build);
   writer.sized(meta.unsure);
-  if (meta.redis.port != 0) write_address(writer, meta.redis);
+  if (meta.redis.port != 0 || meta.features != 0) write_address(writer, meta.redis);
+  if (meta.features != 0) writer.varint(meta.features);
   return out;
 }
 
@@ -60,6 +61,7 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
   // Nodes with an older version do not send these fields.
   if (reader.left() > 0) meta.unsure = reader.sized();
   if (reader.left() > 0) meta.redis = read_address(reader);
+  if (reader.left() > 0) meta.features = reader.varint();
   // Later versions may add fields at the end. They are ignored.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
     return fail(ErrorCode::corrupt, "the gossip about a member is malformed");

@@ -30,6 +30,7 @@ struct MemberMeta {
   Bytes unsure;
   /// Where Redis clients connect. The port is 0 if the member does not serve them.
   Address redis = {};
+  std::uint64_t features = 0;  ///< the member's feature bits; older builds do not send them
 
   bool operator==(const MemberMeta&) const = default;
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/wire/feature_bits.h"
+#include "node/key_bucket.h"
 
 namespace coterie {
 
@@ -95,8 +96,11 @@ CoordinatorPort::Parts Shard::port_parts() {
           .links = links_,
           .placements = placements_,
           .service = service_,
-          .leave_hint = [this](PartitionId partition, BytesView key,
-                               NodeId target) { upkeep_.handoff().leave(partition, key, target); },
+          .leave_hint =
+              [this](PartitionId partition, BytesView key, NodeId target) {
+                if (is_of_deleted_bucket(*view_->epoch, key)) return;
+                upkeep_.handoff().leave(partition, key, target);
+              },
           .coordinator = coordinator_};
 }
 

@@ -10,6 +10,15 @@ transfer::Handoff::Options handoff_of(NodeId self, transfer::Handoff::Options op
   return options;
 }
 
+BucketSweep::Parts sweep_parts(const Upkeep::Parts& parts, transfer::Handoff& handoff) {
+  return {.clock = parts.clock,
+          .timers = parts.timers,
+          .store = parts.store,
+          .log = parts.log,
+          .parked = parts.parked,
+          .handoff = handoff};
+}
+
 }  // namespace
 
 Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,
@@ -77,7 +86,8 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                 .shards = shards,
                 .bytes_a_second = options.stream_bytes_a_second},
                random.fork()),
-      tender_(parts.timers, parts.replicas.held(), [this] { return should_yield(); }) {}
+      tender_(parts.timers, parts.replicas.held(), [this] { return should_yield(); }),
+      sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }) {}
 
 void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {
   const bool has_new_epoch = view_ == nullptr || view_->epoch != view->epoch;
@@ -86,6 +96,7 @@ void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {
   handoff_.on_view(view->epoch);
   purge_performer_.set_view(view);
   if (has_new_epoch) purge_.set_epoch(view->epoch);
+  if (has_new_epoch) sweep_.set_epoch(view->epoch);
 }
 
 void Upkeep::set_view_of_senders() {

@@ -7,6 +7,7 @@
 #include "base/env/timers.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "node/bucket_sweep.h"
 #include "node/copy_tender.h"
 #include "node/handoff_performer.h"
 #include "node/local_replicas.h"
@@ -89,6 +90,7 @@ class Upkeep {
   ShardRepair repair_;
   ShardStreams streams_;
   CopyTender tender_;
+  BucketSweep sweep_;
 };
 
 }  // namespace coterie

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/backup_limits.h"
 #include "base/limits.h"
 #include "ring/epoch_check.h"
 #include "ring/transition/entries.h"
@@ -12,6 +13,21 @@ namespace {
 
 auto find_bucket(EpochContents& contents, std::string_view name) {
   return std::ranges::find(contents.buckets, name, &Bucket::name);
+}
+
+/// Returns the revision base for a bucket that takes the place of `former`. A key keeps its
+/// partition, and so its purge generation. The owners' generations may differ by one.
+std::uint64_t revision_base_after(const Bucket& former) {
+  return former.is_linearizable() ? former.revision_base + 2 * limits::revisions_a_generation : 0;
+}
+
+std::uint64_t revision_base_of(const Bucket& created, const EpochContents& next) {
+  if (!created.is_linearizable()) return 0;
+  std::uint64_t base = std::max(created.revision_base, next.next_revision_base);
+  if (!created.is_staging()) return base;
+  // A staging bucket may take the place of any other bucket.
+  for (const Bucket& other : next.buckets) base = std::max(base, revision_base_after(other));
+  return base;
 }
 
 /// Returns the bucket with new R and W, and updates the lowest values that it ever had.
@@ -81,8 +97,9 @@ Result<void> create_bucket(EpochContents& next, Bucket bucket) {
   }
   bucket.least_r = bucket.least_w = 0;
   if (auto fine = check_beside_changes(next, bucket); !fine) return fine;
-  // Buckets are never removed, so this id was never used.
-  bucket.id = BucketId{next.buckets.empty() ? 1 : next.buckets.back().id.value + 1};
+  const BucketId newest = next.buckets.empty() ? BucketId{} : next.buckets.back().id;
+  bucket.id = BucketId{std::max(newest, next.highest_deleted_bucket).value + 1};
+  bucket.revision_base = revision_base_of(bucket, next);
   next.buckets.push_back(std::move(bucket));
   return {};
 }
@@ -110,6 +127,35 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
     return fail(ErrorCode::refused, "bucket " + std::string(name) + " already has these settings");
   }
   *found = std::move(changed);
+  return {};
+}
+
+Result<void> delete_bucket(EpochContents& next, std::string_view name) {
+  const auto found = find_bucket(next, name);
+  if (found == next.buckets.end()) {
+    return fail(ErrorCode::unknown_bucket, "there is no bucket " + std::string(name));
+  }
+  if (found->is_system()) {
+    return fail(ErrorCode::refused, "this bucket holds the accounts, and cannot be deleted");
+  }
+  next.highest_deleted_bucket = std::max(next.highest_deleted_bucket, found->id);
+  next.next_revision_base = std::max(next.next_revision_base, revision_base_after(*found));
+  next.buckets.erase(found);
+  return {};
+}
+
+Result<void> finish_restore(EpochContents& next, const std::string& prefix,
+                            std::span<const std::string> names) {
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    (void)delete_bucket(next, names[i]);  // The name may be unused.
+    const auto staging = find_bucket(next, prefix + std::to_string(i));
+    if (staging == next.buckets.end() || !staging->is_staging()) {
+      return fail(ErrorCode::unknown_bucket, "the staging bucket for " + names[i] +
+                                                 " is gone; another restore may have begun");
+    }
+    staging->name = names[i];
+    if (auto fine = check_bucket(*staging, next.replicas); !fine) return fine;
+  }
   return {};
 }
 

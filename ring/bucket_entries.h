@@ -3,14 +3,16 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string>
 #include <string_view>
 
 #include "base/error.h"
 #include "ring/bucket.h"
 #include "ring/epoch.h"
 
-/// These functions create and change buckets while the cluster runs. Each function changes `next`,
-/// the contents of the next epoch, which transition::following() made.
+/// These functions create, change and delete buckets while the cluster runs. Each function changes
+/// `next`, the contents of the next epoch, which transition::following() made.
 namespace coterie {
 
 /// Adds a bucket and gives it an id. Errors: `refused` if the name exists or there are too many
@@ -34,5 +36,15 @@ struct BucketSettings {
 /// number is not valid; `refused` if a number is too low, or nothing would change.
 [[nodiscard]] Result<void> set_bucket(EpochContents& next, std::string_view name,
                                       const BucketSettings& settings);
+
+/// Deletes a bucket. Its name can be used again, but not its id. Errors: `unknown_bucket`;
+/// `refused` for the system bucket.
+[[nodiscard]] Result<void> delete_bucket(EpochContents& next, std::string_view name);
+
+/// Renames the staging buckets of one restore, and deletes the buckets that had these names. The
+/// staging bucket for names[i] is called `prefix`, followed by the number i. If there is an error,
+/// `next` must not be used. Errors: `unknown_bucket`, `invalid_argument`.
+[[nodiscard]] Result<void> finish_restore(EpochContents& next, const std::string& prefix,
+                                          std::span<const std::string> names);
 
 }  // namespace coterie

@@ -232,7 +232,8 @@ bool is_zone_name(std::string_view text) {
 }
 
 Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
-  if (!graphic(bucket.name, limits::bucket_name_bytes) && !bucket.is_system()) {
+  const std::string name = bucket.name.substr(bucket.is_staging() ? staging_prefix.size() : 0);
+  if (!graphic(name, limits::bucket_name_bytes) && !bucket.is_system()) {
     return fail(ErrorCode::invalid_argument, "a bucket's name is 1 to " +
                                                  std::to_string(limits::bucket_name_bytes) +
                                                  " characters of graphic ASCII");

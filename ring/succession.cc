@@ -32,23 +32,29 @@ Result<void> check_constants(const Epoch& base, const Epoch& next) {
   return {};
 }
 
-/// Checks that buckets keep their ids and names, because the keys on disk contain the id.
+/// Checks that buckets keep their ids and that no id is used twice, because the keys on disk
+/// contain the id.
 Result<void> check_buckets(const Epoch& base, const Epoch& next) {
+  const BucketId deleted = base.contents().highest_deleted_bucket;
+  if (next.contents().highest_deleted_bucket < deleted) {
+    return refuse_next("a deleted bucket is forgotten");
+  }
   for (const Bucket& bucket : base.buckets()) {
+    if (next.was_deleted(bucket.id)) continue;
     const Bucket* now = next.bucket(bucket.id);
-    if (now == nullptr || now->name != bucket.name) {
+    if (now == nullptr || (now->name != bucket.name && !bucket.is_staging())) {
       return refuse_next("bucket " + bucket.name + " is gone or renamed");
     }
     // These settings cannot change, because they decide how the stored values were written.
     if (now->sloppy != bucket.sloppy || now->durability != bucket.durability ||
-        now->resolver != bucket.resolver) {
+        now->resolver != bucket.resolver || now->revision_base != bucket.revision_base) {
       return refuse_next("bucket " + bucket.name +
                          ": only R, W and the default time to live change after it was created");
     }
   }
   const auto highest = base.buckets().empty() ? BucketId{} : base.buckets().back().id;
   for (const Bucket& bucket : next.buckets()) {
-    if (bucket.id > highest || base.bucket(bucket.id) != nullptr) continue;
+    if (bucket.id > std::max(highest, deleted) || base.bucket(bucket.id) != nullptr) continue;
     return refuse_next("bucket " + bucket.name + " has an id that may have been used before");
   }
   return {};

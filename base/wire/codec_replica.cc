@@ -59,7 +59,8 @@ ReplicaScan read_replica_scan(const fb::ReplicaScan& table, Fields& fields) {
           .to = fields.bound(table.to(), "the end of the range"),
           .limit_records = page_records(table.limit_records()),
           .stands_in = table.stands_in(),
-          .bucket = BucketId{table.bucket()}};
+          .bucket = BucketId{table.bucket()},
+          .known_hash = table.known_hash()};
 }
 
 ReplicaScanReply read_replica_scan_reply(const fb::ReplicaScanReply& table, Fields& fields) {
@@ -70,7 +71,8 @@ ReplicaScanReply read_replica_scan_reply(const fb::ReplicaScanReply& table, Fiel
   return {.entries = fields.list(table.entries(), limits::scan_page_records, "the page", read),
           .truncated = table.truncated(),
           .generation = Generation{table.generation()},
-          .purged = Generation{table.purged()}};
+          .purged = Generation{table.purged()},
+          .is_known = table.is_known()};
 }
 
 ReplicaInspect read_inspect(const fb::ReplicaInspect& table, Fields& fields) {
@@ -163,9 +165,10 @@ Bytes encode(const ReplicaScan& message, const Envelope& envelope) {
   const auto from = frame.bytes(message.from);
   const auto to = frame.bytes(message.to);
   const auto scope = to_fb(message.scope);
-  return frame.finish(Kind::replica_scan, envelope,
-                      fb::CreateReplicaScan(*frame, &scope, from, to, message.limit_records,
-                                            message.stands_in, message.bucket.value));
+  return frame.finish(
+      Kind::replica_scan, envelope,
+      fb::CreateReplicaScan(*frame, &scope, from, to, message.limit_records, message.stands_in,
+                            message.bucket.value, message.known_hash));
 }
 
 Bytes encode(const ReplicaScanReply& message, const Envelope& envelope) {
@@ -178,9 +181,10 @@ Bytes encode(const ReplicaScanReply& message, const Envelope& envelope) {
     entries.push_back(fb::CreateReplicaScanEntry(*frame, key, record));
   }
   const auto list = (*frame).CreateVector(entries);
-  return frame.finish(Kind::replica_scan_reply, envelope,
-                      fb::CreateReplicaScanReply(*frame, list, message.truncated,
-                                                 message.generation.value, message.purged.value));
+  return frame.finish(
+      Kind::replica_scan_reply, envelope,
+      fb::CreateReplicaScanReply(*frame, list, message.truncated, message.generation.value,
+                                 message.purged.value, message.is_known));
 }
 
 Bytes encode(const ReplicaInspect& message, const Envelope& envelope) {

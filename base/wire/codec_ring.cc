@@ -20,7 +20,8 @@ Scan read_scan(const fb::Scan& table, Fields& fields) {
       .limit_records = page_records(table.limit_records()),
       .r = fields.quorum(table.r(), "R"),
       .forwarded = table.forwarded(),
-      .sloppy = fields.sloppy(table.sloppy())};
+      .sloppy = fields.sloppy(table.sloppy()),
+      .backup = fields.bytes(table.backup(), limits::scan_page_bytes, "the scan of a backup")};
   const std::size_t sort_key_bytes = std::max(scan.sort_key_from.size(), scan.sort_key_to.size());
   fields.require(sort_key_bytes == 0 || !scan.partition_key.empty(),
                  "a range of sort keys needs a partition key; name it");
@@ -39,7 +40,8 @@ ScanReply read_scan_reply(const fb::ScanReply& table, Fields& fields) {
   };
   return {.entries = fields.list(table.entries(), limits::scan_page_records, "the page", read),
           .cursor = fields.bytes(table.cursor(), limits::cursor_bytes, "the cursor"),
-          .stand_ins = table.stand_ins()};
+          .stand_ins = table.stand_ins(),
+          .backup = fields.bytes(table.backup(), limits::frame_bytes, "the page of a backup")};
 }
 
 RingRequest read_ring(const fb::RingRequest& table, Fields& fields) {
@@ -75,11 +77,12 @@ Bytes encode(const Scan& message, const Envelope& envelope) {
   const auto from = frame.bytes(message.sort_key_from);
   const auto to = frame.bytes(message.sort_key_to);
   const auto cursor = frame.bytes(message.cursor);
+  const auto backup = frame.bytes(message.backup);
   return frame.finish(
       Kind::scan, envelope,
       fb::CreateScan(*frame, message.bucket.value, message.partition.value, partition_key, from, to,
                      cursor, message.limit_records, message.r.count, message.forwarded,
-                     static_cast<std::uint8_t>(message.sloppy)));
+                     static_cast<std::uint8_t>(message.sloppy), backup));
 }
 
 Bytes encode(const ScanReply& message, const Envelope& envelope) {
@@ -95,8 +98,9 @@ Bytes encode(const ScanReply& message, const Envelope& envelope) {
   }
   const auto list = (*frame).CreateVector(entries);
   const auto cursor = frame.bytes(message.cursor);
+  const auto backup = frame.bytes(message.backup);
   return frame.finish(Kind::scan_reply, envelope,
-                      fb::CreateScanReply(*frame, list, cursor, message.stand_ins));
+                      fb::CreateScanReply(*frame, list, cursor, message.stand_ins, backup));
 }
 
 Bytes encode(const RingRequest& message, const Envelope& envelope) {

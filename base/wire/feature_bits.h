@@ -9,6 +9,9 @@ namespace coterie::wire {
 /// The program reads epochs that have linearizable buckets. Older programs refuse such an epoch.
 inline constexpr std::uint64_t linearizable_buckets_feature = 1;
 
+/// The program reads epochs with deleted buckets and with staging buckets.
+inline constexpr std::uint64_t bucket_deletion_feature = 32;
+
 /// The node can take part in a resize, which changes the number of copies.
 inline constexpr std::uint64_t resize_feature = 128;
 
@@ -17,7 +20,7 @@ inline constexpr std::uint64_t accounts_feature = 256;
 
 /// What this build understands.
 inline constexpr std::uint64_t own_features =
-    accounts_feature | resize_feature | linearizable_buckets_feature;
+    accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

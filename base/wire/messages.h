@@ -143,19 +143,18 @@ struct PutReply {
 struct Scan {
   BucketId bucket;
   PartitionId partition;
-  /// If empty, all of the bucket's records in this partition are read.
-  BytesView partition_key;
+  BytesView partition_key;  ///< if empty, all of the bucket's records in this partition are read
   /// The range of sort keys: `from` is included, `to` is not. An empty `to` means no end. Only
   /// allowed with a partition key.
   BytesView sort_key_from;
   BytesView sort_key_to;
-  /// The cursor that came with the page before, or empty for the first page.
-  BytesView cursor;
+  BytesView cursor;  ///< the cursor that came with the page before, or empty for the first page
   /// 0, or more than limits::scan_page_records, means as many as fit in one page.
   std::uint32_t limit_records = 0;
   Quorum r;
   bool forwarded = false;
   Sloppy sloppy = Sloppy::bucket_default;
+  BytesView backup;  ///< an encoded BackupScan (backup.h), or empty for a usual scan
 };
 
 struct ScanEntry {
@@ -167,9 +166,9 @@ struct ScanEntry {
 
 struct ScanReply {
   std::vector<ScanEntry> entries;
-  /// The cursor of the next page, or empty if this was the last one.
-  BytesView cursor;
+  BytesView cursor;             // the cursor of the next page, or empty if this was the last one
   std::uint16_t stand_ins = 0;  // how many fallbacks answered, as in GetReply
+  BytesView backup;             // an encoded BackupPage (backup.h) if the scan was for a backup
 };
 
 struct RingRequest {
@@ -252,6 +251,7 @@ struct ReplicaScan {
   std::uint32_t limit_records = 0;  // 0 means as many as fit in one page
   bool stands_in = false;           // asks a fallback for the records in its hints
   BucketId bucket;                  // send only this bucket's records; 0 means all
+  std::uint64_t known_hash = 0;     // a hash of the asker's own page, or 0
 };
 
 struct ReplicaScanEntry {
@@ -264,7 +264,8 @@ struct ReplicaScanReply {
   /// True if the page reached a limit. There may be more records after the last entry then.
   bool truncated = false;
   Generation generation;
-  Generation purged;  // generation of the last purge that this copy applied
+  Generation purged;      // generation of the last purge that this copy applied
+  bool is_known = false;  // the page has the asker's `known_hash`, so its entries are left out
 };
 
 /// Asks what this copy holds of one record, for the `explain` command.
@@ -493,8 +494,7 @@ struct EpochFetch {
 };
 
 struct EpochReply {
-  /// Empty if the node knows no newer epoch than the asker.
-  BytesView epoch;
+  BytesView epoch;  ///< empty if the node knows no newer epoch than the asker
 };
 
 }  // namespace coterie::wire

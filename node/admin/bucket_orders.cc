@@ -4,8 +4,10 @@
 #include <array>
 #include <charconv>
 #include <cstdint>
+#include <sstream>
 #include <string_view>
 
+#include "base/backup_limits.h"
 #include "node/settings.h"
 
 namespace coterie::admin {
@@ -56,6 +58,30 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   if (order.contains("r")) out.settings.r = bucket->r;
   if (order.contains("w")) out.settings.w = bucket->w;
   if (order.contains("time_to_live_s")) out.settings.default_ttl = bucket->default_ttl;
+  return out;
+}
+
+Result<topology::Order> deletion_order(const Order& order) {
+  if (field(order, "confirmed") == "true") return topology::DeleteBucket{field(order, "name")};
+  return wrong("this erases all data of the bucket, so \"confirmed\" must be true");
+}
+
+Result<topology::Order> staging_order(Order order, std::uint32_t replicas) {
+  const auto base = number_in(order, "revision_base");
+  if (!base) return std::unexpected(base.error());
+  if (*base > limits::revision_base_most) return wrong("\"revision_base\" is too high");
+  order.erase("revision_base");
+  auto bucket = bucket_of(order, replicas);
+  if (!bucket) return std::unexpected(bucket.error());
+  bucket->name.insert(0, staging_prefix);
+  bucket->revision_base = *base;
+  return topology::CreateBucket{.bucket = *bucket};
+}
+
+topology::Order restore_order(const Order& order) {
+  topology::FinishRestore out{.prefix = field(order, "prefix")};
+  std::istringstream names(field(order, "names"));
+  for (std::string name; names >> name;) out.names.push_back(name);
   return out;
 }
 

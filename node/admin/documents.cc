@@ -341,6 +341,7 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
       settings[std::string(setting.key)] = value_of(setting.show(bucket));
     }
     settings["w_least"] = bucket.lowest_w();
+    settings["revision_base"] = bucket.revision_base;
     buckets.push_back(std::move(settings));
   }
   out["buckets"] = std::move(buckets);

@@ -29,7 +29,8 @@ gossip::Gossip::Options gossip_options(const Control::Options& options) {
                         .zone = config.node.zone,
                         .weight = config.node.weight,
                         .build = options.build,
-                        .redis = own.redis};
+                        .redis = own.redis,
+                        .features = wire::own_features};
   gossip::Gossip::Options out;
   out.id = options.identity.node;
   out.address = own.gossip;

@@ -4,11 +4,18 @@
 #include <string>
 
 #include "base/wire/feature_bits.h"
+#include "node/control/deletion_support.h"
 #include "ring/bucket_kinds.h"
 
 namespace coterie {
 
 Result<void> check_newcomer_knows(const NodeFacts& facts, const Epoch& epoch) {
+  if (needs_deletion_support(epoch.contents()) &&
+      (facts.features & wire::bucket_deletion_feature) == 0) {
+    return fail(ErrorCode::refused,
+                "this cluster has deleted or restored buckets, which the node at " +
+                    facts.gossip_address + " does not understand; install a newer version there");
+  }
   if (!has_linearizable(epoch.buckets()) || wire::knows_linearizable_buckets(facts.features)) {
     return {};
   }

@@ -54,4 +54,9 @@ std::vector<NodeId> Membership::alive() const {
   return out;
 }
 
+BytesView Membership::meta_of(NodeId node) const {
+  const auto* known = gossip_.find(node);
+  return known == nullptr ? BytesView() : known->meta;
+}
+
 }  // namespace coterie

@@ -34,6 +34,8 @@ class Membership {
   [[nodiscard]] std::optional<Address> address_of(NodeId node) const;
   /// Returns the addresses of all members that have one. There must be an epoch.
   [[nodiscard]] std::vector<Address> addresses() const;
+  /// Returns the encoded MemberMeta of a node, or no bytes if gossip does not know the node.
+  [[nodiscard]] BytesView meta_of(NodeId node) const;
 
   /// Returns true if gossip knows the node and hears it. A node that is only suspected counts as
   /// heard.

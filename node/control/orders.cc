@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/limits.h"
+#include "node/control/deletion_support.h"
 #include "node/control/known_kinds.h"
 #include "ring/bucket_entries.h"
 #include "ring/transition/entries.h"
@@ -60,6 +61,10 @@ Result<void> change_entry(EpochContents& next, const topology::SetBucket& order)
 
 Result<void> change_entry(EpochContents& next, const topology::FenceBuckets& /*order*/) {
   return transition::open_fence(next);
+}
+
+Result<void> change_entry(EpochContents& next, const topology::FinishRestore& order) {
+  return finish_restore(next, order.prefix, order.names);
 }
 
 }  // namespace
@@ -139,8 +144,10 @@ void Orders::carry_out(const topology::ForceLineage& order, Answered done) {
 
 void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
   const auto propose = [this, order](const FactsByAddress& facts, Answered then) {
-    const auto create = [order, facts](EpochContents& next) -> Result<void> {
-      if (order.bucket.is_linearizable()) {
+    const auto create = [this, order, facts](EpochContents& next) -> Result<void> {
+      if (order.bucket.is_staging()) {
+        if (auto fine = check_deletion_support(next, members_); !fine) return fine;
+      } else if (order.bucket.is_linearizable()) {
         if (auto fine = check_members_know(next.members, facts); !fine) return fine;
       }
       return create_bucket(next, order.bucket);
@@ -149,10 +156,22 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
       answer_after(std::move(result), std::move(then));
     });
   };
-  if (!order.bucket.is_linearizable()) return propose({}, std::move(done));
+  if (!order.bucket.is_linearizable() || order.bucket.is_staging()) {
+    return propose({}, std::move(done));
+  }
   auto ended = std::make_shared<Answered>(std::move(done));
   survey_.ask(members_.addresses(), false,
               [propose, ended](const FactsByAddress& facts) { propose(facts, std::move(*ended)); });
+}
+
+void Orders::carry_out(const topology::DeleteBucket& order, Answered done) {
+  const auto remove = [this, order](EpochContents& next) -> Result<void> {
+    if (auto fine = check_deletion_support(next, members_); !fine) return fine;
+    return delete_bucket(next, order.name);
+  };
+  queue_.propose(remove, [this, done = std::move(done)](Result<void> result) mutable {
+    answer_after(std::move(result), std::move(done));
+  });
 }
 
 template <class Entry>

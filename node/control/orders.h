@@ -66,6 +66,7 @@ class Orders {
   void carry_out(const topology::Commit& order, Answered done);
   void carry_out(const topology::ForceLineage& order, Answered done);
   void carry_out(const topology::CreateBucket& order, Answered done);
+  void carry_out(const topology::DeleteBucket& order, Answered done);
   /// Carries out the orders that are not named above, such as SetBucket. They only change an entry
   /// of the next epoch.
   template <class Entry>

@@ -83,6 +83,17 @@ struct SetBucket {
   BucketSettings settings;
 };
 
+/// Deletes a bucket. See delete_bucket in ring/bucket_entries.h.
+struct DeleteBucket {
+  std::string name;
+};
+
+/// Gives the staging buckets of a restore their names. See finish_restore in ring/bucket_entries.h.
+struct FinishRestore {
+  std::string prefix;
+  std::vector<std::string> names;
+};
+
 /// Begins a change in which every partition keeps its owners, but gets a new configuration
 /// (transition::open_fence). When this change has finished, the W of a bucket may be lowered.
 struct FenceBuckets {};
@@ -97,7 +108,7 @@ struct ForceLineage {
 };
 
 using Order = std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket,
-                           SetBucket, FenceBuckets, ForceLineage>;
+                           SetBucket, DeleteBucket, FinishRestore, FenceBuckets, ForceLineage>;
 
 /// The state after an order was carried out.
 struct Answer {

@@ -25,7 +25,10 @@ Duration pause_after(unsigned rounds_lost, RunId self, BytesView key) {
   return Duration(1 + random % static_cast<std::uint64_t>(most.count()));
 }
 
-Result<const registers::Function*> function_of(const wire::Apply& apply) {
+Result<const registers::Function*> function_of(const wire::Apply& apply, const Bucket& bucket) {
+  if (apply.function == "restore" && !bucket.is_staging()) {
+    return fail(ErrorCode::refused, "only a staging bucket takes the writes of a restore");
+  }
   const auto* function = registers::find_function(apply.function);
   if (function == nullptr) {
     return fail(ErrorCode::unsupported_version,
@@ -64,7 +67,7 @@ void Applies::start(const Start& start, const Now& now) {
   if (start.deadline <= now.time) {
     return refuse(start.client, {.code = ErrorCode::expired, .message = "the deadline has passed"});
   }
-  const auto function = function_of(start.apply);
+  const auto function = function_of(start.apply, start.bucket);
   if (!function) return refuse(start.client, function.error());
   const bool only_reads = (*function)->only_reads(start.apply.arguments);
   if (start.apply.until_revision != 0 && (!only_reads || watches_.is_full())) {
@@ -86,6 +89,7 @@ void Applies::start(const Start& start, const Now& now) {
        .id = start.apply.id,
        .answered_through = start.apply.answered_through,
        .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
+       .revision_base = start.bucket.revision_base,
        .only_reads = only_reads,
        .is_retry = start.apply.age_ms != 0},
       now);
@@ -165,6 +169,10 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
   auto local = parts_.local.read(
       {.partition = active.partition, .configuration = active.configuration, .generation = {}},
       active.key, Durability::interval, Tag{});
+  if (!local && local.error().code == ErrorCode::unknown_bucket) {
+    for (const Waiting& call : std::exchange(active.calls, {})) end(call, local.error());
+    return release(id, active);
+  }
   active.generation = local ? local->generation : std::max(active.generation, active.heard);
   follow(id,
          active.proposer.begin(

@@ -76,6 +76,7 @@ struct LocalPut {
   /// The number of owners that must hold the write before its hint may be erased. Used only if this
   /// node is a fallback.
   std::uint8_t owners = 0;
+  bool is_restore = false;  ///< the bucket is a staging bucket
 };
 
 /// The coordinator's interface to the copies on this node. Its implementations are in node/. They

@@ -146,7 +146,8 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
        .durability = operations_.find(*id)->durability,
        .now = now.wall,
        .intended = owners.nodes[0],
-       .owners = operations_.find(*id)->owners_needed},
+       .owners = operations_.find(*id)->owners_needed,
+       .is_restore = start.bucket.is_staging()},
       make_tag({.operation = *id, .kind = Kind::put, .owner = owners.self}));
   if (!minted) {
     operations_.release(*id);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/coordinator/asked_quorum.h"
+#include "node/coordinator/backup_page.h"
 #include "node/coordinator/move_on.h"
 #include "node/coordinator/scan_range.h"
 #include "node/coordinator/visible.h"
@@ -96,6 +97,7 @@ void Scans::start(const Start& start, const Now& now) {
   Operation& operation = *operations_.find(*id);
   operation.range = start.range;
   operation.from = *from;
+  operation.backup = start.scan.backup;
   operation.client = start.client;
   operation.deadline = start.deadline;
   operation.waits = {.since = now.time};
@@ -145,6 +147,7 @@ void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
   for (;;) {
     if (operation.quorum.is_reached(operation.answered())) {
       if (ask_again(id, operation)) continue;
+      if (!operation.backup.empty()) return answer_backup(id, operation, now);
       return answer(id, operation, now);
     }
     if (operation.quorum.is_reached(operation.hoped_for())) return;
@@ -203,13 +206,16 @@ wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t own
           .to = operation.range.to,
           .limit_records = operation.limit_records,
           .stands_in = operation.owners.is_fallback(owner),
-          .bucket = operation.bucket};
+          .bucket = operation.backup.empty() ? operation.bucket : BucketId{},
+          .known_hash = operation.pages[owner].known_hash};
 }
 
 void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
   if (owner == operation.owners.self) return scan_local(id, operation);
   Page& page = operation.pages[owner];
   page.read = Read::asked;
+  page.known_hash =
+      operation.backup.empty() ? 0 : page_hash(operation.pages[operation.owners.self].entries);
   const Target target{.node = operation.owners.nodes[owner],
                       .tag = make_tag({.operation = id,
                                        .kind = Kind::scan,
@@ -250,6 +256,14 @@ void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanR
   uncount(*operation, tag.owner);
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   Page& page = operation->pages[tag.owner];
+  if (reply.is_known) {
+    const auto& own = operation->pages[operation->owners.self].entries;
+    if (page_hash(own) != page.known_hash) {
+      return fail(tag.operation, *operation, ErrorCode::unavailable,
+                  "a purge interrupted the scan");
+    }
+    page.entries = own;
+  }
   page.is_truncated = reply.truncated;
   page.generation = reply.generation;
   page.purged = reply.purged;
@@ -346,6 +360,22 @@ void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
                       wire::ScanReply{.entries = std::move(merged.entries),
                                       .cursor = cursor,
                                       .stand_ins = operation.stand_ins(operation.answered())});
+  release(id, operation);
+}
+
+void Scans::answer_backup(std::uint64_t id, Operation& operation, const Now& now) {
+  std::vector<OwnerPage> pages;
+  for (const Page& page : operation.pages) {
+    if (page.read != Read::answered) continue;
+    pages.push_back({.entries = page.entries,
+                     .is_truncated = page.is_truncated,
+                     .generation = page.generation});
+  }
+  const auto scan = wire::decode_backup_scan(operation.backup);
+  const auto page =
+      scan ? backup_page(*scan, std::move(pages), now.wall) : std::unexpected(scan.error());
+  if (!page) return fail(id, operation, page.error().code, page.error().message);
+  parts_.outbox.reply(operation.client, wire::ScanReply{.backup = *page});
   release(id, operation);
 }
 

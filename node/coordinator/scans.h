@@ -59,7 +59,8 @@ class Scans {
     bool is_second = false;  // the page was requested again, because of a purge
     Generation generation;
     Generation purged;
-    std::size_t next = 0;                   // the next entry to merge
+    std::uint64_t known_hash = 0;  // the hash of this node's own page when the owner was asked
+    std::size_t next = 0;          // the next entry to merge
     std::vector<LocalScan::Entry> entries;  // sorted by key
   };
 
@@ -69,6 +70,7 @@ class Scans {
     Bytes from;
     std::uint32_t limit_records = 0;
     bool is_linearizable = false;
+    Bytes backup;  // see wire::Scan::backup
   };
 
   struct Operation : Asked, ReadPlan {
@@ -116,6 +118,7 @@ class Scans {
   [[nodiscard]] bool add_register(Operation& operation, const KeyParts& parts, Merged& merged,
                                   const Now& now);
   void answer(std::uint64_t id, Operation& operation, const Now& now);
+  void answer_backup(std::uint64_t id, Operation& operation, const Now& now);
   void fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why);
   void drop(Operation& operation, std::uint8_t owner, const Error& error);
   void uncount(Operation& operation, std::size_t owner);

@@ -10,6 +10,7 @@ namespace coterie::registers {
 namespace {
 
 Result<Bytes> run_function(Draft& draft, const Call& call) {
+  draft.set_revision_base(call.revision_base);
   auto result = call.function->run(draft, call.arguments);
   const std::size_t kept_bytes = result && !call.only_reads ? result->size() : 0;
   if (auto fits = draft.check_change(kept_bytes); !fits) result = std::unexpected(fits.error());

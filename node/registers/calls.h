@@ -22,6 +22,7 @@ struct Call {
   /// The client has the answers to all its calls up to and including this number.
   std::uint64_t answered_through = 0;
   std::uint64_t default_time_to_live_ms = 0;
+  std::uint64_t revision_base = 0;  ///< see Bucket::revision_base
   bool only_reads = false;
   /// True if an earlier attempt may have been executed. This attempt's answer is then stored even
   /// if it changes nothing, so that the earlier attempt cannot take effect afterwards.

@@ -106,7 +106,7 @@ std::uint64_t Draft::now_ms() const {
 }
 
 std::uint64_t Draft::next_revision() const {
-  return std::max(register_.revision, floor_) + 1;
+  return std::max(register_.revision, revision_base_ + floor_) + 1;
 }
 
 bool Draft::is_changed() const {

@@ -71,9 +71,13 @@ class Draft {
   [[nodiscard]] std::uint64_t next_revision() const;
   /// The revision after the last finished change.
   [[nodiscard]] std::uint64_t revision() const { return register_.revision; }
+  /// Pages that change in this draft or later get versions above this number.
+  [[nodiscard]] std::uint64_t page_counter() const { return register_.page_counter; }
 
   // The methods below are for the caller of a `Function`, not for the function itself.
 
+  /// Adds the Bucket::revision_base to the floor of revisions.
+  void set_revision_base(std::uint64_t base) { revision_base_ = base; }
   /// Returns true if a record was written or removed, or a new answer must be remembered.
   [[nodiscard]] bool is_changed() const;
   /// Returns true if the current change has written anything.
@@ -97,6 +101,7 @@ class Draft {
 
   WallTime now_;
   std::uint64_t floor_;
+  std::uint64_t revision_base_ = 0;
   std::uint64_t default_time_to_live_ms_;
   Register register_;  // pages_ has its tree until close()
   Pages pages_;

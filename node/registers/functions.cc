@@ -9,6 +9,7 @@
 
 #include "base/limits.h"
 #include "base/wire/batch.h"
+#include "node/registers/backup.h"
 #include "node/registers/redis/run.h"
 
 namespace coterie::registers {
@@ -173,6 +174,10 @@ bool always(BytesView /*arguments*/) {
   return true;
 }
 
+bool never(BytesView /*arguments*/) {
+  return false;
+}
+
 }  // namespace
 
 const Function* find_function(std::string_view name) {
@@ -180,6 +185,8 @@ const Function* find_function(std::string_view name) {
       Function{.name = "batch", .run = run_batch, .only_reads = batch_only_reads},
       Function{.name = "range", .run = run_range, .only_reads = always},
       Function{.name = "redis", .run = redis::run, .only_reads = redis::only_reads},
+      Function{.name = "backup", .run = run_backup, .only_reads = always},
+      Function{.name = "restore", .run = run_restore, .only_reads = never},
   };
   for (const auto& function : functions) {
     if (function.name == name) return &function;

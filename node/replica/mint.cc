@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/wire/backup.h"
 #include "storage/versions.h"
 
 namespace coterie::replica {
@@ -51,11 +52,33 @@ Result<Record> apply(const Record& before, const ClientContext& context, const M
   return put(before, context.seen, write, request.resolver);
 }
 
+/// Adds a value from a backup. Its dot depends only on its place among the siblings. So a put that
+/// is repeated, at any owner, adds no second sibling.
+Result<Minted> restore(BytesView key, std::optional<BytesView> local, const MintRequest& request) {
+  const auto origin = wire::decode_restored_sibling(request.context);
+  if (!origin) return fail(ErrorCode::refused, "only a restore may write to a staging bucket");
+  const Result<Record> before = local ? decode_record(key, *local) : Record{};
+  if (!before) return fail(ErrorCode::corrupt, before.error().message);
+  const Sibling sibling{.dot = {.actor = ActorId{origin->index + 1U}, .sequence = 1},
+                        .timestamp = origin->timestamp,
+                        .expires_ms = origin->expires_ms,
+                        .value = request.value};
+  const Record after = sync(*before, put({}, {}, sibling, request.resolver), request.resolver);
+  return Minted{.record = encode_record(key, after),
+                .dot = sibling.dot,
+                .timestamp = sibling.timestamp,
+                .digest = digest(after),
+                .old_leaf_hash = local ? leaf_hash(key, digest(*before)) : 0,
+                .new_leaf_hash = leaf_hash(key, digest(after)),
+                .siblings = count_of(after)};
+}
+
 }  // namespace
 
 Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
                     std::optional<BytesView> local, const MintRequest& request) {
   check(copy.state() == CopyState::full, "an unsure copy mints nothing");
+  if (request.is_restore) return restore(key, local, request);
   const Result<ClientContext> context = decode_context(key, request.context);
   if (!context) return std::unexpected(context.error());
   Record before;

@@ -27,6 +27,8 @@ struct MintRequest {
   /// The last sequence number that the copy's actor is known to have used for this key. mint()
   /// checks that the local record knows that dot.
   std::uint64_t minted_before = 0;
+  /// True if the value comes from a backup. `context` is then a wire::RestoredSibling.
+  bool is_restore = false;
 };
 
 struct Minted {

@@ -23,18 +23,23 @@ std::optional<wire::Purging> purgeable(const Record& record, Resolver resolver, 
   return std::nullopt;
 }
 
-std::optional<wire::Purging> purgeable(const Register& value, Generation generation, WallTime now) {
-  return may_erase(value, generation, now) ? std::optional(wire::Purging::erase) : std::nullopt;
+std::optional<wire::Purging> purgeable(const Register& value, Generation generation, WallTime now,
+                                       std::uint64_t revision_base) {
+  return may_erase(value, generation, now, revision_base) ? std::optional(wire::Purging::erase)
+                                                          : std::nullopt;
 }
 
 Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> local,
-                     Resolver resolver, WallTime now, Generation generation) {
+                     Resolver resolver, WallTime now, Generation generation,
+                     std::uint64_t revision_base) {
   if (!local) return Purged{};
   if (is_register(*local)) {
     const auto value = decode_register(entry.key, *local);
     if (!value) return std::unexpected(value.error());
     const std::uint64_t digest = digest_of_encoded(*local);
-    if (digest != entry.digest || purgeable(*value, generation, now) != entry.what) return Purged{};
+    if (digest != entry.digest || purgeable(*value, generation, now, revision_base) != entry.what) {
+      return Purged{};
+    }
     return Purged{.outcome = PurgeOutcome::erase,
                   .record = {},
                   .old_leaf_hash = leaf_hash(entry.key, digest)};

@@ -35,10 +35,11 @@ struct Purged {
 /// Purges the local record as `entry` says, but only if the record has not changed since it was
 /// listed. Errors: corrupt, unsupported_version (of the local record).
 [[nodiscard]] Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> local,
-                                   Resolver resolver, WallTime now, Generation generation = {});
+                                   Resolver resolver, WallTime now, Generation generation = {},
+                                   std::uint64_t revision_base = 0);
 /// Returns what a purge may do to a register (register_votes.h), or nullopt if it must stay as it
 /// is. `generation` is the one to which the purge would raise all owners.
 [[nodiscard]] std::optional<wire::Purging> purgeable(const Register& value, Generation generation,
-                                                     WallTime now);
+                                                     WallTime now, std::uint64_t revision_base = 0);
 
 }  // namespace coterie::replica

@@ -80,7 +80,8 @@ Result<std::uint64_t> vote_on_read(const PartitionCopy& copy, BytesView key, Byt
   return digest_of_encoded(local);
 }
 
-bool may_erase(const Register& value, Generation generation, WallTime now) {
+bool may_erase(const Register& value, Generation generation, WallTime now,
+               std::uint64_t revision_base) {
   const std::uint64_t floor = register_floor(generation);
   const auto is_old = [now](const RegisterClient& client) {
     return WallTime(std::chrono::milliseconds(client.time_ms)) +
@@ -89,7 +90,7 @@ bool may_erase(const Register& value, Generation generation, WallTime now) {
   };
   const bool has_pages = !value.links.empty() || !value.held.empty() || !value.dropped.empty();
   return value.entries.empty() && !has_pages && value.page_counter < floor &&
-         std::ranges::all_of(value.clients, is_old) && value.revision < floor &&
+         std::ranges::all_of(value.clients, is_old) && value.revision < revision_base + floor &&
          value.accepted.counter < floor && value.promised.counter < floor;
 }
 

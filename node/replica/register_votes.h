@@ -47,8 +47,9 @@ struct Promise {
 /// Returns true if a purge may erase the register. `generation` is the generation of the purge. The
 /// register must have no records, and no outcomes that a client may still ask for. All its ballot
 /// counters and revisions must be below register_floor(generation), because a new register begins
-/// there.
-[[nodiscard]] bool may_erase(const Register& value, Generation generation, WallTime now);
+/// there. Revisions count from the bucket's `revision_base`.
+[[nodiscard]] bool may_erase(const Register& value, Generation generation, WallTime now,
+                             std::uint64_t revision_base = 0);
 
 /// Says where a register comes from.
 enum class Source : std::uint8_t {

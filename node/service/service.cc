@@ -8,6 +8,7 @@
 #include "base/spare_buffers.h"
 #include "base/wire/codec.h"
 #include "node/coordinator/scan_range.h"
+#include "node/service/backup_range.h"
 #include "storage/key.h"
 
 namespace coterie::service {
@@ -166,7 +167,8 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   if (!is_ours(in, *place, scan)) return;
   wire::Scan placed = scan;
   placed.partition = place->asked.partition;
-  const auto range = coordinator::scan_range(placed, place->token, partitions);
+  const auto range = scan.backup.empty() ? coordinator::scan_range(placed, place->token, partitions)
+                                         : backup_range(placed, *view_->epoch);
   if (!range) return refuse(in, range.error());
   const auto client = admit(in, *place, scan);
   if (!client) return;

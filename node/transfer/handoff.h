@@ -111,6 +111,9 @@ class Handoff {
   void on_view(std::shared_ptr<const Epoch> epoch);
   /// Stores a hint: `target` may lack the current record of this key.
   void leave(PartitionId partition, BytesView key, NodeId target);
+  /// Erases a hint of either kind, because its bucket was deleted. Returns false if that is not
+  /// possible yet.
+  [[nodiscard]] bool discard(const Bytes& hint);
   /// Stores a mark: `target` lacks writes of the partition, and it is unknown which keys are
   /// concerned. Only a comparison of the copies can find them.
   void mark(PartitionId partition, NodeId target);

@@ -161,6 +161,10 @@ void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
     // This one is back only because this node was restored from an old state.
     settle_record(stream, hint, false);
     env_.records.erase(hint, RecordHints::Why::outdated);
+  } else if (answer.error().code == ErrorCode::unknown_bucket) {
+    // The owner knows that the bucket was deleted.
+    settle_record(stream, hint, false);
+    env_.records.erase(hint, RecordHints::Why::outdated);
   } else if (owner != target && send_on(target, hint, sent)) {
     return;
   } else {

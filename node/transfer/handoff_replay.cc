@@ -188,4 +188,14 @@ void Handoff::erase(const Bytes& hint) {
   book_.erase(parts.target, parts.partition, parts.key);
 }
 
+bool Handoff::discard(const Bytes& hint) {
+  if (!book_.is_counted() || !env_.records.is_counted()) return false;
+  if (decode_hint_key(hint)->kind == HintKind::strict) {
+    erase(hint);
+  } else {
+    env_.records.erase(hint, RecordHints::Why::outdated);
+  }
+  return true;
+}
+
 }  // namespace coterie::transfer

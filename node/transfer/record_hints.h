@@ -27,7 +27,7 @@ class RecordHints {
     std::uint64_t coalesced = 0;  // records that were merged into an existing hint
     std::uint64_t refused = 0;    // records that were refused because there were too many hints
     std::uint64_t held = 0;       // hints that were dropped because enough owners hold the record
-    // Hints that were dropped because their record is older than a purge.
+    // Hints that were dropped because their record is older than a purge, or of a deleted bucket.
     std::uint64_t outdated = 0;
     std::uint64_t damaged = 0;  // hints that were dropped because of a bad checksum
   };

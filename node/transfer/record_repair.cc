@@ -198,6 +198,10 @@ void RecordRepair::try_again(Suspect suspect, const Error& error) {
     env_.copies.settle(suspect.partition, suspect.key);
     return finish(suspect, RepairedKey::Outcome::repaired, false, false);
   }
+  if (error.code == ErrorCode::unknown_bucket) {
+    // The bucket was deleted, so this node will erase the record, too.
+    return finish(suspect, RepairedKey::Outcome::same, false, false);
+  }
   const bool is_stale = error.code == ErrorCode::stale_configuration;
   if (is_stale) env_.copies.heard_of_purge(suspect.partition, Generation{error.generation});
   if (!is_stale || ++suspect.tries >= tries_most) return fail_with(suspect, error);

@@ -43,6 +43,7 @@ TEST_CASE("a truncated or foreign meta is refused") {
 TEST_CASE("what a later build adds behind is passed over") {
   MemberMeta full = sample;
   full.redis = {.host = "127.0.0.1", .port = 6379};
+  full.features = 33;
   const auto decoded = decode_meta(encode_meta(full) + "more");
   REQUIRE(decoded);
   CHECK(*decoded == full);

@@ -1,0 +1,112 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/codec.h"
+#include "base/error.h"
+#include "base/ids.h"
+#include "base/wire/messages.h"
+
+/// The requests of backups and restores. A backup is a sorted list of items, and each item has a
+/// key and a value. docs/backup.md describes their bytes. Decoded structs point into their bytes,
+/// and the error of all decoders is `corrupt`.
+namespace coterie::wire {
+
+/// The first byte of an item's value. The numbers are part of the format of backups.
+enum class ItemKind : std::uint8_t {
+  siblings = 1,        ///< the values of a key in an eventual bucket
+  small_register = 2,  ///< a patch that adds all records of a register
+  register_head = 3,   ///< a RegisterHead; the register's records are the next items
+  register_record = 4,
+};
+[[nodiscard]] Bytes begin_value(ItemKind kind);
+[[nodiscard]] bool has_kind(BytesView value, ItemKind kind);
+[[nodiscard]] std::uint64_t item_hash(BytesView key, BytesView value);
+
+[[nodiscard]] Bytes encode_siblings(const SiblingViews& siblings);
+[[nodiscard]] Result<SiblingViews> decode_siblings(BytesView value);
+
+/// Names one state of a register.
+struct RegisterHead {
+  std::uint64_t revision = 0;
+  std::uint64_t page_version = 0;  ///< pages that change later get higher versions
+  std::uint64_t records = 0;
+};
+[[nodiscard]] Bytes encode(const RegisterHead& head);
+[[nodiscard]] Result<RegisterHead> decode_register_head(BytesView value);
+
+struct RegisterRecord {
+  std::uint64_t expires_ms = 0;
+  BytesView owns;  ///< records whose sort keys have this prefix expire with this one
+  BytesView value;
+};
+[[nodiscard]] Bytes encode(const RegisterRecord& record);
+[[nodiscard]] Result<RegisterRecord> decode_register_record(BytesView value);
+
+/// A patch is a series of steps that makes a new list of items from an old one. Old items that no
+/// step keeps are deleted.
+struct PatchStep {
+  /// If 0, the step adds an item. Otherwise it keeps this many old items, from `key` on.
+  std::uint64_t kept = 0;
+  BytesView key;
+  BytesView value;
+};
+void append_step(Bytes& patch, const PatchStep& step);
+/// The caller must check reader.ok() afterwards.
+[[nodiscard]] PatchStep read_step(ByteReader& reader);
+
+/// Asks for the items of a range within one partition.
+struct BackupScan {
+  struct Bucket {
+    BucketId id;
+    bool is_lww = false;
+  };
+  BytesView from;                    ///< a stored key; empty for the partition's beginning
+  BytesView to;                      ///< the range ends before this key, or with the partition
+  std::vector<Bucket> buckets;       ///< ascending; other buckets are left out
+  std::vector<std::uint64_t> known;  ///< the item_hash() of each item that the asker has
+};
+[[nodiscard]] Bytes encode(const BackupScan& scan);
+[[nodiscard]] Result<BackupScan> decode_backup_scan(BytesView bytes);
+
+struct BackupPage {
+  BytesView next;                ///< the `from` of the next page; empty if the range has ended
+  std::uint64_t generation = 0;  ///< the highest purge generation among the owners that answered
+  std::uint64_t bytes_read = 0;  ///< the size of the records that one owner has read for this page
+  /// One byte for each of BackupScan::known: 1 if the item is on this page, otherwise 0.
+  BytesView confirmed;
+  /// A patch that adds the other items. An empty value means that the owners of a register differ.
+  BytesView added;
+};
+[[nodiscard]] Bytes encode(const BackupPage& page);
+[[nodiscard]] Result<BackupPage> decode_backup_page(BytesView bytes);
+
+/// The arguments of the function `backup`, which reads the changed pages of a register.
+struct ChangesRead {
+  std::uint64_t page_version = 0;  ///< the asker has the records of all pages up to this version
+  BytesView from;                  ///< the first sort key
+  std::uint64_t bytes = 0;         ///< the answer ends once it has this size
+};
+[[nodiscard]] Bytes encode(const ChangesRead& read);
+[[nodiscard]] Result<ChangesRead> decode_changes_read(BytesView bytes);
+
+struct ChangesReply {
+  RegisterHead head;
+  BytesView next;   ///< the sort key at which to go on; empty if the register has ended
+  BytesView patch;  ///< its keys are sort keys
+};
+[[nodiscard]] Bytes encode(const ChangesReply& reply);
+[[nodiscard]] Result<ChangesReply> decode_changes_reply(BytesView bytes);
+
+/// A put into a staging bucket carries this in place of a context.
+struct RestoredSibling {
+  std::uint32_t index = 0;  ///< the value's place among the siblings of its key
+  Timestamp timestamp;
+  std::uint64_t expires_ms = 0;
+};
+[[nodiscard]] Bytes encode(const RestoredSibling& sibling);
+[[nodiscard]] Result<RestoredSibling> decode_restored_sibling(BytesView bytes);
+
+}  // namespace coterie::wire

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "base/log.h"
+#include "node/alarm.h"
+#include "node/parked_frames.h"
+#include "node/transfer/handoff.h"
+#include "ring/epoch.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// Erases the hints, records and pages of deleted buckets from one shard. It reads all keys of the
+/// shard once, in batches, and resumes after a restart. One pass is enough, because the shard
+/// stores nothing for a bucket once it knows of the deletion. Used by one thread.
+class BucketSweep {
+ public:
+  struct Parts {
+    const Clock& clock;
+    Timers& timers;
+    Store& store;
+    Log& log;
+    ParkedFrames& parked;
+    transfer::Handoff& handoff;
+  };
+
+  BucketSweep(const Parts& parts, ShardIndex shard, std::function<bool()> should_yield);
+  void set_epoch(std::shared_ptr<const Epoch> epoch);
+
+ private:
+  /// The numbers are stored on disk.
+  enum class Phase : std::uint8_t { hints = 0, records = 1, done = 2 };
+  struct Progress {
+    std::uint64_t deleted = 0;  // the number of buckets that were deleted when the pass began
+    Phase phase = Phase::hints;
+    Bytes next_key;
+  };
+
+  [[nodiscard]] Progress stored_progress() const;
+  [[nodiscard]] Space space() const;
+  void wake_after(Duration pause);
+  void run();
+  [[nodiscard]] bool erase_batch();
+
+  Parts parts_;
+  ShardIndex shard_;
+  std::function<bool()> should_yield_;
+  std::shared_ptr<const Epoch> epoch_;
+  Progress progress_;
+  Alarm alarm_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,91 @@
+#include "node/registers/backup.h"
+
+#include <algorithm>
+
+#include "base/backup_limits.h"
+#include "base/wire/backup.h"
+
+namespace coterie::registers {
+namespace {
+
+/// Walks through a register's tree, and makes the patch for the asker's list of its records.
+class ChangedPages {
+ public:
+  ChangedPages(Draft& draft, const wire::ChangesRead& read)
+      : draft_(draft),
+        // A register that is behind the asker's version has been erased since.
+        known_version_(read.page_version <= draft.page_counter() ? read.page_version : 0),
+        bytes_(std::min<std::uint64_t>(read.bytes, limits::backup_answer_bytes_most)),
+        first_(draft.position(read.from)) {}
+
+  [[nodiscard]] Bytes reply() {
+    if (!draft_.is_stuck()) visit(draft_.pages().root(), 0);
+    return wire::encode(wire::ChangesReply{.head = {.revision = draft_.revision(),
+                                                    .page_version = draft_.page_counter(),
+                                                    .records = draft_.size()},
+                                           .next = next_,
+                                           .patch = patch_});
+  }
+
+ private:
+  /// `index` is the number of records before the page.
+  void visit(const Page& page, std::size_t index) {
+    for (const RegisterEntry& entry : page.entries) {
+      if (index++ < first_) continue;
+      if (patch_.size() > bytes_) {
+        next_ = entry.sort_key;
+        return;
+      }
+      append_record(patch_, entry);
+    }
+    for (const PageLink& link : page.links) {
+      // The walk goes on after a missing page, so that many are fetched in one round trip.
+      if (!next_.empty() || draft_.pages().missing().size() >= limits::register_step) return;
+      if (index + link.records > first_) follow(page, link, index);
+      index += link.records;
+    }
+  }
+
+  void follow(const Page& page, const PageLink& link, std::size_t index) {
+    if (index >= first_ && link.page.version <= known_version_) {
+      // The first link of a page has no lower bound, so its first key must be read.
+      const BytesView from = &link == page.links.data() ? draft_.at(index).sort_key : link.from;
+      return wire::append_step(patch_, {.kept = link.records, .key = from});
+    }
+    const auto height = static_cast<std::uint8_t>(page.height - 1);
+    if (const Page* below = draft_.pages().read(link.page, height)) visit(*below, index);
+  }
+
+  Draft& draft_;
+  std::uint64_t known_version_;
+  std::uint64_t bytes_;
+  std::size_t first_;  // the index of the first record that was asked for
+  Bytes patch_;
+  BytesView next_;
+};
+
+}  // namespace
+
+void append_record(Bytes& patch, const RegisterEntry& entry) {
+  const Bytes value = wire::encode(wire::RegisterRecord{
+      .expires_ms = entry.expires_ms, .owns = entry.owns, .value = entry.value});
+  wire::append_step(patch, {.key = entry.sort_key, .value = value});
+}
+
+Result<Bytes> run_backup(Draft& draft, BytesView arguments) {
+  const auto read = wire::decode_changes_read(arguments);
+  if (!read) return std::unexpected(read.error());
+  return ChangedPages(draft, *read).reply();
+}
+
+Result<Bytes> run_restore(Draft& draft, BytesView arguments) {
+  for (ByteReader reader(arguments); reader.left() > 0;) {
+    const wire::PatchStep step = wire::read_step(reader);
+    const auto record = wire::decode_register_record(step.value);
+    if (!record) return std::unexpected(record.error());
+    draft.put(step.key, record->value, record->expires_ms, record->owns);
+  }
+  return Bytes();
+}
+
+}  // namespace coterie::registers
