@@ -16,7 +16,7 @@ inline constexpr std::size_t tls_bytes_a_key = 1U << 30;
 inline constexpr std::size_t tls_refusals = 16;
 // A refusal is remembered for this time. Meanwhile the same refusal is not logged again.
 inline constexpr std::chrono::seconds tls_refusal_memory{60};
-// The log and the status warn of a certificate that expires within this time.
+// The log warns of a certificate that expires within this time.
 inline constexpr std::chrono::days tls_expiry_warning{30};
 // The largest file with a password or another secret.
 inline constexpr std::size_t secret_file_bytes = 64U << 10;

@@ -187,6 +187,7 @@ void check_whole(Config& config, const toml::table& file, const Surroundings& su
                    "is missing; name the directory in which this node keeps its data");
   }
   add_all(check_doors(config, surroundings), file, complaints);
+  add_all(check_tls(config.tls, file["tls"]["mode"].is_value()), file, complaints);
   add_all(check_members(config, surroundings), file, complaints);
   for (const std::string& name : config.redis.atomic) {
     if (std::ranges::count(config.redis.databases, name) > 0) continue;
@@ -262,6 +263,17 @@ Result<Config> read_config(const toml::table& file, std::string_view name,
   return config;
 }
 
+/// Describes a syntax error. The parser's own words may quote the line, so they are not used for a
+/// line that may hold a secret.
+std::string syntax_words(const toml::parse_error& error, std::string_view text) {
+  for (std::uint32_t line = 1; line < error.source().begin.line; ++line) {
+    text.remove_prefix(text.find('\n') + 1);
+  }
+  if (!text.substr(0, text.find_first_of("=\n")).contains("key"))
+    return std::string(error.description());
+  return "this line cannot be read; write the setting once, with its value in quotes";
+}
+
 }  // namespace
 
 Result<Config> parse_config(std::string_view text, std::string_view name,
@@ -271,7 +283,7 @@ Result<Config> parse_config(std::string_view text, std::string_view name,
   } catch (const toml::parse_error& error) {
     return fail(ErrorCode::invalid_argument, std::string(name) + ":" +
                                                  std::to_string(error.source().begin.line) + ": " +
-                                                 std::string(error.description()));
+                                                 syntax_words(error, text));
   }
 }
 

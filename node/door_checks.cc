@@ -55,6 +55,16 @@ bool is_loopback(const Address& address, const Surroundings& surroundings) {
                       *found, [](const Address& each) { return is_loopback_host(each.host); });
 }
 
+/// Names the settings that a door still needs to keep strangers out, or returns an empty text.
+std::string missing_protection(const Door& door, const Config& config) {
+  std::string out;
+  if (config.tls.mode != TlsMode::require) out = "tls.mode = \"require\"";
+  if (config.tls.certificate.empty()) out = "tls.certificate";
+  const bool is_for_nodes = door.key == "peer" || door.key == "gossip";
+  if (is_for_nodes || config.accounts.mode == AccountsMode::required) return out;
+  return out + (out.empty() ? "" : " and ") + "accounts.mode = \"required\"";
+}
+
 void check_listening(const Door& door, const Config& config, const Surroundings& surroundings,
                      std::vector<Complaint>& out) {
   const auto complain = [&](const std::string& what) { out.push_back(door.complaint(what)); };
@@ -64,11 +74,14 @@ void check_listening(const Door& door, const Config& config, const Surroundings&
              " means all addresses of this machine, and the other nodes must know which one to "
              "connect to: set advertise.host = \"NAME\" to the name or IP address of this machine");
   }
-  if (!config.doors.insecure && !is_loopback(door.listens, surroundings)) {
-    complain(door.listens.text() +
-             " is not a loopback address, and everybody who reaches it could use the cluster, "
-             "because there is no TLS and there are no accounts; listen on 127.0.0.1, or set "
-             "doors.insecure = true if you trust the network");
+  const std::string missing = missing_protection(door, config);
+  if (!config.doors.insecure && !missing.empty() && !is_loopback(door.listens, surroundings)) {
+    complain(
+        door.listens.text() +
+        " is not a loopback address, and everybody who reaches it could use the cluster; set " +
+        missing +
+        " (see docs/security.md), listen on 127.0.0.1, or set doors.insecure = true if you trust "
+        "the network");
   }
 }
 
@@ -119,6 +132,20 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
                    "the host names in the advertised addresses are too long; use shorter names or "
                    "IP addresses"});
   }
+  return out;
+}
+
+std::vector<Complaint> check_tls(const Config::Tls& tls, bool is_mode_stated) {
+  const bool has_files =
+      !(tls.certificate + tls.key + tls.authority + tls.client_authority).empty();
+  if (!has_files && !is_mode_stated) return {};
+  const std::string what =
+      "is missing; TLS needs tls.certificate, tls.key and tls.authority, which `cluster-admin "
+      "certificates` can make";
+  std::vector<Complaint> out;
+  if (tls.certificate.empty()) out.push_back({"tls", "certificate", what});
+  if (tls.key.empty()) out.push_back({"tls", "key", what});
+  if (tls.authority.empty()) out.push_back({"tls", "authority", what});
   return out;
 }
 

@@ -83,7 +83,7 @@ int run_node(Config config, const std::string& config_path, const coterie::Begin
         coterie::admin::warn_of_stop(node, log);
         node.stop();
       },
-      [&node = **node] { node.read_files_again(); });
+      [&node = **node] { (void)node.read_files_again(); });
   const auto outcome = (*node)->run();
   signals.end_service();
   if (outcome) return 0;

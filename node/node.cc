@@ -167,8 +167,9 @@ void Node::stop() {
   if (!posted) loop_.stop();
 }
 
-void Node::read_files_again() {
-  if (tls_ != nullptr) reload_node_tls(*tls_, log_);
+Result<void> Node::read_files_again() {
+  if (tls_ == nullptr) return {};
+  return reload_node_tls(*tls_, log_);
 }
 
 void Node::log_expiry_daily() {

@@ -86,7 +86,8 @@ class Node {
   /// more than once.
   void stop();
   /// Reads the certificates again. Open connections stay. This may be called from any thread.
-  void read_files_again();
+  /// An error has been logged already; the node then keeps its old certificates.
+  Result<void> read_files_again();
 
   /// Collects the status and calls `done` with it on the control loop within two seconds. Shards
   /// that have not answered by then are left out. It may be called from any thread. Returns false

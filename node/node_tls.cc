@@ -29,12 +29,14 @@ Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log) {
   return tls;
 }
 
-void reload_node_tls(Tls& tls, Log& log) {
+Result<void> reload_node_tls(Tls& tls, Log& log) {
   if (auto done = tls.reload(); !done) {
-    return log.error("tls", "this node keeps its old certificates: " + done.error().message);
+    log.error("tls", "this node keeps its old certificates: " + done.error().message);
+    return done;
   }
   log.info("tls", "this node has read its certificates again");
   log_next_expiry(tls, log);
+  return {};
 }
 
 void log_next_expiry(Tls& tls, Log& log) {

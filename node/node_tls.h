@@ -15,7 +15,7 @@ class Tls;
 /// connections are written to `log`, which may be null.
 [[nodiscard]] Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log);
 /// Reads the files again, and logs the result.
-void reload_node_tls(Tls& tls, Log& log);
+[[nodiscard]] Result<void> reload_node_tls(Tls& tls, Log& log);
 /// Logs which certificate expires next. The line is a warning if that happens soon.
 void log_next_expiry(Tls& tls, Log& log);
 /// Returns a sentence such as "tls.certificate expires on 2030-01-31 12:00 UTC".

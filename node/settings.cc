@@ -77,8 +77,8 @@ void add_doors(std::vector<Setting>& out) {
        "The address at which it listens for `cluster-admin` and for requests for metrics (HTTP).",
        &Config::Doors::admin);
   out.push_back({"doors", "insecure", "",
-                 "Allows the doors to listen on addresses other than loopback. Everybody who "
-                 "reaches a door can use it, because there is no TLS and there are no accounts. "
+                 "Allows doors to listen beyond loopback although TLS and accounts are not "
+                 "required. Everybody who reaches such a door can use it. "
                  "Set it only in a trusted network.",
                  set_with(
                      truth, [](Config & c) -> auto& { return c.doors.insecure; }),

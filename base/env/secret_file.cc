@@ -17,6 +17,9 @@ std::unexpected<Error> unfit_file(const std::string& path, const std::string& wh
 }
 
 Result<mode_t> mode_of_readable(const std::string& path) {
+  // This error must not repeat the path, which may be a private key.
+  if (path.contains("-----BEGIN"))
+    return fail(ErrorCode::invalid_argument, "give the path of a PEM file, not its content");
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0 || ::eaccess(path.c_str(), R_OK) != 0) {
     return unfit_file(path, "cannot be read: " + std::generic_category().message(errno));

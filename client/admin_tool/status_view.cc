@@ -181,6 +181,39 @@ std::string contention_line(const Json& status) {
          "; rounds of votes lost to contention or silence: " + with_commas(lost) + "\n";
 }
 
+/// Shows the nodes' TLS modes, the next expiry of a certificate, and refusals between nodes.
+/// Returns an empty string if no node has a certificate.
+std::string tls_lines(const Json& status) {
+  std::map<std::string, std::uint64_t> modes;
+  std::map<std::int64_t, std::string> by_seconds_left;
+  std::string refusals;
+  for (const auto& node : status.at("nodes")) {
+    const auto& report = node.at("report");
+    if (report.is_null()) continue;
+    ++modes[report.value("tls_mode", "off")];
+    const std::string who = "node " + node.at("name").get<std::string>();
+    for (const auto& each : report.value("certificates", Json::array())) {
+      const auto left =
+          each.at("expires_ms").get<std::int64_t>() - report.at("wall_ms").get<std::int64_t>();
+      by_seconds_left.emplace(left / 1000,
+                              (each.at("what") == "node" ? "" : "an authority on ") + who);
+    }
+    for (const auto& words : report.value("tls_refusals", Json::array())) {
+      refusals += "  " + who + ": " + words.get<std::string>() + "\n";
+    }
+  }
+  if (by_seconds_left.empty()) return "";
+  std::string out = "TLS: ";
+  for (const auto& [mode, nodes] : modes) {
+    out += "mode " + mode + " on " + with_commas(nodes) + (nodes == 1 ? " node; " : " nodes; ");
+  }
+  const auto& [seconds, holder] = *by_seconds_left.begin();
+  out += seconds > 0 ? "the next certificate expires in " +
+                           seconds_text(static_cast<std::uint64_t>(seconds))
+                     : "a certificate has expired";
+  return out + " (" + holder + ")\n" + refusals;
+}
+
 Cell state_cell(const Json& node) {
   const auto state = node.at("state").get<std::string>();
   return {state == "left" ? "stopped" : state, color_of_state(state)};
@@ -306,7 +339,7 @@ Result<Rendered> status_view(const std::string& document, bool use_color) {
     const Json status = Json::parse(document);
     Rendered out{.is_well = status.at("verdict").at("level") == "ok"};
     out.text = headline(status, use_color) + "\n" + cluster_lines(status) +
-               background_lines(status) + contention_line(status) + "\n" +
+               background_lines(status) + contention_line(status) + tls_lines(status) + "\n" +
                node_table(status, use_color);
     const std::string silent = silent_doors(status);
     if (!silent.empty()) out.text += "\n" + silent;

@@ -98,6 +98,28 @@ Json scrub_report(const NodeStatus& status) {
 }
 
 /// Describes the parts of a node's state that only the node itself knows.
+Json certificates_of(const TlsStatus& tls) {
+  Json out = Json::array();
+  for (const auto& [what, expires] : tls.certificates) {
+    out.push_back({{"what", what}, {"expires_ms", expires.time_since_epoch().count()}});
+  }
+  return out;
+}
+
+Json tls_mode_of(const Config::Tls& tls) {
+  if (tls.certificate.empty()) return "off";
+  if (tls.mode == TlsMode::require) return "require";
+  return tls.mode == TlsMode::send ? "send" : "accept";
+}
+
+Json refusals_between_nodes(const TlsStatus& tls) {
+  Json out = Json::array();
+  for (const auto& refusal : tls.refusals) {
+    if (refusal.is_between_nodes) out.push_back(refusal.words);
+  }
+  return out;
+}
+
 Json report_of(const NodeStatus& status, WallTime now) {
   const Totals totals = totals_of(status.shards);
   Json shards = Json::array();
@@ -139,6 +161,9 @@ Json report_of(const NodeStatus& status, WallTime now) {
           {"scrub", scrub_report(status)},
           {"local_health", status.local_health},
           {"clock", clock_of(status.clock)},
+          {"certificates", certificates_of(status.tls)},
+          {"tls_mode", tls_mode_of(status.config.tls)},
+          {"tls_refusals", refusals_between_nodes(status.tls)},
           {"shards", std::move(shards)}};
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/env/system.h"
+
 namespace coterie::admin {
 namespace {
 
@@ -55,6 +57,8 @@ Facts facts_of(const NodeStatus& status) {
   out.clock = {.ahead_ms = whole_ms(status.clock.ahead),
                .is_clamped = status.clock.clamped_by != Duration{0},
                .disputed_by_ms = whole_ms(status.clock.disputed_by.value_or(Duration{0}))};
+  out.tls = status.tls;
+  out.now = SystemClock().wall_now();
   if (is_short(status.descriptors)) out.descriptor_shortage = describe_shortage(status.descriptors);
   if (status.view == nullptr) return out;
   out.lagging = lagging_of(status);

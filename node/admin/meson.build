@@ -8,6 +8,7 @@ admin_lib = static_library('coterie_admin',
   'verdict.cc', 'versions.cc', 'voters.cc',
   'keys_admin.cc',
   'activity_admin.cc', 'activity_metrics.cc',
+  'tls_facts.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   dependencies: [node, nlohmann_json, httplib, fmt, threads])
 admin = declare_dependency(link_with: admin_lib, include_directories: root,

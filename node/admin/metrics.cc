@@ -6,6 +6,7 @@
 #include "node/admin/facts.h"
 #include "node/admin/metrics_page.h"
 #include "node/admin/shard_metrics.h"
+#include "node/admin/tls_facts.h"
 
 namespace coterie::admin {
 namespace {
@@ -164,6 +165,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict) {
   write_activity(page, status);
   write_gossip(page, status);
   write_clock(page, status);
+  write_tls(page, status.tls);
   return page.take();
 }
 

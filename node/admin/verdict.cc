@@ -9,6 +9,7 @@
 
 #include "base/address.h"
 #include "base/limits.h"
+#include "node/admin/tls_facts.h"
 #include "node/admin/voters.h"
 
 namespace coterie::admin {
@@ -358,6 +359,7 @@ Verdict judge(const Facts& facts) {
   judge_refills(facts, out.availability, out.problems);
   judge_voters(facts, out.availability, out.problems);
   judge_self(facts, out.problems);
+  judge_tls(facts, out.problems);
   judge_clock(facts, out.problems);
   judge_epochs(facts, out.problems);
   judge_lagging(facts, out.problems);

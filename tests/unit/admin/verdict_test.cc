@@ -313,6 +313,17 @@ TEST_CASE("descriptors that run out are told of, with what to do") {
   CHECK(contains(verdict.text, "760 of 1024 file descriptors"));
 }
 
+TEST_CASE("an expired certificate is a problem, but a refused connection is not") {
+  auto facts = facts_of(status_of());
+  facts.now = WallTime();
+  facts.tls.certificates = {{"node", facts.now + std::chrono::days(1)}};
+  facts.tls.refusals = {{.words = "a stranger", .is_between_nodes = true}};
+  CHECK(judge(facts).level == Level::ok);
+  facts.now += std::chrono::days(2);
+  CHECK(codes(judge(facts)) == Codes{"certificate_expired"});
+  CHECK(contains(judge(facts).text, "tls.certificate has expired on 1970-01-02 00:00 UTC"));
+}
+
 TEST_CASE("a status' facts: who was never heard of is not called dead") {
   auto status = status_of();
   see(status, 2, wire::Liveness::suspect);
