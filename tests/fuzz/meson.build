@@ -16,6 +16,7 @@ fuzz_targets = [
   ['log_batch', [storage]],
   ['record', [storage]],
   ['redis', [redis]],
+  ['tls', [tls_files]],
   ['wire_header', [wire]],
   ['wire_message', [wire_reencode]],
 ]
@@ -36,7 +37,7 @@ planted_targets = [
 
 fuzz_link_args = get_option('fuzz') ? ['-fsanitize=fuzzer'] : []
 fuzz_main = get_option('fuzz') ? [] : static_library('coterie_fuzz_replay', 'replay_main.cc',
-  implicit_include_directories: false, override_options: unit_options)
+  implicit_include_directories: false, include_directories: root, override_options: unit_options)
 
 foreach target : fuzz_targets
   name = target[0]

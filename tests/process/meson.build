@@ -47,6 +47,11 @@ test('process surroundings', find_program('/usr/bin/python3', 'python3'),
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_tool, cluster_admin, coterie_bench],
   suite: 'process', timeout: 300)
+test('process tls', find_program('/usr/bin/python3', 'python3'),
+  args: ['-B', meson.current_source_dir() / 'tls_test.py'],
+  env: {'COTERIE_BUILD': meson.project_build_root()},
+  depends: [coterie_node, coterie_tool, cluster_admin, coterie_bench],
+  suite: 'process', timeout: 300)
 test('process admin', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'admin_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
