@@ -13,7 +13,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr int format = 1;
+constexpr int comparison_format = 1;
 
 /// Rounds a number to four digits. Further digits would have no meaning, because results differ by
 /// more than that from round to round.
@@ -25,7 +25,7 @@ Json json_of(const Spread& spread) {
   return {rounded(spread.median), rounded(spread.least), rounded(spread.most)};
 }
 
-Json json_of(const Machine& machine) {
+Json machine_json(const Machine& machine) {
   return {{"cores", machine.cores},       {"cpu", machine.cpu},
           {"kernel", machine.kernel},     {"memory_bytes", machine.memory_bytes},
           {"load", machine.load_average}, {"version", machine.version},
@@ -140,10 +140,10 @@ Json json_of(const RoundProbes& probes) {
 }  // namespace
 
 std::string json_of(const Comparison& comparison) {
-  Json out{{"format", format},
+  Json out{{"format", comparison_format},
            {"tool", "coterie-bench compare"},
            {"label", comparison.settings.label},
-           {"machine", json_of(comparison.machine)},
+           {"machine", machine_json(comparison.machine)},
            {"others_cores_before", comparison.before.others_cores},
            {"settings", settings_of(comparison.settings)},
            {"interrupted", comparison.is_interrupted},
@@ -192,7 +192,8 @@ std::string result_of(const Comparison& comparison) {
     rows.push_back(std::move(values));
   }
   return "{\"format\": 1, \"tool\": \"coterie-bench compare\", \"label\": " +
-         line(comparison.settings.label) + ",\n \"machine\": " + line(json_of(comparison.machine)) +
+         line(comparison.settings.label) +
+         ",\n \"machine\": " + line(machine_json(comparison.machine)) +
          ",\n \"settings\": " + line(settings_of(comparison.settings)) +
          ",\n \"probes\": " + lines(probes) +
          ",\n \"lists\": \"median, least, most; over the quiet rounds if there are any\"" +

@@ -14,15 +14,15 @@
 namespace coterie::bench {
 namespace {
 
-using Json = nlohmann::json;
+using ResultJson = nlohmann::json;
 
 /// One row of a result: the values by the names of their columns.
-using Row = std::map<std::string, Json>;
+using Row = std::map<std::string, ResultJson>;
 
-std::vector<Row> rows_of(const Json& result) {
+std::vector<Row> rows_of(const ResultJson& result) {
   const auto columns = result.at("columns").get<std::vector<std::string>>();
   std::vector<Row> rows;
-  for (const Json& values : result.at("rows")) {
+  for (const ResultJson& values : result.at("rows")) {
     Row row;
     for (std::size_t i = 0; i < columns.size(); ++i) row.emplace(columns[i], values.at(i));
     rows.push_back(std::move(row));
@@ -137,7 +137,7 @@ std::vector<PlotFile> compare_plots(const std::vector<Row>& rows) {
   const auto& all = all_systems();
   for (const Row& row : rows) {
     for (const Measure& measure : measures) {
-      const Json& figure = row.at(measure.column);
+      const ResultJson& figure = row.at(measure.column);
       const bool is_spread = figure.is_array();
       const std::string system = text(row, "system");
       const auto place = std::ranges::find(all, system, &System::name) - all.begin();
@@ -170,12 +170,12 @@ Result<std::vector<PlotFile>> plots_of(std::string_view result) {
                 "not what --result of coterie-bench compare or bench/scaling writes: " + why);
   };
   try {
-    const Json json = Json::parse(result);
+    const ResultJson json = ResultJson::parse(result);
     const std::string tool = json.at("tool").get<std::string>();
     if (tool == "coterie-bench compare") return compare_plots(rows_of(json));
     if (tool == "bench/scaling") return scaling_plots(rows_of(json));
     return wrong("it is of " + tool);
-  } catch (const Json::exception& error) {
+  } catch (const ResultJson::exception& error) {
     return wrong(error.what());
   }
 }

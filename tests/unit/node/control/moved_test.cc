@@ -15,7 +15,7 @@ void move(RingWorld::Node& node, std::uint16_t by = 1000) {
 }
 
 /// Starts the node, and reports that its log has all data that other nodes remember of it.
-void start(RingWorld::Node& node) {
+void start_node(RingWorld::Node& node) {
   node.start();
   node.control().note_log(ShardIndex{0}, {.log_id = 7, .synced = 1, .last = 1});
 }
@@ -42,7 +42,7 @@ TEST_CASE("a member that comes back elsewhere is found, and the epoch learns whe
   moved.crash();
   ring.run_for(std::chrono::seconds(10));
   move(moved);
-  start(moved);
+  start_node(moved);
   ring.run_for(std::chrono::seconds(8));
   CHECK(is_known_at(ring, moved));
   CHECK(is_known_at(ring, ring.at(1)));
@@ -62,7 +62,7 @@ TEST_CASE("a cluster whose members have all moved finds together by initial_memb
   }
   for (const auto& node : ring.nodes) {
     node->config.cluster.initial_members = members;
-    start(*node);
+    start_node(*node);
   }
   ring.run_for(std::chrono::seconds(30));
   for (const auto& node : ring.nodes) CHECK(is_known_at(ring, *node));
@@ -73,7 +73,7 @@ TEST_CASE("a new node may have the address that a member had before") {
   auto& moved = ring.at(2);
   moved.crash();
   move(moved);
-  start(moved);
+  start_node(moved);
   ring.run_for(std::chrono::seconds(8));
   auto& fresh = ring.add_at(moved.index, 4);
   REQUIRE(RingWorld::door_of(fresh).port == 7402);
