@@ -47,7 +47,7 @@ foreach plant : [
     objects: explore_paxos.extract_objects('paxos_test.cc'),
     implicit_include_directories: false, override_options: unit_options,
     link_with: explore_paxos_lib, dependencies: [unit_main, base, ring]),
-    suite: 'planted', should_fail: true, timeout: 900)
+    args: '--abort-after=1', suite: 'planted', should_fail: true, timeout: 900)
 endforeach
 
 # The stages of a change of owners.
@@ -83,17 +83,18 @@ explore_registers = executable('explore_registers', 'registers_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   link_with: explore_registers_lib, dependencies: [unit_main, base, wire, storage, replica, registers])
 test('unit explore registers', explore_registers, timeout: 900)
+replaced = 'an owner is replaced*'
 foreach plant : [
-  ['forgotten promise', '../../node/replica/register_votes.cc'],
-  ['streams keep promises', '../../node/replica/register_votes.cc'],
-  ['no floor', '../../node/replica/register_votes.cc'],
-  ['one group', '../../node/registers/proposer.cc'],
-  ['old votes', '../../node/registers/proposer.cc'],
-  ['forgotten failure', '../../node/registers/calls.cc'],
-  ['unstored pages', '../../node/registers/proposer.cc'],
-  ['any page version', '../../node/registers/pages.cc'],
-  ['any source', 'registers/world.cc'],
-  ['votes after loss', 'registers/world.cc'],
+  ['forgotten promise', '../../node/replica/register_votes.cc', replaced],
+  ['streams keep promises', '../../node/replica/register_votes.cc', replaced],
+  ['no floor', '../../node/replica/register_votes.cc', '*purge*'],
+  ['one group', '../../node/registers/proposer.cc', replaced],
+  ['old votes', '../../node/registers/proposer.cc', replaced],
+  ['forgotten failure', '../../node/registers/calls.cc', '*answered as failed*'],
+  ['unstored pages', '../../node/registers/proposer.cc', 'records in pages*'],
+  ['any page version', '../../node/registers/pages.cc', 'records in pages*'],
+  ['any source', 'registers/world.cc', replaced],
+  ['votes after loss', 'registers/world.cc', '*forgets its votes*'],
 ]
   name = plant[0].underscorify()
   test('unit explore registers sees ' + plant[0], executable('explore_registers_' + name,
@@ -101,5 +102,5 @@ foreach plant : [
     objects: explore_registers.extract_objects('registers_test.cc'),
     implicit_include_directories: false, override_options: unit_options,
     link_with: explore_registers_lib, dependencies: [unit_main, base, wire, storage, replica, registers]),
-    args: '--test-case-exclude=*resize*', suite: 'planted', should_fail: true, timeout: 900)
+    args: ['--abort-after=1', '--test-case=' + plant[2]], suite: 'planted', should_fail: true, timeout: 900)
 endforeach

@@ -3,22 +3,21 @@
 namespace coterie::sim {
 
 void WriteSet::add(const WriteSet& other) {
-  for (std::size_t i = 0; i < bits_.size(); ++i) {
-    if (other.bits_[i]) bits_[i] = true;
-  }
+  for (std::size_t i = 0; i < words_.size(); ++i) words_[i] |= other.words_[i];
 }
 
-Causality::Causality(const History& history, const KeyHistory& key) {
+Causality::Causality(const History& history, const KeyHistory& key)
+    : places_(history.operations.size()) {
   for (const auto index : key.operations) {
     if (history.operations[index].kind == OperationKind::get) continue;
-    places_.emplace(index, writes_.size());
+    places_[index] = writes_.size();
     writes_.push_back(index);
   }
   // A write can only have seen writes that began earlier, because its client needed their context
   // first. Those are in `pasts_` already.
   for (const auto index : writes_) {
     const auto& operation = history.operations[index];
-    pasts_.emplace(index, operation.context_of ? seen_by(history, *operation.context_of) : none());
+    pasts_.push_back(operation.context_of ? seen_by(history, *operation.context_of) : none());
   }
 }
 

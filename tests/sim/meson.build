@@ -32,8 +32,8 @@ test('sim cluster corpus', sim_cluster, args: ['--corpus', files('corpus')],
 # linked before the library, so it replaces the library's version. `near` lists bugs that only a
 # late seed finds. Their search begins just before that seed. If changed code makes the seed pass,
 # the search tries the next ones.
-near = {'aged hint': '181', 'early noop': '78', 'early parked': '34', 'old batch': '36',
-        'purge ungenerated': '26'}
+near = {'aged hint': '216', 'early noop': '78', 'early parked': '68', 'old batch': '36',
+        'purge ungenerated': '352'}
 foreach plant : [
   ['early answer', '../../node/durable_gate.cc'],
   ['vote twice', '../../node/coordinator/puts.cc'],
@@ -70,7 +70,7 @@ foreach name, file : {'lone clock': '../../node/control/cluster_clock.cc',
     link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.underscorify().to_upper(),
     implicit_include_directories: false, link_with: sim_cluster_lib,
     dependencies: [node, sim_env]),
-    args: ['--seeds', '40'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
+    args: ['--seeds', '40', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
 endforeach
 
 # Handoff alone must bring missed records to a node. Nothing is read, and anti-entropy is off.
