@@ -9,6 +9,7 @@ import subprocess
 from .programs import run_limited
 
 SYMBOLIZER = "/usr/lib/llvm-19/bin/llvm-symbolizer"
+WITH_JEMALLOC = os.path.join(os.path.dirname(os.path.abspath(__file__)), "with_jemalloc")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,6 +50,10 @@ class Build:
                if key not in ("CFLAGS", "CXXFLAGS", "CPPFLAGS", "LDFLAGS", "CC", "DESTDIR")}
         ccache = "ccache " if shutil.which("ccache") else ""
         env["CXX"] = ccache + self.compiler
+        env["CCACHE_PREFIX"] = WITH_JEMALLOC
+        env["CCACHE_DEPEND"] = "1"  # otherwise ccache runs the preprocessor a second time
+        if self.compiler != "g++":
+            env["CXX_LD"] = "gold"  # links programs with sanitizers faster
         env["ASAN_OPTIONS"] = "abort_on_error=1:detect_stack_use_after_return=1"
         env["UBSAN_OPTIONS"] = "halt_on_error=1:abort_on_error=1:print_stacktrace=1"
         env["TSAN_OPTIONS"] = "halt_on_error=1:abort_on_error=1:second_deadlock_stack=1"

@@ -15,14 +15,16 @@ TRACE = re.compile(r"^TRACE (\S+) ([0-9a-f]+)$", re.M)
 SLOWEST = 5
 
 
-def run_all(tests, jobs, tally, scale, traces):
+def run_all(tests, jobs, tally, scale, traces, meanwhile=lambda: None):
     """Runs all tests. Process tests start several peers, mostly wait, and depend on real clocks.
     So two of them run beside the other tests, which only compute and yield to them. Tests that are
-    not `is_parallel` run one by one. The suite `alone` runs when all others have ended."""
+    not `is_parallel` run one by one. The suite `alone` runs before all others.
+
+    `meanwhile` is called when a core has no test left to compute. It can use the time in which the
+    last process tests wait."""
     spent = []
 
-    def run_these(lanes):
-        running = [lane.submit(run_one, test, scale) for lane, test in lanes]
+    def report_all(running):
         for future in concurrent.futures.as_completed(running):
             test, output, exit_code, seconds = future.result()
             spent.append((seconds, test.name))
@@ -36,8 +38,13 @@ def run_all(tests, jobs, tally, scale, traces):
             return waiting if test.kind == "process" else computing
 
         tests = in_order(tests)
-        run_these([(lane(test), test) for test in tests if "alone" not in test.suites])
-        run_these([(one_by_one, test) for test in tests if "alone" in test.suites])
+        report_all([one_by_one.submit(run_one, test, scale)
+                    for test in tests if "alone" in test.suites])
+        running = [lane(test).submit(run_one, test, scale)
+                   for test in tests if "alone" not in test.suites]
+        other_work = computing.submit(meanwhile)
+        report_all(running)
+        other_work.result()
     slowest = sorted(spent, reverse=True)[:SLOWEST]
     if slowest:
         say("  slowest: " + ", ".join(f"{name} {seconds:.0f} s" for seconds, name in slowest))

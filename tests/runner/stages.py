@@ -1,5 +1,6 @@
 """The stages of ./check, and what each of them has to run."""
 
+import os
 import time
 
 from . import fuzzing, lint, python_lint
@@ -66,11 +67,24 @@ def release(options, tally, traces):
     build = release_build(options)
     tests = prepare(build, lambda test: True, options, tally, ["unit", "sim", "process", "fuzz"],
                     everything=True)
-    run_all(tests, options.jobs, tally, "long" if options.long else "normal", traces)
+    run_all(tests, options.jobs, tally, "long" if options.long else "normal", traces,
+            meanwhile=lambda: build_ahead(options))
+
+
+def build_ahead(options):
+    """Compiles for the stages with sanitizers. If that fails, those stages report it later."""
+    os.nice(19)  # on Linux, this slows only the calling thread and the programs that it starts
+    for name, plan in (("sanitizers", sanitizers_plan), ("tsan", tsan_plan)):
+        if name in chosen_stages(options):
+            say(f"  building for the stage {name} meanwhile")
+            compiled(*plan(options), options, everything=options.long)
 
 
 def release_build(options):
-    return Build("release", "g++", ["-Dbuildtype=release"], slowness=3, together=not options.long)
+    # g++ collects its garbage only above 768 MiB, which saves time and does not change the code.
+    return Build("release", "g++",
+                 ["-Dbuildtype=release", "-Dcpp_args=--param=ggc-min-heapsize=786432"],
+                 slowness=3, together=not options.long)
 
 
 # Only as much debug information as a stack trace needs. More would take a sixth longer.
@@ -84,25 +98,41 @@ ASAN_FASTER = [ASAN[0], ASAN[1] + ",null"]
 
 def sanitizers(options, tally, traces):
     """clang-19 with ASan, UBSan and libFuzzer: unit tests, fuzzing, a little simulation"""
-    build = Build("sanitizers", "clang++-19",
-                  [*COARSE, *(ASAN if options.long else ASAN_FASTER), "-Dfuzz=true"], slowness=8,
-                  together=not options.long)
-    kinds = ["unit", "fuzz", "sim"] + (["process"] if options.long else [])
-
-    def chosen(test):
-        # The release stage runs the planted bugs ten times as fast, so they are left out here.
-        # The bench stores no data of users, and takes a minute to compile.
-        is_slow = ("planted" in test.suites and test.kind != "fuzz") or test.name == "unit bench"
-        return test.kind in kinds and (options.long or not is_slow)
-
-    tests = prepare(build, chosen, options, tally, kinds, everything=options.long)
+    tests = prepare(*sanitizers_plan(options), options, tally, sanitized_kinds(options),
+                    everything=options.long)
     run_all([test for test in tests if test.kind != "fuzz"], options.jobs, tally,
             "normal" if options.long else "small", traces)
     fuzzing.run([test for test in tests if test.kind == "fuzz"], options, tally)
 
 
+def sanitized_kinds(options):
+    return ["unit", "fuzz", "sim"] + (["process"] if options.long else [])
+
+
+def sanitizers_plan(options):
+    """Returns the build of the stage, and a function that chooses its tests."""
+    build = Build("sanitizers", "clang++-19",
+                  [*COARSE, *(ASAN if options.long else ASAN_FASTER), "-Dfuzz=true"], slowness=8,
+                  together=not options.long)
+
+    def chosen(test):
+        # The release stage runs the planted bugs ten times as fast, so they are left out here.
+        # The bench stores no data of users, and takes a minute to compile.
+        is_slow = ("planted" in test.suites and test.kind != "fuzz") or test.name == "unit bench"
+        return test.kind in sanitized_kinds(options) and (options.long or not is_slow)
+
+    return build, chosen
+
+
 def tsan(options, tally, traces):
     """clang-19 with TSan: unit tests that have threads, and one process test"""
+    tests = prepare(*tsan_plan(options), options, tally, [*THREADED, "process"],
+                    everything=options.long)
+    run_all(tests, options.jobs, tally, "normal" if options.long else "small", traces)
+
+
+def tsan_plan(options):
+    """Returns the build of the stage, and a function that chooses its tests."""
     # With so few tests, optimizing would take longer than it saves.
     speed = COARSE if options.long else ["-Doptimization=0", "-Ddebug=false"]
     build = Build("tsan", "clang++-19",
@@ -114,9 +144,7 @@ def tsan(options, tally, traces):
             return test.kind in ("unit", "process")
         return test.name in THREADED or (test.kind == "process" and "tsan" in test.suites)
 
-    tests = prepare(build, chosen, options, tally, [*THREADED, "process"],
-                    everything=options.long)
-    run_all(tests, options.jobs, tally, "normal" if options.long else "small", traces)
+    return build, chosen
 
 
 def style(options, tally, traces):
