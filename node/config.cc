@@ -10,7 +10,7 @@
 #include <sstream>
 #include <system_error>
 
-// Only this file includes toml++, because it is slow to compile.
+// In this room, only this file includes toml++, because it is slow to compile.
 #include <toml++/toml.h>
 
 #include "base/env/look_up.h"

@@ -317,7 +317,7 @@ def take_free_ports():
             break
     else:
         raise Failed(f"ports {PORTS[0]} to {PORTS[-1]} of 127.0.0.1 are in use, and so are those "
-                     "some hundreds higher; ./peers stop ends peers that you started")
+                     "some hundreds higher; `cluster-admin local stop` ends your own nodes")
     if above:
         say(f"Ports {PORTS[0]} to {PORTS[-1]} are in use; these peers have {PORTS[0] + above} to "
             f"{PORTS[-1] + above}.")
@@ -350,6 +350,7 @@ def run(cluster):
         cluster.start(name)
     cluster.wait_for_all("three peers alive")
     cluster.show_status("before")
+    say(f"console, while the demo runs: http://127.0.0.1:{7403 + cluster.ports_above}/")
 
     killed_at = []
 

@@ -45,6 +45,8 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command certificates_command();
 // Defined in keys_command.cc:
 [[nodiscard]] Command keys_command();
+// Defined in local_command.cc:
+[[nodiscard]] Command local_command();
 // Defined in force_lineage_command.cc:
 [[nodiscard]] Command force_lineage_command();
 // Defined in transfers_command.cc:

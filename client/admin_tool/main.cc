@@ -25,7 +25,7 @@ std::vector<Command> all_commands() {
           commit_command(),        unstage_command(),   clear_command(),   abort_command(),
           pause_command(),         resume_command(),    drain_command(),   bucket_command(),
           force_lineage_command(), transfers_command(), config_command(),  certificates_command(),
-          keys_command()};
+          keys_command(),          local_command()};
 }
 
 constexpr const char* exit_codes =

@@ -6,8 +6,9 @@ admin_tool_lib = static_library('coterie_admin_tool',
   'transfers_command.cc', 'view_commands.cc', 'views.cc',
   'waiting.cc', 'watch.cc',
   'certificates.cc', 'certificates_command.cc', 'pem_files.cc', 'keys_command.cc',
+  'local_cluster.cc', 'local_command.cc', 'local_config.cc', 'local_process.cc', 'local_readiness.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: unhurried,
-  dependencies: [base, client, cli11, command_line, nlohmann_json, httplib, libcrypto, threads])
+  dependencies: [base, client, cli11, command_line, nlohmann_json, httplib, libcrypto, threads, tomlplusplus])
 admin_tool = declare_dependency(link_with: admin_tool_lib, include_directories: root,
   dependencies: [base, client, httplib])

@@ -1,5 +1,5 @@
-"""Types the first session of README.md, on a first day and on a second. It uses the ports of
-configs/, in a network namespace of its own.
+"""Types the first session of README.md, on a first day and on a second. Also tries ./peers. Both
+use the default ports, so the test has a network namespace of its own.
 """
 
 import os
@@ -14,6 +14,7 @@ import namespaces
 
 BUILD = os.path.abspath(os.environ["COTERIE_BUILD"])
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+LOCAL = "build/cluster-admin local "
 
 
 def typed_commands():
@@ -32,7 +33,7 @@ class FirstSession(unittest.TestCase):
         shutil.copytree(os.path.join(SOURCE, "configs"), self.directory + "/configs")
         shutil.copy(os.path.join(SOURCE, "peers"), self.directory)
         os.symlink(BUILD, self.directory + "/build")
-        self.addCleanup(self.shell, "./peers stop")
+        self.addCleanup(self.shell, f"./peers stop; {LOCAL}stop")
 
     def shell(self, commands):
         """Runs the commands in a new shell. Returns its exit code and its output."""
@@ -41,10 +42,9 @@ class FirstSession(unittest.TestCase):
         return done.returncode, done.stdout
 
     def assert_all_four_run(self, shown):
-        """Starts the peers once more. That finds them running, and waits until all is well."""
-        code, started = self.shell("./peers start")
+        """Starts the nodes once more. That finds them running, and waits until all is well."""
+        code, started = self.shell(f"{LOCAL}status && {LOCAL}start && build/cluster-admin members")
         self.assertEqual(code, 0, shown + started)
-        self.assertEqual(started.count("runs already"), 4, shown + started)
         self.assertEqual(started.count(" alive "), 4, shown + started)
 
     def test_it_works_as_typed_on_both_days(self):
@@ -55,15 +55,35 @@ class FirstSession(unittest.TestCase):
         self.assertEqual(first.count("hello"), 2, first)
         self.assert_all_four_run(first)
 
-        self.assertEqual(self.shell("./peers stop")[0], 0)
+        self.assertEqual(self.shell(LOCAL + "stop")[0], 0)
         code, second = self.shell(session)
         self.assertEqual(code, 0, second)
         self.assertEqual(second.count("hello"), 2, second)
         self.assertIn("is a member of this cluster already", second)
         self.assert_all_four_run(second)
 
-        self.assertEqual(self.shell("./peers reset")[0], 0)
-        self.assertEqual(os.listdir(self.directory + "/data"), [])
+        self.assertEqual(self.shell(LOCAL + "delete")[0], 0)
+        self.assertNotIn("coterie-local", os.listdir(self.directory))
+
+    def test_a_local_cluster_names_the_ports_that_are_taken(self):
+        with socket.create_server(("127.0.0.1", 7411)):
+            code, shown = self.shell(LOCAL + "start")
+        self.assertEqual(code, 1, shown)
+        self.assertRegex(shown, "127.0.0.1:7411.*--free-ports")
+        with socket.create_server(("127.0.0.1", 6379)):
+            code, shown = self.shell(LOCAL + "start --nodes 1")
+        self.assertEqual(code, 0, shown)
+        port = re.search(r"serves Redis clients at 127.0.0.1:(\d+)", shown)[1]
+        self.assertEqual(self.shell(f"redis-cli -p {port} set a b")[1], "OK\n")
+
+    def test_the_peers_of_configs_grow_to_four_and_start_again(self):
+        code, shown = self.shell("""set -e; ./peers start; ./peers stop two; ./peers start two four
+            build/cluster-admin join 127.0.0.1:7432 --yes; build/cluster-admin transfers --wait
+            ./peers stop; ./peers start""")
+        self.assertEqual(code, 0, shown)
+        _, started = self.shell("./peers start")
+        self.assertEqual(started.count("runs already"), 4, shown + started)
+        self.assertEqual(started.count(" alive "), 4, shown + started)
 
     def test_the_peers_start_although_another_program_has_the_redis_port(self):
         with socket.create_server(("127.0.0.1", 6379)):

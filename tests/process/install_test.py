@@ -19,7 +19,8 @@ COMMANDS = {
     "cluster-admin": ["status", "members", "ring", "explain", "handoff", "repair", "verify",
                       "scrub", "join", "leave", "replace", "weight", "zone", "remove", "plan",
                       "commit", "unstage", "clear", "abort", "pause", "resume", "drain",
-                      "bucket", "force-lineage", "transfers", "config"],
+                      "bucket", "force-lineage", "transfers", "config",
+                      "local"],
     "coterie-bench": ["probe", "compare", "sweep", "plot"],
     "coterie-node": [],
 }

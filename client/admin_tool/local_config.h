@@ -1,0 +1,38 @@
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/address.h"
+#include "base/error.h"
+
+/// The configuration files of a local cluster, and the choice of their ports.
+namespace coterie::admin_tool {
+
+/// The settings that `cluster-admin local` chooses for a node.
+struct LocalConfig {
+  std::string cluster;
+  Address client;
+  Address peer;
+  Address gossip;
+  Address admin;
+  std::optional<Address> redis;
+  std::vector<std::string> initial_members;  ///< empty if the node was added later
+  bool has_tls = false;                      ///< true if the user has added a certificate
+};
+
+/// Adds nodes to `nodes` until they are `count`. If there were none, they make a new cluster.
+/// Otherwise the new nodes wait to be joined.
+[[nodiscard]] Result<void> plan_local_nodes(std::vector<LocalConfig>& nodes, std::size_t count,
+                                            bool wants_free_ports);
+/// Fails if a program listens at one of the node's addresses.
+[[nodiscard]] Result<void> check_local_ports(const LocalConfig& config);
+
+[[nodiscard]] Result<void> write_local_config(const std::filesystem::path& directory,
+                                              const LocalConfig& config);
+/// Reads the file in a node's directory. The user may have edited it.
+[[nodiscard]] Result<LocalConfig> read_local_config(const std::filesystem::path& directory);
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <optional>
+
+#include "base/env/file_descriptor.h"
+#include "base/error.h"
+
+namespace coterie::admin_tool {
+
+/// The files in the directory of a node of a local cluster.
+inline constexpr const char* local_config_file = "node.toml";
+inline constexpr const char* local_log_file = "node.log";
+inline constexpr const char* local_process_file = "node.pid";
+
+/// The process of one node of a local cluster. The object holds a pidfd, so its signals never reach
+/// a later process that has the same id.
+class LocalProcess {
+ public:
+  /// Starts coterie-node in a node's directory. The node keeps running when the terminal is closed.
+  [[nodiscard]] static Result<LocalProcess> start(const std::filesystem::path& directory);
+  /// Returns the node that runs in this directory, or nullopt if none does.
+  [[nodiscard]] static std::optional<LocalProcess> find(const std::filesystem::path& directory);
+
+  [[nodiscard]] int id() const { return id_; }
+  void send(int signal_number) const;
+  /// Waits until the process has ended. Returns false if it still runs after `patience`.
+  [[nodiscard]] bool ends_within(std::chrono::milliseconds patience) const;
+
+ private:
+  explicit LocalProcess(int id);
+
+  int id_;
+  FileDescriptor handle_;
+};
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,113 @@
+"""`cluster-admin local`, with free ports. first_session_test.py tries the usual ports."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from cluster import ADMIN, BUILD, COTERIE, run
+
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
+
+
+def running(nodes):
+    return [node["number"] for node in nodes if node["running"]]
+
+
+class Local(unittest.TestCase):
+    def setUp(self):
+        self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="coterie-local-"))
+        self.addCleanup(shutil.rmtree, self.scratch)
+        self.directory = self.scratch / "it's a \"cluster\""
+        self.addCleanup(run, [ADMIN, "local", "delete", "--directory", self.directory])
+
+    def local(self, words, code=0, directory=None):
+        """Returns the nodes that the command prints, or its error message."""
+        ended, out, errors = run([ADMIN, "local", *words.split(), "--json",
+                                  "--directory", directory or self.directory])
+        self.assertEqual(ended, code, out + errors)
+        return json.loads(out).get("nodes", errors)
+
+    def ask(self, node, *words):
+        code, out, errors = run([COTERIE, *words, "--seed", node["addresses"]["client"]])
+        self.assertEqual(code, 0, errors)
+        return out.strip()
+
+    def test_five_nodes_are_killed_restarted_and_stopped(self):
+        nodes = self.local("start --nodes 5 --free-ports")
+        self.assertEqual(running(nodes), [1, 2, 3, 4, 5])
+        self.ask(nodes[4], "put", "greeting", "hello")
+        self.assertEqual(self.local("start"), nodes)
+        self.assertIn("has 5 nodes", self.local("start --nodes 3", 1))
+        self.assertIn("no node 6", self.local("kill 6", 2))
+
+        self.assertEqual(running(self.local("kill 3")), [1, 2, 4, 5])
+        self.assertEqual(running(self.local("status", 1)), [1, 2, 4, 5])
+        self.local("status 2")
+        self.assertNotEqual(self.local("restart 2")[1]["process"], nodes[1]["process"])
+        self.assertEqual(self.local("restart 3")[0], nodes[0])
+        self.assertEqual(self.ask(nodes[2], "get", "greeting"), "hello")
+
+        os.kill(nodes[0]["process"], signal.SIGSTOP)
+        self.assertEqual(running(self.local("stop")), [])
+        self.assertEqual(running(self.local("start 1")), [1])
+        self.local("start")
+        self.assertEqual(self.ask(nodes[0], "get", "greeting"), "hello")
+        self.assertEqual(self.local("delete"), [])
+        self.assertFalse(self.directory.exists())
+
+    def test_only_its_own_nodes_get_signals(self):
+        nodes = self.local("start --nodes 1 --free-ports")
+        copy = self.scratch / "copy"
+        shutil.copytree(self.directory, copy, ignore=shutil.ignore_patterns("data"))
+        self.local("kill 1", directory=copy)
+        self.assertEqual(self.local("status"), nodes)
+
+        with subprocess.Popen(["cat"], stdin=subprocess.PIPE, cwd=copy / "node1") as stranger:
+            (copy / "node1/node.pid").write_text(str(stranger.pid))
+            for words in ("kill 1", "stop", "delete"):
+                self.local(words, directory=copy)
+        self.assertEqual(stranger.returncode, 0)
+
+    def test_a_node_that_cannot_start_says_why(self):
+        node = self.local("start --nodes 1 --free-ports")[0]
+        config = pathlib.Path(node["config"])
+        good = config.read_text()
+        config.write_text("[broken")
+        self.assertEqual(running(self.local("stop")), [])
+        self.assertIn("node.toml:1", self.local("start", 1))
+        config.write_text(good + "[log]\nlevle = 'debug'\n")
+        self.assertIn("levle", self.local("start", 1))
+        config.write_text(good)
+        host, port = node["addresses"]["admin"].split(":")
+        with socket.create_server((host, int(port))):
+            self.assertIn(f"another program uses {host}:{port}", self.local("start", 1))
+
+    def test_mistakes_change_nothing(self):
+        for words in ("start --nodes 0", "start --nodes 33", "start --nodes 3x", "start --node 5",
+                      "kill", "kill 0", "stop --nodes 2", "delete 1"):
+            self.local(words, 2)
+        self.assertIn("no local cluster", self.local("start 5", 1))
+        self.assertEqual(self.local("stop"), [])
+        self.assertFalse(self.directory.exists())
+        (self.directory / "node1").mkdir(parents=True)
+        for words in ("start --free-ports", "delete"):
+            self.assertIn("is not empty", self.local(words, 1))
+        self.assertEqual(os.listdir(self.directory), ["node1"])
+
+    def test_the_program_in_the_manual_works(self):
+        program = re.search(r"```python\n(.*?)```", (SOURCE / "docs/local.md").read_text(), re.S)[1]
+        code, _, errors = run([sys.executable, "-c", program],
+                              env={**os.environ, "PATH": os.path.abspath(BUILD)})
+        self.assertEqual(code, 0, errors)
+
+
+if __name__ == "__main__":
+    unittest.main()
