@@ -9,9 +9,9 @@ project('coterie', 'cpp',
     'werror=true',
     'b_lundef=false',        # clang's sanitizers leave symbols to their runtime
     'default_library=static',
-    # Eight files are compiled as one, which takes half of the time. -Dunity=off compiles each alone.
+    # 32 files are compiled as one, which saves most of the time. -Dunity=off compiles each alone.
     'unity=on',
-    'unity_size=8',
+    'unity_size=32',
   ])
 
 cpp = meson.get_compiler('cpp')
