@@ -195,12 +195,21 @@ bool read_body(const httplib::Request& request, httplib::Response& response,
   return was_read;
 }
 
+/// Lets httplib compress answers only with gzip. It would prefer Brotli at the slowest level, which
+/// costs much CPU time at each update of the console.
+void avoid_brotli(httplib::Request& request) {
+  const bool takes_gzip = request.get_header_value("Accept-Encoding").contains("gzip");
+  request.headers.erase("Accept-Encoding");
+  if (takes_gzip) request.set_header("Accept-Encoding", "gzip");
+}
+
 /// Refuses requests that must not reach a handler, before their body is read. Also removes the
 /// Range header, which would make httplib send only a part of the answer. The const_cast for this
 /// is safe, because httplib's own request object is not const.
 httplib::Server::HandlerResponse screen(const HostRules& rules, const httplib::Request& request,
                                         httplib::Response& response) {
   const_cast<httplib::Request&>(request).ranges.clear();
+  avoid_brotli(const_cast<httplib::Request&>(request));
   const auto fine =
       rules.check(request.get_header_value("Host"), request.get_header_value("Origin"));
   if (const auto& admitted = current_visitor().admitted; !admitted) {

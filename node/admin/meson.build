@@ -1,5 +1,6 @@
 httplib = dependency('cpp-httplib', include_type: 'system')
 fmt = dependency('fmt', include_type: 'system')
+subdir('console')
 admin_lib = static_library('coterie_admin',
   'admin.cc', 'asker.cc', 'availability.cc', 'bucket_orders.cc', 'change_documents.cc', 'changes_admin.cc',
   'documents.cc', 'explain.cc', 'facts.cc',
@@ -9,6 +10,8 @@ admin_lib = static_library('coterie_admin',
   'keys_admin.cc',
   'activity_admin.cc', 'activity_metrics.cc',
   'tls_facts.cc',
+  'console.cc',
+  link_with: console_lib,
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   dependencies: [node, nlohmann_json, httplib, fmt, threads])
 admin = declare_dependency(link_with: admin_lib, include_directories: root,

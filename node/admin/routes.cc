@@ -10,6 +10,7 @@
 #include "node/admin/activity_admin.h"
 #include "node/admin/change_documents.h"
 #include "node/admin/changes_admin.h"
+#include "node/admin/console.h"
 #include "node/admin/documents.h"
 #include "node/admin/explain.h"
 #include "node/admin/facts.h"
@@ -288,6 +289,7 @@ HttpAnswer respond(const Source& source, const HttpRequest& request) {
     if (!known) return refusal(known.error());
     return (request.is_post ? route.act : route.answer)(*known, request, source);
   }
+  if (auto file = console_file(request)) return *std::move(file);
   return not_found(request.path);
 }
 

@@ -1,0 +1,41 @@
+#include "node/admin/console.h"
+
+#include <algorithm>
+#include <string>
+
+namespace coterie::admin {
+namespace {
+
+/// The page may load files and data only from this node. With Trusted Types, the browser also
+/// refuses to turn any string into HTML, so a key can never become a part of the page's code.
+constexpr const char* console_policy =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+    "require-trusted-types-for 'script'; trusted-types 'none'";
+
+/// Returns the name of the file that the request asks for, or an empty text.
+std::string_view console_file_name(const HttpRequest& request) {
+  constexpr std::string_view folder = "/console/";
+  const std::string_view path = request.path;
+  if (path.starts_with(folder) && !path.ends_with(".html")) return path.substr(folder.size());
+  const auto accept = request.headers.find("accept");
+  const bool wants_html = accept != request.headers.end() && accept->second.contains("text/html");
+  return path == "/" && wants_html ? "index.html" : "";
+}
+
+}  // namespace
+
+std::optional<HttpAnswer> console_file(const HttpRequest& request) {
+  const auto files = embedded_files();
+  const auto file = std::ranges::find(files, console_file_name(request), &EmbeddedFile::name);
+  if (request.is_post || file == files.end()) return std::nullopt;
+  return HttpAnswer{.content_type = std::string(file->content_type),
+                    .body = std::string(file->bytes),
+                    .headers = {{"Content-Security-Policy", console_policy},
+                                {"X-Content-Type-Options", "nosniff"},
+                                {"Referrer-Policy", "same-origin"},
+                                // After an upgrade, browsers must not mix old and new files.
+                                {"Cache-Control", "no-store"}}};
+}
+
+}  // namespace coterie::admin

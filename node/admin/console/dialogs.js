@@ -1,0 +1,58 @@
+// Asks the user to log in, and to confirm orders.
+
+import {Refusal, get, post, setAccount} from "./api.js";
+import {byId, el, fill, sentence} from "./dom.js";
+
+/** Shows the log-in form in place of the panels. Resolves when the node accepts a password. */
+export function logIn(reason) {
+  const form = byId("log-in");
+  const {user, password} = form.elements;
+  for (const part of document.querySelectorAll("main, #gone, #top button")) part.hidden = true;
+  document.title = "Log in · Coterie";
+  byId("order").close();
+  fill(byId("source"));
+  fill(byId("explanation"));
+  fill(byId("log-in-error"), reason && sentence(reason));
+  form.hidden = false;
+  user.focus();
+  return new Promise(resolve => {
+    form.onsubmit = async event => {
+      event.preventDefault();
+      setAccount(user.value, password.value);
+      try {
+        await get("v1/status");
+        form.reset();
+        form.hidden = true;
+        resolve();
+      } catch (error) {
+        fill(byId("log-in-error"),
+          error instanceof Refusal ? sentence(error.message) : "The node does not answer.");
+        password.select();
+      }
+    };
+  });
+}
+
+function confirmOrder({title, effect, path, order}) {
+  const button = byId("order-confirm");
+  fill(byId("order-title"), title);
+  fill(byId("order-effect"), sentence(effect));
+  fill(byId("order-error"));
+  byId("order-back").onclick = () => byId("order").close();
+  button.onclick = async () => {
+    button.disabled = true;
+    try {
+      await post(path, order);
+      byId("order").close();
+    } catch (error) {
+      fill(byId("order-error"), error instanceof Refusal ? sentence(error.message)
+        : "The node did not answer. It may have carried out the order all the same.");
+    }
+    button.disabled = false;
+  };
+  byId("order").showModal();
+}
+
+/** Makes a button that gives an order. Users who may not administer get no button. */
+export const orderButton = (view, label, details) =>
+  view.account.may_administer && el("button", {onclick: () => confirmOrder(details)}, label);

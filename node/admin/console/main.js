@@ -1,0 +1,142 @@
+// Asks the node again and again, and hands what it says to the panels.
+
+import {Refusal, get, hasAccount} from "./api.js";
+import {showCharts} from "./charts.js";
+import {logIn} from "./dialogs.js";
+import {byId, el, fill, sentence} from "./dom.js";
+import {showBuckets} from "./explain.js";
+import {timeOfDay} from "./format.js";
+import {History} from "./history.js";
+import {showNodes} from "./nodes.js";
+import {showHotKeys, showHotPartitions, showSlowRequests} from "./requests.js";
+import {showRing} from "./ring.js";
+import {showVerdict} from "./verdict.js";
+import {showChanges, showWork} from "./work.js";
+
+const PANELS = [showHeader, showVerdict, showRing, showChanges, showNodes, showCharts, showWork,
+  showHotKeys, showHotPartitions, showSlowRequests, showBuckets];
+const PAUSE_LEAST_MS = 2000;
+// Each update asks all nodes, so the page asks less often in a large cluster.
+const PAUSE_PER_NODE_MS = 100;
+const NODE_COLORS = 8;
+const LINKS_SHOWN = 4;
+
+const history = new History();
+const colorByNode = new Map();
+let shownView = null;
+let isFrozen = false;
+
+function colorOf(node) {
+  if (!colorByNode.has(node.id)) colorByNode.set(node.id, `color${colorByNode.size % NODE_COLORS}`);
+  return node.state === "alive" ? colorByNode.get(node.id) : "bad";
+}
+
+/** Returns the nodes by their ids. Each gets its color, its part of /v1/activity and its rates. */
+function nodesOf(status, activity) {
+  const activityByNode = new Map(activity.nodes.map(node => [node.id, node]));
+  return new Map(status.nodes
+    .filter(node => node.member || node.state === "alive")
+    .sort((a, b) => a.zone.localeCompare(b.zone) || a.id.localeCompare(b.id))
+    .map(node => [node.id, {
+      ...node,
+      color: colorOf(node),
+      activity: activityByNode.get(node.id),
+      rates: history.ratesOf(node.id),
+    }]));
+}
+
+/** Returns a view: everything that the panels show. The ring is fetched once for each epoch. */
+async function fetchView(knownRing) {
+  const status = await get("v1/status");
+  const {epoch} = status.cluster;
+  const [account, activity, ring] = await Promise.all([
+    get("v1/whoami"),
+    epoch ? get("v1/activity") : {nodes: []},
+    epoch && (epoch.hash === knownRing?.cluster.epoch.hash ? knownRing : get("v1/ring")),
+  ]);
+  const timeMs = Date.now();
+  history.add(activity, timeMs / 1000);
+  return {
+    status, account, ring, timeMs,
+    points: history.points,
+    self: status.nodes.find(node => node.self),
+    nodes: nodesOf(status, activity),
+    reports: activity.nodes.filter(node => !node.error),
+    boundsUs: activity.latency_bounds_us,
+  };
+}
+
+function showHeader({status, self, account, timeMs}) {
+  fill(byId("cluster-name"), status.cluster.name);
+  fill(byId("source"), isFrozen ? "Frozen" : "Live", ` · node ${self.name} · ${timeOfDay(timeMs)}`,
+    account.user && ` · ${account.user}`);
+  byId("freeze").hidden = false;
+  byId("account").hidden = account.mode === "off";
+  fill(byId("account"), hasAccount() ? "Log out" : "Log in");
+}
+
+function show(view) {
+  shownView = view;
+  document.querySelector("main").hidden = false;
+  for (const panel of PANELS) {
+    // A node of another version may send a report that one panel cannot read. The others go on.
+    try {
+      panel(view);
+    } catch (error) {
+      reportError(error);
+    }
+  }
+}
+
+function showGone(error) {
+  const links = [...shownView?.nodes.values() ?? []]
+    .filter(node => !node.self && node.state === "alive" && node.addresses.admin)
+    .slice(0, LINKS_SHOWN)
+    .map(node => [" ", el("a", {href: `//${node.addresses.admin}/`}, node.addresses.admin)]);
+  document.title = "No answer · Coterie";
+  fill(byId("source"), "Not connected");
+  byId("gone").hidden = false;
+  fill(byId("gone"),
+    el("h2", {}, `The node at ${location.host} does not answer`),
+    el("p", {}, error instanceof Refusal && [sentence(error.message), ". "],
+      shownView && `Everything below is from ${timeOfDay(shownView.timeMs)}. `,
+      "The page keeps trying."),
+    links.length > 0 && el("p", {}, "Other nodes have the same console:", links));
+}
+
+async function keepUpdating() {
+  let view = null;
+  const isLoggingIn = () => !byId("log-in").hidden;
+  for (;;) {
+    try {
+      if (!isLoggingIn()) view = await fetchView(view?.ring);
+      byId("gone").hidden = true;
+      if (!isLoggingIn()) show(isFrozen ? shownView : view);
+    } catch (error) {
+      history.addGap(Date.now() / 1000);
+      if (error.status === 401 || error.status === 403) {
+        await logIn(hasAccount() && error.message);
+        setFrozen(false);
+        continue;
+      }
+      showGone(error);
+    }
+    const pauseMs = Math.max(PAUSE_LEAST_MS, (view?.nodes.size ?? 0) * PAUSE_PER_NODE_MS);
+    await new Promise(resolve => setTimeout(resolve, pauseMs));
+  }
+}
+
+function setFrozen(value) {
+  isFrozen = value;
+  byId("freeze").setAttribute("aria-pressed", value);
+}
+
+byId("freeze").onclick = () => {
+  setFrozen(!isFrozen);
+  showHeader(shownView);
+};
+// A reload makes the page forget the password and all data.
+byId("account").onclick = () => (hasAccount() ? location.reload() : logIn());
+byId("token-order").onchange = () => showRing(shownView);
+byId("latency-kind").onchange = () => showCharts(shownView);
+keepUpdating();
