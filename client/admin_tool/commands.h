@@ -8,6 +8,9 @@ namespace coterie::admin_tool {
 
 // Defined in status_command.cc:
 [[nodiscard]] Command status_command();
+// Defined in doctor/commands.cc:
+[[nodiscard]] Command doctor_command();
+[[nodiscard]] Command bundle_command();
 // Defined in view_commands.cc:
 [[nodiscard]] Command members_command();
 [[nodiscard]] Command ring_command();

@@ -7,6 +7,8 @@ admin_tool_lib = static_library('coterie_admin_tool',
   'waiting.cc', 'watch.cc',
   'certificates.cc', 'certificates_command.cc', 'pem_files.cc', 'keys_command.cc',
   'local_cluster.cc', 'local_command.cc', 'local_config.cc', 'local_process.cc', 'local_readiness.cc',
+  'doctor/bundle.cc', 'doctor/commands.cc', 'doctor/examination.cc', 'doctor/load_rules.cc',
+  'doctor/report.cc', 'doctor/rules.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: unhurried,
   dependencies: [base, client, cli11, command_line, nlohmann_json, httplib, libcrypto, threads, tomlplusplus])

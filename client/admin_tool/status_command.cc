@@ -1,3 +1,5 @@
+#include "client/admin_tool/status_command.h"
+
 #include <string>
 #include <utility>
 #include <vector>
@@ -7,15 +9,14 @@
 #include "client/admin_tool/watch.h"
 
 namespace coterie::admin_tool {
-namespace {
 
-int show_status(const Options& options) {
+std::expected<std::string, int> status_of_all(const Options& options) {
   const std::string path = "/v1/status";
   const auto asked = ask(options, path);
-  if (!asked) return asked.error();
+  if (!asked) return std::unexpected(asked.error());
   const auto doors = other_doors(asked->body);
-  // The answer is not a /v1/status document. show() finds the same error and prints it.
-  if (!doors) return show(options, asked->body, status_view);
+  // The answer is not a /v1/status document. The caller finds the same error and prints it.
+  if (!doors) return asked->body;
   std::vector<Address> addresses;
   for (const auto& other : *doors) addresses.push_back(other.door);
   auto answers = fetch_all(options.access, addresses, path);
@@ -23,8 +24,14 @@ int show_status(const Options& options) {
   for (std::size_t i = 0; i < doors->size(); ++i) {
     others.push_back({(*doors)[i].id, std::move(answers[i])});
   }
-  const auto merged = merge_status(*asked, others);
-  return show(options, merged ? *merged : asked->body, status_view);
+  return merge_status(*asked, others).value_or(asked->body);
+}
+
+namespace {
+
+int show_status(const Options& options) {
+  const auto status = status_of_all(options);
+  return status ? show(options, *status, status_view) : status.error();
 }
 
 int run_status(const Options& options, const Watch& watch) {

@@ -18,6 +18,7 @@ test('unit admin', executable('unit_admin',
   'verdict_test.cc',
   'views_test.cc',
   'activity_test.cc',
+  'doctor_test.cc',
   cpp_args: [
     '-DCOTERIE_METRICS_DOCUMENT="' + meson.project_source_root() / 'docs/metrics.md' + '"',
     '-DCOTERIE_CONFIGURATION_DOCUMENT="' + meson.project_source_root() / 'docs/configuration.md' + '"',

@@ -1,0 +1,100 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+
+namespace coterie::admin_tool::doctor {
+
+enum class Severity : std::uint8_t { warning, critical };
+
+struct Finding {
+  std::string code;  ///< a fixed name that programs can recognise
+  Severity severity = Severity::warning;
+  std::string node{};  ///< the id of the node, or empty if the finding is about the cluster
+  std::string text;
+  std::string remedy{};
+  std::vector<std::string> commands{};
+  /// Users' keys stand only here and never in a text, so that a bundle can leave them out.
+  std::vector<std::string> keys{};
+};
+
+struct Usage {
+  std::uint64_t used = 0;
+  std::uint64_t most = 0;  ///< 0 if the limit is unknown
+  [[nodiscard]] double share() const {
+    return most == 0 ? 0 : static_cast<double>(used) / static_cast<double>(most);
+  }
+};
+
+/// The work of a node between two looks at it.
+struct Work {
+  double cpu_share = 0;  ///< 1 means that all cores were busy
+  double requests_a_second = 0;
+  double refused_a_second = 0;
+};
+
+struct ExaminedNode {
+  std::string id;
+  std::string zone{};
+  std::string build{};
+  std::uint64_t partitions = 0;
+  /// How far its clock is ahead of the asked node's clock.
+  std::optional<double> clock_ahead_ms{};
+  double clock_error_ms = 0;
+  /// The seconds until each certificate expires, by its kind: node, authority, client_authority.
+  std::map<std::string, std::int64_t> certificates_left_s{};
+  Usage disk{};  ///< includes the files of other programs
+  Usage data{};
+  Usage memory{};
+  Usage descriptors{};
+  Usage connections{};
+  Usage hints{};
+  std::optional<Work> work{};  ///< nullopt unless the same process answered both looks
+
+  [[nodiscard]] std::string name() const { return id.substr(0, 8); }
+};
+
+struct Timing {
+  std::string node;
+  std::uint64_t requests = 0;
+  double mean_ms = 0;
+};
+
+/// The times that several nodes needed for the same task.
+struct Comparison {
+  enum class Task : std::uint8_t { writes, reads, changes };
+  Task task = Task::writes;
+  std::vector<Timing> timings{};
+};
+
+/// The figures that the rules judge.
+struct Examination {
+  std::vector<Finding> problems{};    ///< as `cluster-admin status` reports them
+  std::vector<ExaminedNode> nodes{};  ///< the members that are alive
+  std::uint64_t replicas = 0;
+  std::uint64_t partitions = 0;
+  std::uint64_t buckets = 0;
+  bool is_settled = true;  ///< all members are alive, and no owners change
+  std::vector<Comparison> comparisons{};
+  std::map<std::string, std::uint64_t> siblings_by_key{};
+  std::map<std::string, double> requests_a_second_by_key{};
+  std::vector<std::string> unchecked{};  ///< says which figures are missing, and why
+};
+
+/// The JSON documents of an examination. All but `status` may be empty.
+struct Documents {
+  std::string status;  ///< the result of merge_status()
+  std::string ring{};
+  std::string activity_before{};
+  std::string activity{};
+};
+
+/// Error: `corrupt` if a document does not have the expected form.
+[[nodiscard]] Result<Examination> examine(const Documents& documents);
+
+}  // namespace coterie::admin_tool::doctor

@@ -1,0 +1,16 @@
+#pragma once
+
+#include "client/admin_tool/doctor/rules.h"
+
+namespace coterie::admin_tool::doctor {
+
+/// Finds nodes that answer much more slowly than their peers.
+void check_speed(const Examination& cluster, Diagnosis& out);
+
+/// Finds nodes that refuse requests, or have no CPU time left.
+void check_overload(const Examination& cluster, Diagnosis& out);
+
+/// Finds a node that is much fuller or busier than the others. Proposes weights if they can help.
+void check_balance(const Examination& cluster, Diagnosis& out);
+
+}  // namespace coterie::admin_tool::doctor

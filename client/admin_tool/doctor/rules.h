@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/admin_tool/doctor/examination.h"
+
+namespace coterie::admin_tool::doctor {
+
+struct Diagnosis {
+  std::vector<Finding> findings;       ///< the most severe first
+  std::vector<std::string> unchecked;  ///< says what the rules could not judge, and why
+};
+
+/// Applies all rules. A healthy cluster has no findings, whether it is busy or idle.
+[[nodiscard]] Diagnosis diagnose(const Examination& cluster);
+
+}  // namespace coterie::admin_tool::doctor
