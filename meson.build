@@ -92,6 +92,7 @@ subdir('gossip')
 subdir('storage')
 subdir('node')
 subdir('client/tool')
+subdir('client/backup')
 subdir('client/admin_tool')
 subdir('bench')
 

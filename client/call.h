@@ -10,6 +10,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/small_vector.h"
+#include "client/backup_request.h"
 #include "client/callback.h"
 #include "client/changes.h"
 #include "client/links.h"
@@ -45,6 +46,11 @@ struct ScanCall {
   Callback<ScanPage> done;
 };
 
+struct BackupCall {
+  BackupRequest request;
+  Callback<Bytes> done;
+};
+
 /// A call in progress, from its start to its callback.
 struct Call {
   enum class State : std::uint8_t {
@@ -53,7 +59,7 @@ struct Call {
     sent,
     pausing,  // waits for the time of its next try
   };
-  using Request = std::variant<GetCall, WriteCall, ScanCall, ApplyCall>;
+  using Request = std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall>;
 
   CallId id;
   Request request;
@@ -94,6 +100,7 @@ struct Call {
   Instant first_sent;  // when the first try was sent; set only if `change` is not 0
 
   [[nodiscard]] bool is_write() const {
+    if (const auto* backup = std::get_if<BackupCall>(&request)) return backup->request.is_restore;
     const auto* apply = std::get_if<ApplyCall>(&request);
     return std::holds_alternative<WriteCall>(request) ||
            (apply != nullptr && !only_reads(apply->batch));

@@ -362,6 +362,14 @@ void Client::write_many(std::vector<Write> writes, PutOptions options,
       });
 }
 
+void BackupRequest::send(Client& client, Callback<Bytes> done) const {
+  client.impl_->submit<Bytes>(
+      [request = *this](ClientCore& core, Callback<Bytes> then) mutable {
+        core.send({.request = std::move(request), .done = std::move(then)});
+      },
+      std::move(done));
+}
+
 void Client::poll(std::chrono::nanoseconds at_most) {
   impl_->turn(at_most);
 }
@@ -385,7 +393,9 @@ std::uint32_t Client::partitions() const {
 std::vector<std::string> Client::buckets() const {
   return impl_->look([](const ClientCore& core) {
     std::vector<std::string> names;
-    for (const auto& bucket : core.epoch()->buckets()) names.push_back(bucket.name);
+    for (const auto& bucket : core.epoch()->buckets()) {
+      if (!bucket.is_staging()) names.push_back(bucket.name);
+    }
     return names;
   });
 }

@@ -109,6 +109,7 @@ class Client final {
   [[nodiscard]] std::vector<std::string> buckets() const;
 
  private:
+  friend struct BackupRequest;
   class Impl;
   explicit Client(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;

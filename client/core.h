@@ -5,6 +5,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/address.h"
@@ -57,6 +58,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void write(Write write, const PutOptions& options, Callback<PutResult> done);
   void scan(Range range, const Cursor& cursor, const ScanOptions& options, Callback<ScanPage> done);
   void apply(Batch batch, const ApplyOptions& options, Callback<Applied> done);
+  void send(BackupCall call) { start(std::move(call), std::nullopt); }
   /// Calls `done` when the ring is known. If all seeds have failed, `done` gets the error
   /// `unavailable`.
   void when_ready(Callback<std::shared_ptr<const Epoch>> done);

@@ -146,6 +146,7 @@ Result<Reply> read_applied(const Call::Request& request, BytesView body) {
   const auto reply = wire::decode<wire::ApplyReply>(body);
   if (!reply) return std::unexpected(reply.error());
   if (const auto* scan = std::get_if<ScanCall>(&request)) return read_range(*scan, reply->result);
+  if (std::holds_alternative<BackupCall>(request)) return Bytes(reply->result);
   const auto batch = wire::decode_batch_reply(reply->result);
   if (!batch) return std::unexpected(batch.error());
   if (batch->results.empty()) return fail(ErrorCode::corrupt, "the answer names no record");
@@ -230,6 +231,27 @@ Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t part
   return page;
 }
 
+Bytes encode_backup(const BackupRequest& request, wire::Apply apply,
+                    const wire::Envelope& envelope) {
+  if (request.partition_key.empty()) {
+    return wire::encode(wire::Scan{.bucket = apply.key.bucket,
+                                   .partition = request.partition,
+                                   .sloppy = Sloppy::no,
+                                   .backup = request.arguments},
+                        envelope);
+  }
+  apply.key.partition_key = request.partition_key;
+  apply.function = request.is_restore ? "restore" : "backup";
+  apply.arguments = request.arguments;
+  return wire::encode(apply, envelope);
+}
+
+Result<Reply> read_backup_page(BytesView body) {
+  const auto reply = wire::decode<wire::ScanReply>(body);
+  if (!reply) return std::unexpected(reply.error());
+  return Bytes(reply->backup);
+}
+
 }  // namespace
 
 const std::string& bucket_of(const Call::Request& request) {
@@ -237,6 +259,7 @@ const std::string& bucket_of(const Call::Request& request) {
       Visitor{[](const GetCall& get) -> const std::string& { return get.key.bucket; },
               [](const WriteCall& write) -> const std::string& { return write.write.key.bucket; },
               [](const ScanCall& scan) -> const std::string& { return scan.range.bucket; },
+              [](const BackupCall& call) -> const std::string& { return call.request.bucket; },
               [](const ApplyCall& apply) -> const std::string& { return apply.batch.bucket; }},
       request);
 }
@@ -252,6 +275,10 @@ PartitionId partition_of(const Call::Request& request, const Epoch& epoch, Bucke
                 return scan.range.partition_key.empty() ? scan.partition
                                                         : of(scan.range.partition_key);
               },
+              [&](const BackupCall& call) {
+                const Bytes& key = call.request.partition_key;
+                return key.empty() ? call.request.partition : of(key);
+              },
               [&](const ApplyCall& apply) { return of(apply.batch.partition_key); }},
       request);
 }
@@ -265,6 +292,7 @@ std::size_t bytes_of(const Call::Request& request) {
                    write.write.value.size() + write.write.context.bytes().size();
           },
           [](const ScanCall& scan) { return scan.range.partition_key.size(); },
+          [](const BackupCall& call) { return call.request.arguments.size(); },
           [](const ApplyCall& apply) {
             std::size_t bytes = apply.batch.partition_key.size();
             for (const Change& step : apply.batch.steps) {
@@ -279,12 +307,14 @@ Result<void> validate(const Call::Request& request) {
   const auto quorum =
       std::visit(Visitor{[](const WriteCall& write) { return validate(write.options.w); },
                          [](const ApplyCall&) { return Result<void>(); },
+                         [](const BackupCall&) { return Result<void>(); },
                          [](const auto& read) { return validate(read.options.r); }},
                  request);
   if (!quorum) return quorum;
   return std::visit(Visitor{[](const GetCall& get) { return validate(get.key); },
                             [](const WriteCall& write) { return validate(write.write); },
                             [](const ScanCall& scan) { return validate(scan); },
+                            [](const BackupCall&) { return Result<void>(); },
                             [](const ApplyCall& apply) { return validate(apply.batch); }},
                     request);
 }
@@ -323,7 +353,7 @@ Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope
                                                .r = scan.options.r},
                                     envelope);
               },
-              [&](const ApplyCall&) { return encode_apply(request, bucket, {}, envelope); }},
+              [&](const auto&) { return encode_apply(request, bucket, {}, envelope); }},
       request);
 }
 
@@ -336,6 +366,9 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
                     .answered_through = name.answered_through,
                     .age_ms = name.age_ms,
                     .forwarded = name.follows_silence};
+  if (const auto* backup = std::get_if<BackupCall>(&request)) {
+    return encode_backup(backup->request, apply, envelope);
+  }
   if (const auto* scan = std::get_if<ScanCall>(&request)) {
     apply.key.partition_key = scan->range.partition_key;
     apply.function = "range";
@@ -375,6 +408,9 @@ Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesVie
       kind == wire::Kind::scan_reply && scan != nullptr) {
     return read_scan(*scan, body, partitions);
   }
+  if (kind == wire::Kind::scan_reply && std::holds_alternative<BackupCall>(request)) {
+    return read_backup_page(body);
+  }
   if (kind == wire::Kind::apply_reply) return read_applied(request, body);
   return fail(ErrorCode::corrupt, "the node sent an answer to another kind of request");
 }
@@ -383,6 +419,7 @@ void succeed(Call::Request request, Reply reply) {
   std::visit(Visitor{[&](GetCall& get) { get.done(std::get<GetResult>(std::move(reply))); },
                      [&](WriteCall& write) { write.done(std::get<PutResult>(std::move(reply))); },
                      [&](ScanCall& scan) { scan.done(std::get<ScanPage>(std::move(reply))); },
+                     [&](BackupCall& call) { call.done(std::get<Bytes>(std::move(reply))); },
                      [&](ApplyCall& apply) { apply.done(std::get<Applied>(std::move(reply))); }},
              request);
 }

@@ -39,7 +39,7 @@ struct ChangeName {
 [[nodiscard]] Bytes encode_apply(const Call::Request& request, BucketId bucket,
                                  const ChangeName& name, const wire::Envelope& envelope);
 
-using Reply = std::variant<GetResult, PutResult, ScanPage, Applied>;
+using Reply = std::variant<GetResult, PutResult, ScanPage, Applied, Bytes>;
 /// Decodes the body of a reply. Errors: `corrupt` if the body is damaged or does not fit the
 /// request; `condition_failed` if a write in a linearizable bucket had an outdated context.
 [[nodiscard]] Result<Reply> read_reply(const Call::Request& request, wire::Kind kind,

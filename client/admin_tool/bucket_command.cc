@@ -1,8 +1,11 @@
 #include "client/admin_tool/bucket_command.h"
 
+#include <unistd.h>
+
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
+#include <iostream>
 #include <thread>
 #include <utility>
 
@@ -31,8 +34,8 @@ std::pair<std::uint64_t, std::uint64_t> epoch_in(const Json& object) {
   return {number(epoch, "lineage"), number(epoch, "number")};
 }
 
-/// Waits until all live nodes have the new epoch. Otherwise the user's next request may reach a
-/// node that does not know the bucket yet.
+}  // namespace
+
 void wait_for_others(const Options& options) {
   const auto until = std::chrono::steady_clock::now() + others_patience;
   const auto door = Address::parse(options.node);
@@ -49,8 +52,6 @@ void wait_for_others(const Options& options) {
     std::this_thread::sleep_for(others_look_again);
   }
 }
-
-}  // namespace
 
 Result<std::string> nodes_behind(const std::string& document) {
   try {
@@ -109,6 +110,7 @@ struct BucketOptions {
   std::string durability;
   std::string resolver;
   bool is_sloppy = false;
+  bool is_sure = false;
 };
 
 /// Sends an order to the node that --node names, and prints the result.
@@ -140,6 +142,30 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   return code;
 }
 
+int confirm_deletion(const Options& options, const std::string& name) {
+  const std::string warning = "this erases all data of bucket " + name +
+                              " on all nodes. Only a backup can bring it back.\n";
+  if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) {
+    return complain(options, exit_usage, warning + "To delete the bucket, add --yes");
+  }
+  std::fprintf(stderr, "Warning: %sTo delete the bucket, type its name: ", warning.c_str());
+  std::string typed;
+  std::getline(std::cin, typed);
+  if (typed == name) return exit_well;
+  return complain(options, exit_degraded,
+                  "this is not the name of the bucket; nothing was changed");
+}
+
+int delete_bucket(const Options& options, const BucketOptions& own) {
+  int code = own.is_sure ? exit_well : confirm_deletion(options, own.name);
+  if (code != exit_well) return code;
+  code = tell_buckets(
+      options, {{"action", "delete_bucket"}, {"name", own.name}, {"confirmed", true}},
+      "bucket " + own.name + " is deleted. The nodes erase its data in the background.");
+  if (code == exit_well) wait_for_others(options);
+  return code;
+}
+
 int run_bucket(const Options& options, const BucketOptions& own) {
   const bool is_list = own.action.empty() || own.action == "list";
   const bool is_fence = own.action == "fence";
@@ -157,6 +183,7 @@ int run_bucket(const Options& options, const BucketOptions& own) {
                         "buckets. To see the progress: cluster-admin transfers --watch" +
                             again(options));
   }
+  if (own.action == "delete") return delete_bucket(options, own);
   if (!is_list) return write_bucket(options, own);
   // `partition=0` keeps the answer short: it describes only one partition, but still lists all
   // buckets.
@@ -167,9 +194,10 @@ int run_bucket(const Options& options, const BucketOptions& own) {
 void declare_bucket(OptionList& list, BucketOptions& own) {
   list.add("ACTION", own.action,
            "list: show all buckets; create: make one; set: change R, W or the time to live of one; "
+           "delete: erase one with all its data; "
            "fence: forget that buckets had a lower R, and let refilled copies vote",
-           {.choices = {"list", "create", "set", "fence"}});
-  list.add("NAME", own.name, "name of the bucket to create or set");
+           {.choices = {"list", "create", "set", "delete", "fence"}});
+  list.add("NAME", own.name, "name of the bucket to create, set or delete");
   list.add("--r", own.r, "number of owners that must answer a read");
   list.add("--w", own.w, "number of owners that must hold a write before it is acknowledged");
   tool::take_time(list.add("--time-to-live", own.time_to_live,
@@ -192,17 +220,21 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
            {.choices = {"siblings", "lww"}});
   list.add_flag("--sloppy", own.is_sloppy,
                 "for create: accept writes at other nodes when owners are away");
+  list.add_flag("--yes", own.is_sure, "for delete: do not ask for a confirmation");
 }
 
 }  // namespace
 
 Command bucket_command() {
   return command_with<BucketOptions>(
-      {.name = "bucket", .summary = "List the buckets, or create or change one", .examples = R"(
+      {.name = "bucket",
+       .summary = "List the buckets, or create, change or delete one",
+       .examples = R"(
   cluster-admin bucket create pages --time-to-live 1h
                                               its values expire after an hour
   cluster-admin bucket create locks --kind linearizable
-                                              for locks, counters and conditional writes)"},
+                                              for locks, counters and conditional writes
+  cluster-admin bucket delete pages           asks before it erases the data)"},
       declare_bucket, run_bucket);
 }
 

@@ -50,6 +50,10 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command keys_command();
 // Defined in local_command.cc:
 [[nodiscard]] Command local_command();
+// Defined in backup_command.cc, restore_command.cc and verify_backup_command.cc:
+[[nodiscard]] Command backup_command();
+[[nodiscard]] Command restore_command();
+[[nodiscard]] Command verify_backup_command();
 // Defined in force_lineage_command.cc:
 [[nodiscard]] Command force_lineage_command();
 // Defined in transfers_command.cc:

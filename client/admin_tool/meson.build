@@ -9,8 +9,9 @@ admin_tool_lib = static_library('coterie_admin_tool',
   'local_cluster.cc', 'local_command.cc', 'local_config.cc', 'local_process.cc', 'local_readiness.cc',
   'doctor/bundle.cc', 'doctor/commands.cc', 'doctor/examination.cc', 'doctor/load_rules.cc',
   'doctor/report.cc', 'doctor/rules.cc',
+  'backup_command.cc', 'backup_parts.cc', 'restore_command.cc', 'verify_backup_command.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: unhurried,
-  dependencies: [base, client, cli11, command_line, nlohmann_json, httplib, libcrypto, threads, tomlplusplus])
+  dependencies: [backup, base, client, cli11, command_line, nlohmann_json, httplib, libcrypto, threads, tomlplusplus])
 admin_tool = declare_dependency(link_with: admin_tool_lib, include_directories: root,
   dependencies: [base, client, httplib])

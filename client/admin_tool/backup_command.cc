@@ -1,0 +1,225 @@
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <thread>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "base/env/posix_file.h"
+#include "client/admin_tool/backup_parts.h"
+#include "client/admin_tool/commands.h"
+#include "client/admin_tool/table.h"
+#include "client/backup/cluster_copy.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+struct BackupOptions {
+  std::string directory;
+  bool is_full = false;
+  int rate = 32;
+};
+
+/// Returns true if a fallback still holds a write that it took before `began_ms`.
+bool has_undelivered_writes(const Members& members, std::int64_t began_ms) {
+  const std::int64_t age_s = (wall_clock_ms() - began_ms) / 1000;
+  for (const auto& answer : fetch_all(members.access, members.doors, "/v1/handoff")) {
+    if (!answer || answer->status != 200) continue;
+    const Json handoff = Json::parse(answer->body);
+    for (const auto& target : handoff.at("targets")) {
+      if (target.at("kind") == "record" && target.at("oldest_s") >= age_s) return true;
+    }
+  }
+  return false;
+}
+
+/// Waits until the owners have the acknowledged writes of sloppy buckets, because a backup reads
+/// only from owners. Returns false if that takes too long.
+bool wait_for_fallbacks(const Members& members, const Json& description) {
+  const auto is_sloppy = [](const Json& bucket) { return bucket.at("sloppy") == true; };
+  const Json& buckets = description.at("buckets");
+  if (std::none_of(buckets.begin(), buckets.end(), is_sloppy)) return true;
+  const auto until = std::chrono::steady_clock::now() + limits::backup_hint_patience;
+  while (has_undelivered_writes(members, description.at("began_ms"))) {
+    if (std::chrono::steady_clock::now() > until) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+  return true;
+}
+
+/// Returns one text for each account, or null if the user may not read the accounts.
+Result<Json> export_accounts(const Members& members) {
+  const auto answer =
+      post_patiently(members.access, members.doors.front(), "/v1/users", R"({"action":"export"})");
+  if (!answer) return std::unexpected(answer.error());
+  if (answer->status == 200) return Json::parse(answer->body).at("parts");
+  if (answer->status == 401 || answer->status == 403) return Json();
+  if (answer->status < 500) return Json::array();  // The cluster uses no accounts.
+  return fail(ErrorCode::unavailable, "the accounts cannot be read: " + answer->body);
+}
+
+/// Returns everything that a backup stores besides the records.
+std::expected<Json, int> describe_cluster(const Options& options) {
+  Json out = {{"began_ms", wall_clock_ms()}, {"buckets", Json::array()}};
+  const auto asked = ask(options, buckets_path);
+  if (!asked) return std::unexpected(asked.error());
+  const Json ring = Json::parse(asked->body);
+  out["cluster"] = ring.at("cluster");
+  for (const auto& bucket : ring.at("buckets")) {
+    if (!bucket.at("name").get<std::string>().starts_with(staging_prefix)) {
+      out["buckets"].push_back(bucket);
+    }
+  }
+  const auto members = members_of(options);
+  if (!members) return std::unexpected(members.error());
+  const auto accounts = backup::patiently([&] { return export_accounts(*members); });
+  if (!accounts) return std::unexpected(backup_error(options, accounts.error()));
+  out["accounts"] = accounts->is_null() ? Json::array() : *accounts;
+  out["warnings"] = Json::array();
+  if (accounts->is_null()) {
+    out["warnings"].push_back(
+        "the backup has no accounts, because only an administrator may read them");
+  }
+  if (!wait_for_fallbacks(*members, out)) {
+    out["warnings"].push_back(
+        "the backup may lack writes to sloppy buckets that fallbacks had not delivered yet");
+  }
+  return out;
+}
+
+std::vector<Bucket> buckets_to_copy(const Json& description) {
+  std::vector<Bucket> out;
+  for (const auto& bucket : description.at("buckets")) {
+    out.push_back(
+        {.id = BucketId{bucket.at("id").get<std::uint32_t>()},
+         .name = bucket.at("name").get<std::string>(),
+         .r = bucket.at("r").get<std::uint32_t>(),
+         .resolver = bucket.at("resolver") == "lww" ? Resolver::lww : Resolver::siblings});
+  }
+  return out;
+}
+
+/// Checks that no bucket was deleted during the backup. A part of its records would be missing.
+Result<void> check_buckets_remain(const Options& options, const Json& description) {
+  const auto asked = backup::patiently(
+      [&] { return fetch(options.access, *Address::parse(options.node), buckets_path); });
+  if (!asked) return std::unexpected(asked.error());
+  if (asked->status != 200) return fail(ErrorCode::unavailable, asked->body);
+  const auto left = buckets_to_copy(Json::parse(asked->body));
+  for (const Bucket& bucket : buckets_to_copy(description)) {
+    if (std::ranges::count(left, bucket.id, &Bucket::id) != 0) continue;
+    return fail(ErrorCode::unknown_bucket,
+                "bucket " + bucket.name + " was deleted during the backup");
+  }
+  return {};
+}
+
+/// Returns the backup to build on, or an empty chain if the next backup must be a full one.
+Result<backup::Chain> base_for(const backup::Directory& directory, const Json& cluster) {
+  const auto numbers = directory.numbers();
+  if (!numbers) return std::unexpected(numbers.error());
+  if (numbers->empty()) return {};
+  auto newest = directory.open(numbers->back());
+  if (!newest) return newest;
+  const Json before = Json::parse(newest->summary.description).at("cluster");
+  const bool is_same = before.at("id") == cluster.at("id") &&
+                       before.at("epoch").at("lineage") == cluster.at("epoch").at("lineage");
+  if (!is_same || newest->patches.size() == limits::backup_chain) return {};
+  if (auto fine = verify_files(*newest); !fine) return std::unexpected(fine.error());
+  return newest;
+}
+
+int show_backup(const Options& options, const backup::Summary& made, std::uint64_t moved_bytes) {
+  const Json description = Json::parse(made.description);
+  const Json document = {{"format", 1},
+                         {"number", made.number},
+                         {"full", made.builds_on == 0},
+                         {"buckets", description.at("buckets").size()},
+                         {"accounts", description.at("accounts").size()},
+                         {"records", made.tally.records},
+                         {"moved_bytes", moved_bytes},
+                         {"stored_bytes", made.file_bytes},
+                         {"warnings", description.at("warnings")}};
+  const std::string words = "backup " + std::to_string(made.number) +
+                            (made.builds_on == 0 ? " (full)" : " (incremental)") + " has " +
+                            with_commas(made.tally.records) + " records; " +
+                            bytes_text(moved_bytes) + " moved, " + bytes_text(made.file_bytes) +
+                            " stored in " + backup::file_name(made.number);
+  std::printf("%s\n", options.json ? document.dump().c_str() : words.c_str());
+  for (const auto& text : document.at("warnings")) {
+    complain(options, exit_well, text.get<std::string>());
+  }
+  return document.at("warnings").empty() ? exit_well : exit_degraded;
+}
+
+int run_backup(const Options& options, const BackupOptions& own) {
+  const auto pace = pace_of(options, own.rate);
+  if (!pace) return pace.error();
+  auto description = describe_cluster(options);
+  if (!description) return description.error();
+  auto cluster = connect_client(options);
+  if (!cluster) return cluster.error();
+
+  umask(S_IRWXG | S_IRWXO);
+  (void)std::signal(SIGXFSZ, SIG_IGN);  // A limit on the size of files then acts like a full disk.
+  const auto files = PosixFileSystem::open(own.directory);
+  if (!files) return backup_error(options, files.error());
+  const auto lock = DirectoryLock::take(own.directory);
+  if (!lock) return backup_error(options, lock.error());
+  backup::Directory directory(**files);
+  const auto base = own.is_full ? backup::Chain{} : base_for(directory, description->at("cluster"));
+  if (!base) {
+    return backup_error(options, base.error(),
+                        "To make a backup that needs no earlier one, add --full.");
+  }
+
+  std::uint64_t moved_bytes = 0;
+  const auto source = [&](backup::Items& known, const backup::Blocks& scratch,
+                          const backup::ItemSink& sink) -> Result<std::string> {
+    const auto copied = backup::copy_cluster({.client = *cluster,
+                                              .buckets = buckets_to_copy(*description),
+                                              .known = known,
+                                              .scratch = scratch,
+                                              .pace = *pace,
+                                              .progress = progress_of("backing up")},
+                                             sink);
+    if (!copied) return std::unexpected(copied.error());
+    if (auto fine = check_buckets_remain(options, *description); !fine) {
+      return std::unexpected(fine.error());
+    }
+    moved_bytes = copied->moved_bytes;
+    (*description)["generation"] = copied->generation;
+    return description->dump();
+  };
+  const auto made = directory.write(*base, source);
+  if (made) return show_backup(options, *made, moved_bytes);
+  return backup_error(options, made.error(), "No backup was made. Earlier ones are unchanged.");
+}
+
+}  // namespace
+
+Command backup_command() {
+  return command_with<BackupOptions>(
+      {.name = "backup",
+       .summary = "Copy all buckets and accounts into a directory, while writes go on",
+       .details =
+           "The backup has every change that was acknowledged before it began. Later backups "
+           "into the same directory move and store only what has changed.",
+       .examples = R"(
+  cluster-admin backup /var/backups/coterie   incremental after the first time)"},
+      [](OptionList& list, BackupOptions& own) {
+        list.add("DIRECTORY", own.directory, "a directory on this machine; it is made if necessary",
+                 {.is_required = true});
+        list.add_flag("--full", own.is_full, "make a backup that needs no earlier one");
+        add_rate_option(list, own.rate);
+      },
+      run_backup);
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "client/admin_tool/command.h"
+#include "client/backup/directory.h"
+#include "client/backup/pace.h"
+#include "client/client.h"
+
+/// What the commands backup, restore and verify-backup share. A function that returns an exit code
+/// as its error has printed the reason.
+namespace coterie::admin_tool {
+
+/// The path of a short document with the cluster's id, its replicas and its buckets.
+inline constexpr const char* buckets_path = "/v1/ring?partition=0";
+
+/// Prints the error, and returns the exit code that fits it.
+int backup_error(const Options& options, Error error, const std::string& more = {});
+/// Returns a function that prints progress on standard error, at most every two seconds.
+[[nodiscard]] backup::Progress progress_of(std::string work);
+
+void add_rate_option(OptionList& list, int& megabytes);
+[[nodiscard]] std::expected<backup::Pace, int> pace_of(const Options& options, int megabytes);
+
+/// Connects to the client doors of the members.
+[[nodiscard]] std::expected<client::Client, int> connect_client(const Options& options);
+
+/// A directory that has at least one backup.
+struct Backups {
+  std::unique_ptr<FileSystem> files;
+  std::vector<std::uint64_t> numbers;
+};
+[[nodiscard]] std::expected<Backups, int> find_backups(const Options& options,
+                                                       const std::string& directory);
+/// Checks the blocks of all files that the backup needs.
+[[nodiscard]] Result<void> verify_files(const backup::Chain& chain);
+
+[[nodiscard]] std::int64_t wall_clock_ms();
+/// Returns a text like "2026-03-01 14:30:00 UTC".
+[[nodiscard]] std::string utc_text(std::int64_t wall_ms);
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,193 @@
+#include "client/backup/cluster_copy.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "client/backup/register_copy.h"
+#include "client/backup_request.h"
+#include "ring/token.h"
+
+namespace coterie::backup {
+namespace {
+
+bool is_register_record(const std::optional<Item>& item) {
+  return item && wire::has_kind(item->value, wire::ItemKind::register_record);
+}
+
+/// The items of the backup before. A scan names the next ones before they are used, so this class
+/// reads ahead.
+class KnownItems final : public Items {
+ public:
+  explicit KnownItems(Items& source) : source_(source) {}
+
+  std::optional<Item> current() override {
+    if (ahead_.empty()) return source_.current();
+    return Item{.key = ahead_.front().first, .value = ahead_.front().second};
+  }
+  void advance() override { ahead_.empty() ? source_.advance() : ahead_.pop_front(); }
+  [[nodiscard]] Result<void> status() const override { return source_.status(); }
+
+  struct Next {
+    std::vector<Bytes> keys;
+    std::vector<std::uint64_t> hashes;
+    Bytes end;  // where the items end; empty if they reach the last token
+  };
+  /// Describes at most a page of items between the key `from` and the token `last`. The records of
+  /// large registers are left out, because a scan returns only their heads.
+  Next look_ahead(BytesView from, Token last) {
+    for (seek(from); is_register_record(current());) advance();
+    Next out;
+    for (std::size_t i = 0, bytes = 0; i < ahead_.size() || read_ahead(); ++i) {
+      const auto& [key, value] = ahead_[i];
+      if (ByteReader(key).u64_sorted() > last.value) break;
+      if (i == limits::scan_page_records || bytes > limits::scan_page_bytes) {
+        out.end = out.keys.back() + '\0';
+        break;
+      }
+      bytes += key.size() + value.size();
+      if (wire::has_kind(value, wire::ItemKind::register_record)) continue;
+      out.keys.push_back(key);
+      out.hashes.push_back(wire::item_hash(key, value));
+    }
+    return out;
+  }
+
+ private:
+  bool read_ahead() {
+    const auto item = source_.current();
+    if (!item) return false;
+    ahead_.emplace_back(item->key, item->value);
+    source_.advance();
+    return true;
+  }
+
+  Items& source_;
+  std::deque<std::pair<Bytes, Bytes>> ahead_;
+};
+
+class Copier {
+ public:
+  Copier(ClusterCopy copy, const ItemSink& sink)
+      : copy_(std::move(copy)), sink_(sink), known_(copy_.known) {}
+
+  Result<Copied> run() {
+    const std::uint32_t partitions = copy_.client.partitions();
+    for (PartitionId partition{0}; partition.value < partitions; ++partition.value) {
+      const TokenRange tokens = bounds_of(partition, partitions);
+      Result<Bytes> from;
+      ByteWriter(*from).u64_sorted(tokens.first.value);
+      while (from && !from->empty()) from = copy_page(partition, *from, tokens.last);
+      if (!from) return std::unexpected(from.error());
+    }
+    return copied_;
+  }
+
+ private:
+  Result<Bytes> ask(const client::BackupRequest& request, BytesView key) {
+    auto answer = patiently([&] {
+      copy_.progress(share_before(key));
+      Result<Bytes> out;
+      request.send(copy_.client, [&out](Result<Bytes> result) { out = std::move(result); });
+      copy_.client.run_until_idle();
+      return out;
+    });
+    if (answer) copied_.moved_bytes += request.arguments.size() + answer->size();
+    return answer;
+  }
+
+  Result<Bytes> scan(PartitionId partition, BytesView from, const KnownItems::Next& known) {
+    wire::BackupScan asked{.from = from, .to = known.end, .known = known.hashes};
+    for (const Bucket& bucket : copy_.buckets) {
+      asked.buckets.push_back({.id = bucket.id, .is_lww = bucket.resolver == Resolver::lww});
+    }
+    copy_.pace.wait();
+    // The named bucket decides how many owners are asked. The highest R is enough for all buckets.
+    return ask({.bucket = std::ranges::max_element(copy_.buckets, {}, &Bucket::r)->name,
+                .partition = partition,
+                .arguments = wire::encode(asked)},
+               from);
+  }
+
+  /// Returns the key at which the next page begins, or no bytes at the end of the partition.
+  Result<Bytes> copy_page(PartitionId partition, BytesView from, Token last) {
+    const KnownItems::Next known = known_.look_ahead(from, last);
+    if (auto fine = known_.status(); !fine) return std::unexpected(fine.error());
+    const auto bytes = scan(partition, from, known);
+    if (bytes && bytes->empty()) {
+      return fail(ErrorCode::unsupported_version,
+                  "a node is too old for backups; upgrade all nodes");
+    }
+    const auto page = bytes ? wire::decode_backup_page(*bytes) : std::unexpected(bytes.error());
+    if (!page) return std::unexpected(page.error());
+    copy_.pace.count(page->bytes_read);
+    copied_.generation = std::max(copied_.generation, page->generation);
+
+    std::map<BytesView, std::optional<BytesView>> values;  // nullopt for an unchanged item
+    ByteReader added(page->added);
+    while (added.ok() && added.left() > 0) {
+      const wire::PatchStep step = wire::read_step(added);
+      values[step.key] = step.value;
+    }
+    if (!added.ok() || page->confirmed.size() != known.keys.size()) {
+      return fail(ErrorCode::corrupt, "a node sent a malformed page");
+    }
+    for (std::size_t i = 0; i < known.keys.size(); ++i) {
+      if (page->confirmed[i] != 0) values[known.keys[i]] = std::nullopt;
+    }
+    for (const auto& [key, value] : values) {
+      const auto done = value ? add({.key = key, .value = *value}) : keep(key);
+      if (!done) return std::unexpected(done.error());
+    }
+    return page->next.empty() ? known.end : Bytes(page->next);
+  }
+
+  /// Passes on an unchanged item. If it is the head of a register, its records follow.
+  Result<void> keep(BytesView key) {
+    auto item = known_.seek(key);
+    if (!item) return fail(ErrorCode::corrupt, "a node does not match the backup before");
+    do {
+      if (auto taken = sink_(*item); !taken) return taken;
+      known_.advance();
+      item = known_.current();
+    } while (is_register_record(item));
+    return item ? Result<void>() : known_.status();
+  }
+
+  Result<void> add(const Item& item) {
+    if (!item.value.empty() && !wire::has_kind(item.value, wire::ItemKind::register_head)) {
+      return sink_(item);
+    }
+    const ItemKey key = split_key(item);
+    const auto bucket = std::ranges::find(copy_.buckets, key.bucket, &Bucket::id);
+    if (bucket == copy_.buckets.end()) return fail(ErrorCode::corrupt, "a node sent a wrong key");
+    const auto read = [&](const wire::ChangesRead& asked) {
+      return ask({.bucket = bucket->name,
+                  .partition_key = Bytes(key.partition_key),
+                  .arguments = wire::encode(asked)},
+                 item.key);
+    };
+    return copy_register({.key = item.key,
+                          .read = read,
+                          .known = known_,
+                          .scratch = copy_.scratch,
+                          .pace = copy_.pace},
+                         sink_);
+  }
+
+  ClusterCopy copy_;
+  const ItemSink& sink_;
+  KnownItems known_;
+  Copied copied_;
+};
+
+}  // namespace
+
+Result<Copied> copy_cluster(ClusterCopy copy, const ItemSink& sink) {
+  if (copy.buckets.empty()) return Copied{};
+  return Copier(std::move(copy), sink).run();
+}
+
+}  // namespace coterie::backup

@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "client/backup/blocks.h"
+
+namespace coterie::backup {
+
+/// One entry of a backup (base/wire/backup.h).
+struct Item {
+  BytesView key;
+  BytesView value;
+};
+using ItemSink = std::function<Result<void>(const Item&)>;
+
+/// The parts of an item's key, which has the same form as a key on a node's disk.
+struct ItemKey {
+  BucketId bucket;
+  BytesView partition_key;
+  BytesView sort_key;
+};
+[[nodiscard]] ItemKey split_key(const Item& item);
+/// Returns the part of the ring that lies before the key, from 0 to 1.
+[[nodiscard]] double share_before(BytesView key);
+/// Returns the key of the item for one record of a register.
+[[nodiscard]] Bytes record_key(BytesView register_key, BytesView sort_key);
+
+/// Sums up a list of items.
+struct Tally {
+  std::uint64_t records = 0;
+  std::uint64_t hash = 0;
+
+  void add(const Item& item);
+  bool operator==(const Tally&) const = default;
+};
+
+/// Goes through items in the order of their keys. An error ends the list early.
+class Items {
+ public:
+  virtual ~Items() = default;
+  /// Returns nullopt at the end. The item is valid until advance().
+  [[nodiscard]] virtual std::optional<Item> current() = 0;
+  /// Call this only after current() has returned an item.
+  virtual void advance() = 0;
+  [[nodiscard]] virtual Result<void> status() const = 0;
+
+  /// Skips the items before `key`, and returns current().
+  std::optional<Item> seek(BytesView key);
+  /// Passes all remaining items to `sink`.
+  [[nodiscard]] Result<void> drain(const ItemSink& sink);
+};
+
+/// Returns the items that result if the patches are applied one after the other. The first patch
+/// applies to `base`, or to an empty list if `base` is null. One block of each patch is in memory.
+[[nodiscard]] std::unique_ptr<Items> patched(std::vector<Blocks> patches, Items* base = nullptr);
+
+/// Takes a new list of items, and writes the patch that makes it from `base`.
+class Differ {
+ public:
+  Differ(Items& base, Blocks& out) : base_(base), patch_(out) {}
+  /// The keys must ascend.
+  [[nodiscard]] Result<void> add(const Item& item);
+  [[nodiscard]] Result<Tally> finish();
+
+ private:
+  [[nodiscard]] Result<void> write_kept();
+
+  Items& base_;
+  PatchWriter patch_;
+  Tally tally_;
+  Bytes last_key_;
+  // The last items were unchanged neighbours in `base`. One step will keep them all.
+  Bytes kept_from_;
+  std::uint64_t kept_ = 0;
+};
+
+}  // namespace coterie::backup

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <thread>
+
+#include "base/backup_limits.h"
+#include "client/lock_rules.h"
+
+namespace coterie::backup {
+
+/// Keeps a backup or a restore below a rate.
+class Pace {
+ public:
+  /// 0 means that there is no limit.
+  explicit Pace(std::uint64_t bytes_a_second) : bytes_a_second_(bytes_a_second) {}
+
+  void count(std::uint64_t bytes) {
+    if (bytes_a_second_ != 0)
+      ready_ += std::chrono::microseconds(bytes * 1'000'000 / bytes_a_second_);
+  }
+  /// Sleeps until the counted bytes have had their time. Unused time is not saved for later.
+  void wait() {
+    std::this_thread::sleep_until(ready_);
+    ready_ = std::chrono::steady_clock::now();
+  }
+
+ private:
+  std::uint64_t bytes_a_second_;
+  std::chrono::steady_clock::time_point ready_ = std::chrono::steady_clock::now();
+};
+
+/// Calls `attempt` until it succeeds, fails for good, or limits::backup_patience has passed.
+template <class Attempt>
+[[nodiscard]] auto patiently(const Attempt& attempt) {
+  const auto until = std::chrono::steady_clock::now() + limits::backup_patience;
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+    auto result = attempt();
+    if (result || !client::may_pass(result.error()) || std::chrono::steady_clock::now() > until) {
+      return result;
+    }
+  }
+}
+
+}  // namespace coterie::backup

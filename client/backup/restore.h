@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "client/backup/directory.h"
+#include "client/backup/pace.h"
+#include "client/client.h"
+
+namespace coterie::backup {
+
+struct Restore {
+  client::Client& client;
+  /// The staging bucket for each bucket id of the backup. Other buckets are skipped.
+  std::map<BucketId, std::string> staging;
+  Pace pace;
+  Progress progress;
+};
+
+/// Writes the items of a backup into staging buckets. Returns the number of records.
+[[nodiscard]] Result<std::uint64_t> restore_items(const Chain& chain, Restore restore);
+
+/// Returns true if the bucket has at least one record.
+[[nodiscard]] Result<bool> holds_data(client::Client& client, const std::string& bucket);
+
+}  // namespace coterie::backup

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "client/callback.h"
+
+namespace coterie::client {
+
+class Client;
+
+/// A request of a backup or a restore (base/wire/backup.h). It is not part of the public SDK.
+struct BackupRequest {
+  std::string bucket;
+  PartitionId partition;  ///< the partition to scan, if there is no partition key
+  Bytes partition_key;    ///< the register whose function `backup` or `restore` is called
+  bool is_restore = false;
+  Bytes arguments;
+
+  /// Starts the request. `done` gets the encoded answer.
+  void send(Client& client, Callback<Bytes> done) const;
+};
+
+}  // namespace coterie::client
