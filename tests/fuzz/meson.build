@@ -6,6 +6,7 @@ wire_reencode = declare_dependency(
   dependencies: [wire, wire_schema])
 fuzz_targets = [
   ['acceptor', [ring]],
+  ['backup', [wire]],
   ['codec', [base]],
   ['context', [storage]],
   ['epoch', [ring]],

@@ -29,6 +29,7 @@ test('process completions', find_program('/usr/bin/python3', 'python3'),
 foreach name, suites : {
     'redis_port': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
+    'backup': ['process'],
     'redis_server': ['process', 'tsan'],
     'activity': ['process'], 'monitoring': ['process'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],

@@ -89,6 +89,10 @@ test('sim handoff sees drop hint', executable('sim_handoff_drop_hint',
   args: ['--seeds', '500', '--until-failure'],
   suite: ['sim', 'planted'], should_fail: true, timeout: 300)
 
+test('sim buckets', executable('sim_buckets', 'buckets_main.cc',
+  implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env]),
+  args: ['--seeds', '20', '--small', '2'], suite: 'sim', timeout: 300)
+
 # Several nodes propose the next epoch at once.
 sim_epochs = executable('sim_epochs', 'epochs_main.cc', override_options: 'unity=off',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env])

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "ring/birth.h"
+#include "ring/epoch_codec.h"
 #include "ring/succession.h"
 #include "ring/transition/entries.h"
 #include "tests/unit/ring/epoch_samples.h"
@@ -200,4 +201,41 @@ TEST_CASE("nobody votes for a bucket whose rules changed") {
   CHECK_FALSE(accepts([](Bucket& bucket) { bucket.sloppy = true; }));
   CHECK_FALSE(accepts([](Bucket& bucket) { bucket.durability = Durability::interval; }));
   CHECK_FALSE(accepts([](Bucket& bucket) { bucket.resolver = Resolver::lww; }));
+}
+
+TEST_CASE("a deleted bucket's name is used again, but not its id or its revisions") {
+  EpochContents next = transition::following(base());
+  const Bucket locks{.name = "locks", .kind = BucketKind::linearizable};
+  REQUIRE(create_bucket(next, locks));
+  const Epoch before = *Epoch::make(next);
+  next = transition::following(before);
+  REQUIRE(delete_bucket(next, "locks"));
+  CHECK(code(delete_bucket(next, "locks")) == ErrorCode::unknown_bucket);
+  const Epoch after = *Epoch::make(next);
+  CHECK(check_succession(before, after));
+  CHECK(after.was_deleted(BucketId{5}));
+
+  next = transition::following(after);
+  REQUIRE(create_bucket(next, locks));
+  CHECK(next.buckets.back().id == BucketId{6});
+  CHECK(next.buckets.back().revision_base > 1ULL << 32);
+  CHECK(decode_epoch(encode_epoch(*Epoch::make(next)))->contents() == next);
+  next.buckets.back().id = BucketId{5};
+  CHECK_FALSE(check_succession(after, *Epoch::make(next)));
+  REQUIRE(create_bucket(next, {.name = std::string(system_bucket_name)}));
+  CHECK(code(delete_bucket(next, system_bucket_name)) == ErrorCode::refused);
+}
+
+TEST_CASE("a staging bucket takes the place of the bucket with its name") {
+  EpochContents next = transition::following(base());
+  REQUIRE(create_bucket(next, {.name = "restoring a-0"}));
+  const Epoch before = *Epoch::make(next);
+  const std::vector<std::string> names = {"words"};
+  CHECK(code(finish_restore(next, "restoring b-", names)) == ErrorCode::unknown_bucket);
+  next = transition::following(before);
+  REQUIRE(finish_restore(next, "restoring a-", names));
+  const Epoch after = *Epoch::make(next);
+  CHECK(check_succession(before, after));
+  CHECK(after.bucket("words")->id == BucketId{5});
+  CHECK(after.was_deleted(BucketId{4}));
 }

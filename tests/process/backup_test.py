@@ -1,0 +1,210 @@
+"""Backups, restores and the deletion of buckets, with real processes."""
+
+import json
+import os
+import pathlib
+import subprocess
+import threading
+import time
+import unittest
+
+import redis
+
+from cluster import ADMIN, COTERIE, run, wait_until
+from load import Load
+from redis_cluster import BUCKETS, EVENTUAL, RedisCluster
+
+FIELDS = 2000  # A hash of this size needs several calls of a backup.
+PADDING = "x" * 300
+
+
+def admin_command(cluster, *words):
+    return [ADMIN, *map(str, words), "--json", "--node", cluster.peers[0].address("admin")]
+
+
+def admin(cluster, *words, code=0, before=()):
+    ended, out, errors = run([*before, *admin_command(cluster, *words)])
+    assert ended == code, (ended, out, errors)
+    return json.loads(out) if code == 0 else out
+
+
+def tool(cluster, *words):
+    code, out, errors = run([COTERIE, *words, "--json", *cluster.seeds()])
+    assert code == 0, (code, out, errors)
+    return json.loads(out)
+
+
+def connect(cluster, database=0):
+    return redis.Redis("127.0.0.1", cluster.redis_ports[0], database, decode_responses=True)
+
+
+def buckets(cluster):
+    return {each["name"]: each for each in cluster.peers[0].get("/v1/ring?partition=0")["buckets"]}
+
+
+def fill(client, name, fields=FIELDS):
+    client.hset(name, mapping={f"padding{i}": PADDING for i in range(fields)})
+
+
+class Transfers(threading.Thread):
+    """Moves amounts between the fields of a large hash. Their sum is 0 unless the hash is torn."""
+
+    def __init__(self, client):
+        super().__init__(daemon=True)
+        self.client, self.done, self.most = client, 0, 1_000_000
+        self.start()
+
+    def run(self):
+        while self.done < self.most:
+            both = self.client.pipeline().hincrby("bank", f"from{self.done}", -1)
+            both.hincrby("bank", f"to{self.done}", 1).execute()
+            self.done += 1
+
+    def stop(self):
+        self.most = 0
+        self.join()
+
+
+class Backups(unittest.TestCase):
+    def test_a_backup_under_load_with_a_node_down_is_restored_into_another_cluster(self):
+        extra = BUCKETS + '[[bucket]]\nname = "loose"\nsloppy = true\ntime_to_live_s = 9000\n'
+        with RedisCluster(shards=2, extra=extra, partitions=16) as old:
+            old.start()
+            directory = old.path("backups")
+            client = connect(old)
+            fill(client, "bank")
+            client.expire("bank", 9000)
+            client.rpush("list", *range(500))
+            client.zadd("scores", {"a": 1.5, "b": -2})
+            client.set("deleted", "soon")
+            connect(old, EVENTUAL).set("newest", "value", ex=9000)
+            for value in ("one", "two"):
+                tool(old, "put", "--bucket=loose", "--blind", "cart", value)
+            self.assertTrue(admin(old, "backup", directory)["full"])
+
+            old.peers[2].kill()
+            wait_until(lambda: old.states()[2] == "dead", "the node is dead")
+            client.delete("deleted")
+            fill(client, "bank", 2 * FIELDS)
+            load, transfers = Load(old, in_flight=8, a_second=1000), Transfers(client)
+            load.wait_for(300)
+            wait_until(lambda: transfers.done > 3, "transfers")
+            acknowledged, transferred = pathlib.Path(load.file).read_bytes(), transfers.done
+            self.assertFalse(admin(old, "backup", directory, "--rate=1")["full"])
+            transfers.stop()
+            load.stop()
+            pathlib.Path(load.file).write_bytes(acknowledged[:acknowledged.rindex(b"\n") + 1])
+            token = tool(old, "put", "--bucket=redis-atomic", "lock", "late")["revision"]
+            expected = self.samples(old)
+            for peer in old.peers[:2]:
+                peer.kill()
+
+            with RedisCluster(peers=1, extra="", partitions=32) as new:
+                new.start()
+                admin(new, "restore", directory)
+                self.assertEqual(self.samples(new), expected)
+                load.cluster = new
+                load.verify(self)
+                bank = connect(new).hgetall("bank").values()
+                amounts = [int(each) for each in bank if each != PADDING]
+                self.assertEqual((sum(amounts), len(bank) - len(amounts)), (0, 2 * FIELDS))
+                self.assertGreaterEqual(len(amounts), 2 * transferred)
+                after = tool(new, "put", "--bucket=redis-atomic", "lock", "next")["revision"]
+                self.assertGreater(after, token)
+                self.assertTrue(admin(new, "backup", directory)["full"])
+
+    def samples(self, cluster):
+        client = connect(cluster)
+        carts = tool(cluster, "get", "--bucket=loose", "cart")["siblings"]
+        self.assertEqual(len(carts), 2)
+        settings = ("kind", "sloppy", "durability", "resolver", "time_to_live_s")
+        return [carts, tool(cluster, "get", "--bucket=redis-eventual", "newest")["siblings"],
+                sorted(client.keys()), client.lrange("list", 0, -1),
+                client.zrange("scores", 0, -1, withscores=True),
+                client.execute_command("PEXPIRETIME", "bank"),
+                {name: [each[key] for key in settings] for name, each in buckets(cluster).items()}]
+
+    def test_interruptions_a_full_disk_and_damage_lose_nothing(self):
+        with RedisCluster(peers=1, partitions=16) as cluster:
+            cluster.start()
+            directory = pathlib.Path(cluster.path("backups"))
+            client, plain = connect(cluster), connect(cluster, EVENTUAL)
+            fill(client, "hash")
+            for i in range(20):
+                plain.set(i, "v" * 30000)
+            began = time.monotonic()
+            full = admin(cluster, "backup", directory, "--rate=1")
+            self.assertGreater(time.monotonic() - began, 0.8)
+
+            with subprocess.Popen(admin_command(cluster, "backup", directory, "--full", "--rate=1"),
+                                  stdout=subprocess.DEVNULL) as process:
+                wait_until((directory / "unfinished.backup").exists, "the backup has begun")
+                process.kill()
+            admin(cluster, "backup", directory, "--full", code=1,
+                  before=["prlimit", "--fsize=9999"])
+            self.assertEqual(sorted(os.listdir(directory)), ["000001.backup", "LOCK"])
+            client.hdel("hash", "padding7")
+            plain.delete(7)
+            later = admin(cluster, "backup", directory)
+            self.assertEqual(later["records"], full["records"] - 2)
+            self.assertLess(later["moved_bytes"], full["moved_bytes"] / 50)
+            self.assertLess(later["stored_bytes"], full["stored_bytes"] / 200)
+            for path in (directory, *directory.iterdir()):
+                self.assertEqual(path.stat().st_mode & 0o077, 0)
+            self.assertEqual(len(admin(cluster, "verify-backup", directory)["backups"]), 2)
+
+            client.set("later", "value")
+            self.assertIn("--replace", admin(cluster, "restore", directory, code=1))
+            names = sorted(buckets(cluster))
+            slowly = admin_command(cluster, "restore", directory, "--replace", "--rate=1")
+            with subprocess.Popen(slowly, stdout=subprocess.DEVNULL) as process:
+                wait_until(lambda: len(buckets(cluster)) == 2 * len(names), "the restore has begun")
+                process.kill()
+            self.assertEqual(client.get("later"), "value")
+            admin(cluster, "restore", directory, "--replace", "--number=1", "--bucket=redis")
+            self.assertEqual(sorted(buckets(cluster)), names)
+            self.assertEqual((client.keys(), client.hlen("hash"), plain.get(7)),
+                             (["hash"], FIELDS, None))
+
+            with open(directory / "000001.backup", "r+b") as file:
+                file.seek(500_000)
+                file.write(b"damage")
+            before = buckets(cluster)
+            for words in (["verify-backup"], ["backup"], ["restore", "--replace"]):
+                self.assertIn("000001.backup is damaged", admin(cluster, *words, directory, code=1))
+            self.assertEqual(buckets(cluster), before)
+            self.assertEqual(admin(cluster, "backup", directory, "--full")["number"], 3)
+
+    def test_a_deleted_bucket_goes_everywhere_and_its_name_is_used_again(self):
+        with RedisCluster(partitions=16) as cluster:
+            cluster.start()
+            client = connect(cluster)
+            fill(client, "hash", 500)
+            tool(cluster, "put", "--bucket=relaxed", "kept", "value")
+            token = tool(cluster, "put", "--bucket=redis", "lock", "old")["revision"]
+            load = Load(cluster, in_flight=8, a_second=1000)
+            load.wait_for(200)
+            cluster.peers[2].kill()
+            load.wait_for(200)
+            self.assertIn("--yes", admin(cluster, "bucket", "delete", "default", code=2))
+            for name in ("default", "redis"):
+                admin(cluster, "bucket", "delete", name, "--yes")
+            self.assertRaisesRegex(redis.ResponseError, "does not exist", client.hlen, "hash")
+            cluster.peers[2].start()
+            cluster.wait_ready()
+            wait_until(lambda: all(peer.metric("coterie_store_records") == 1 and
+                                   peer.metric("coterie_hints_waiting") == 0
+                                   for peer in cluster.peers), "only the other bucket is left")
+            self.assertNotIn("default", buckets(cluster))
+
+            admin(cluster, "bucket", "create", "default")
+            admin(cluster, "bucket", "create", "redis", "--kind=linearizable")
+            load.wait_for(200)
+            load.stop()
+            self.assertEqual(client.hlen("hash"), 0)
+            after = tool(cluster, "put", "--bucket=redis", "lock", "new")["revision"]
+            self.assertGreater(after, token)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,32 @@
+#include <doctest/doctest.h>
+
+#include "tests/unit/node/control/ring_world.h"
+
+namespace coterie::deletion_support_test {
+
+TEST_CASE("a bucket is deleted while a member is away, but only if that member's build is known") {
+  RingWorld ring;
+  for (const auto& node : ring.nodes) node->crash();
+  ring.run_for(std::chrono::seconds(1));
+  ring.at(1).start();
+  ring.at(2).start();
+  ring.run_for(std::chrono::seconds(5));
+  const auto refused = ring.order(ring.at(1), topology::DeleteBucket{"default"});
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.contains("the version of these nodes is unknown"));
+
+  ring.at(3).start();
+  ring.run_for(std::chrono::seconds(5));
+  ring.at(3).crash();
+  ring.run_for(std::chrono::seconds(20));
+  REQUIRE(ring.order(ring.at(1), topology::DeleteBucket{"default"}));
+
+  auto& old = ring.add(4);
+  old.is_old = true;
+  old.start();
+  const auto joined = ring.stage(ring.at(1), topology::JoinAt{.gossip = ring.door_of(old)});
+  REQUIRE_FALSE(joined);
+  CHECK(joined.error().message.contains("install a newer version"));
+}
+
+}  // namespace coterie::deletion_support_test
