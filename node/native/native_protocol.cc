@@ -1,5 +1,6 @@
 #include "node/native/native_protocol.h"
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "base/limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
+#include "node/control/deletion_support.h"
 #include "ring/bucket_kinds.h"
 #include "ring/epoch_codec.h"
 
@@ -33,9 +35,11 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
 /// Returns the epoch without a resize and without deleted buckets. Clients need neither, and older
 /// clients cannot read them. As in every change, the old owners take requests until it finishes.
 std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epoch) {
-  if (!epoch->is_resizing() && epoch->contents().highest_deleted_bucket == BucketId{}) return epoch;
+  if (!epoch->is_resizing() && !needs_deletion_support(epoch->contents())) return epoch;
   EpochContents contents = epoch->contents();
   contents.highest_deleted_bucket = {};
+  contents.next_revision_base = 0;
+  for (Bucket& bucket : contents.buckets) bucket.revision_base = 0;
   contents.changes.clear();
   contents.stages.assign(contents.partitions, Stage::stable);
   auto plain = Epoch::make(std::move(contents));
@@ -52,6 +56,12 @@ Bytes encode_eventual(const Epoch& epoch) {
   const auto eventual = Epoch::make(std::move(contents));
   check(eventual.has_value(), "an epoch with fewer buckets is valid");
   return encode_epoch(*eventual);
+}
+
+Bytes without_staging_buckets(BytesView encoded) {
+  EpochContents contents = decode_epoch(encoded)->contents();
+  std::erase_if(contents.buckets, std::mem_fn(&Bucket::is_staging));
+  return encode_epoch(*Epoch::make(std::move(contents)));
 }
 
 }  // namespace
@@ -115,6 +125,13 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
   const auto& epoch = *view_->epoch;
   wire::RingReply reply{.number = epoch.number(), .self = parts_.self};
   if (request.have != epoch.number()) reply.epoch = epoch_for(connection);
+  // Older clients would refuse the name of a staging bucket.
+  Bytes for_older_client;
+  const auto* client = parts_.connections.find(connection);
+  if (!reply.epoch.empty() && std::ranges::any_of(epoch.buckets(), &Bucket::is_staging) &&
+      (client == nullptr || (client->features & wire::bucket_deletion_feature) == 0)) {
+    reply.epoch = for_older_client = without_staging_buckets(reply.epoch);
+  }
   std::vector<std::string> texts;
   // The reply points into these texts, so the vector must never reallocate.
   texts.reserve(2 * view_->peers.size());
