@@ -7,6 +7,8 @@ namespace coterie::limits {
 
 // The most bytes that the other side of a TLS session may send before its first data.
 inline constexpr std::size_t tls_handshake_bytes = 64U << 10;
+// A TLS session fails if it receives bytes while more than this of its output has not been taken.
+inline constexpr std::size_t tls_unread_bytes = 64U << 10;
 // The most intermediate authorities between a certificate and a trusted authority.
 inline constexpr int tls_chain_depth = 4;
 // A TLS 1.3 session changes its key after it has sent this many bytes. AES-GCM is safe only for a

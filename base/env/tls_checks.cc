@@ -93,7 +93,7 @@ std::string take_session_error() {
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
       return "the two sides have no version of TLS in common; see tls.oldest_version";
     case SSL_R_WRONG_VERSION_NUMBER:
-      return "the other side does not use TLS";
+      return "the other side answers without TLS; it has no certificate, or too many connections";
     default:
       return words;
   }

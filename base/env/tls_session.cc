@@ -121,6 +121,8 @@ void TlsSession::shake_hands() {
 }
 
 std::size_t TlsSession::decrypt(BytesView received, std::span<char> plain) {
+  // OpenSSL answers some messages by itself, such as a request to renegotiate.
+  if (output_.size() > limits::tls_unread_bytes) fail_with("the other side does not read");
   if (has_input_ended_) return 0;
   input_ = kept_input_.empty() ? received : BytesView(kept_input_.append(received));
   wants_input_ = false;

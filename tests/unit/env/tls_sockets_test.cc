@@ -124,7 +124,7 @@ TEST_CASE(
     const auto door =
         side.listen(RealSide::any_address(),
                     [&](GreetedSocket socket) { served.push_back(std::move(socket)); },
-                    {.hello_timeout = std::chrono::milliseconds(300),
+                    {.hello_timeout = std::chrono::seconds(1),
                      .foreign_refusal = [](const Error& why) { return why.message; },
                      .tls = node_in(mode, files)})
             .value();

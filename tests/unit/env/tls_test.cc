@@ -147,6 +147,16 @@ TEST_CASE("TLS: a handshake may not go on without end") {
   check_words(server->failure(), "too many bytes");
 }
 
+TEST_CASE("TLS: output that nobody takes does not pile up") {
+  TlsFiles files;
+  const auto node = loaded(files.issue("one"));
+  const Meeting met(*node, *node);
+  met.server->encrypt(Bytes(limits::tls_unread_bytes, 'x'));
+  met.client->encrypt("more");
+  CHECK(met.server->decrypt(met.client->take_output()).empty());
+  check_words(met.server->failure(), "does not read");
+}
+
 TEST_CASE("TLS: a session goes on under a new key after much data") {
   TlsFiles files;
   const auto node = loaded(files.issue("one"));
