@@ -48,6 +48,7 @@ install_data('../README.md', '../CONTRIBUTING.md', '../LICENSE', install_dir: do
 install_data('../client/example.cc', install_dir: documents / 'client')
 install_data('../base/wire/messages.fbs', install_dir: documents / 'base/wire')
 install_subdir('../docs', install_dir: documents, exclude_directories: ['man'])
+install_subdir('../configs/three-machines', install_dir: documents / 'configs')
 install_data('../configs/one.toml', '../configs/two.toml', '../configs/three.toml',
   '../configs/four.toml',
   install_dir: documents / 'configs')

@@ -13,6 +13,18 @@ test('process install', find_program('/usr/bin/python3', 'python3'),
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_tool, cluster_admin, coterie_bench, libcoterie],
   suite: 'process', timeout: 300)
+# Programs with sanitizers are never packed.
+if get_option('b_sanitize') == 'none'
+  test('process packages', find_program('/usr/bin/python3', 'python3'),
+    args: ['-B', meson.current_source_dir() / 'packages_test.py'],
+    env: {'COTERIE_BUILD': meson.project_build_root()},
+    depends: [coterie_node, coterie_tool, cluster_admin, coterie_bench, libcoterie],
+    suite: 'process', timeout: 400)
+endif
+test('process local', find_program('/usr/bin/python3', 'python3'),
+  args: ['-B', meson.current_source_dir() / 'local_test.py'],
+  env: {'COTERIE_BUILD': meson.project_build_root()},
+  depends: [coterie_node, coterie_tool, cluster_admin], suite: 'process', timeout: 300)
 test('process sdk', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'sdk_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root(), 'COTERIE_CXX': ' '.join(cpp.cmd_array())},
