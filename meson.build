@@ -98,7 +98,7 @@ subdir('bench')
 
 # The programs lie in the build directory itself, where people look for them.
 version_args = ['-DCOTERIE_VERSION="' + meson.project_version() + '"']
-coterie_node = executable('coterie-node', 'node/main.cc', cpp_args: version_args,
+coterie_node = executable('coterie-node', 'node/main.cc', node_accounts, cpp_args: version_args,
   implicit_include_directories: false, override_options: unhurried,
   dependencies: [node, admin, redis, cli11, jemalloc], install: true)
 coterie_tool = executable('coterie', 'client/tool/main.cc',

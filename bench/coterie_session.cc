@@ -4,6 +4,7 @@
 
 #include "base/env/system.h"
 #include "base/env/uv_transport.h"
+#include "client/log_in.h"
 
 namespace coterie::bench {
 namespace {
@@ -22,7 +23,9 @@ class CoterieSession final : public Session {
         // for retries.
         core_({.clock = loop.clock(), .timers = loop.timers()}, target.client, target.seeds,
               Random(random_bits())),
-        transport_(loop, core_, {.tls = target.tls}) {
+        log_ins_(target.client.account, loop.timers(), core_),
+        transport_(loop, log_ins_, {.tls = target.tls}) {
+    log_ins_.attach(transport_);
     core_.attach(transport_);
   }
   ~CoterieSession() override { core_.close(); }
@@ -107,6 +110,7 @@ class CoterieSession final : public Session {
   bool is_adding_;
   bool is_linearizable_ = false;
   client::ClientCore core_;
+  client::LogIns log_ins_;
   UvTransport transport_;
 };
 

@@ -6,12 +6,14 @@
 #include <thread>
 #include <utility>
 
+#include "base/account_limits.h"
 #include "base/env/system.h"
 #include "base/env/uv_loop.h"
 #include "base/env/uv_transport.h"
 #include "base/limits.h"
 #include "client/client_tls.h"
 #include "client/core.h"
+#include "client/log_in.h"
 #include "client/many_calls.h"
 
 namespace coterie::client {
@@ -52,6 +54,10 @@ Result<void> validate(const Options& options) {
         "wrong times in the options: all must be above zero, the deadline at most a minute, "
         "and retry.backoff_least at most retry.backoff_most");
   }
+  const auto& [user, password] = options.account;
+  if (user.size() > limits::user_name_bytes || password.size() > limits::password_bytes) {
+    return fail(ErrorCode::invalid_argument, "the user's name or the password is too long");
+  }
   const bool has_good_counts = options.in_flight > 0 && retry.attempts > 0 &&
                                retry.budget_ratio >= 0 && retry.budget_burst >= 0;
   if (!has_good_counts) {
@@ -67,7 +73,9 @@ class Client::Impl {
   Impl(const Options& options, std::vector<Address> seeds, std::shared_ptr<Tls> tls)
       : core_({.clock = loop_.clock(), .timers = loop_.timers()}, options, std::move(seeds),
               Random(random_bits())),
-        transport_(std::in_place, loop_, core_, UvTransport::Options{.tls = std::move(tls)}) {
+        log_ins_(options.account, loop_.timers(), core_),
+        transport_(std::in_place, loop_, log_ins_, UvTransport::Options{.tls = std::move(tls)}) {
+    log_ins_.attach(*transport_);
     core_.attach(*transport_);
     if (options.background_thread) thread_ = std::thread([this] { loop_.run(); });
   }
@@ -82,6 +90,7 @@ class Client::Impl {
       drain();
     }
     core_.close();
+    log_ins_.stop();
     transport_.reset();
   }
 
@@ -165,6 +174,7 @@ class Client::Impl {
 
   UvLoop loop_;
   ClientCore core_;
+  LogIns log_ins_;
   std::optional<UvTransport> transport_;
   bool is_turning_ = false;
   bool is_stopped_ = false;  // true if the background thread has ended, while core_ is still open

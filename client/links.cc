@@ -234,7 +234,9 @@ void Links::on_closed(ConnectionId connection, const Error& why) {
     ++env_.counters.dials_failed;
   }
   ++link.losses;
-  const bool was_reached = link.was_open || why.code == ErrorCode::refused;
+  const bool was_reached = link.was_open || why.code == ErrorCode::refused ||
+                           why.code == ErrorCode::unauthenticated ||
+                           why.code == ErrorCode::overloaded;
   lose(link, was_reached ? why : unreached(link, why.message),
        dial_backoff.pause(link.losses, random_));
 }

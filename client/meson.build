@@ -1,7 +1,7 @@
 client_lib = static_library('coterie_client',
   'client.cc', 'core.cc', 'core_tries.cc', 'election.cc', 'exchange.cc', 'links.cc', 'lock.cc',
   'lock_rules.cc', 'options.cc', 'results.cc',
-  'retry_rules.cc', 'ring.cc', 'ring_source.cc', 'standing.cc', 'window.cc', 'client_tls.cc',
+  'retry_rules.cc', 'ring.cc', 'ring_source.cc', 'standing.cc', 'window.cc', 'log_in.cc', 'client_tls.cc',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [base, wire, env, ring, threads])
 client = declare_dependency(link_with: client_lib, include_directories: root,

@@ -55,6 +55,7 @@ void RingSource::refresh() {
 /// nodes.
 void RingSource::begin_round() {
   failures_.clear();
+  denial_.reset();
   untried_.clear();
   const auto add = [this](std::vector<Address> group) {
     for (std::size_t i = group.size(); i > 1; --i) std::swap(group[i - 1], group[random_.below(i)]);
@@ -121,7 +122,7 @@ bool RingSource::on_frame(ConnectionId connection, const wire::FrameHeader& head
     take(body);
   } else if (header.kind == wire::Kind::error) {
     const auto error = wire::decode<wire::ErrorReply>(body);
-    try_next(error ? std::string(error->message) : error.error().message);
+    error ? try_next(std::string(error->message), error->code) : try_next(error.error().message);
   } else {
     ++env_.counters.replies_malformed;
     try_next("it sent an answer that is not a ring");
@@ -168,12 +169,13 @@ bool RingSource::on_closed(ConnectionId connection, const Error& why) {
   is_leaving_ = false;
   // If no request was waiting for an answer, there is nothing to do. The next refresh opens a new
   // connection.
-  if (state_ != State::resting) try_next(why.message);
+  if (state_ != State::resting) try_next(why.message, why.code);
   return true;
 }
 
-void RingSource::try_next(const std::string& why) {
+void RingSource::try_next(const std::string& why, ErrorCode code) {
   failures_.push_back(address_->text() + ": " + why);
+  if (code == ErrorCode::unauthenticated) denial_ = {.code = code, .message = failures_.back()};
   hang_up();
   dial_next();
 }
@@ -182,6 +184,7 @@ void RingSource::end_round() {
   state_ = State::resting;
   ++rounds_failed_;
   arm(round_backoff.pause(rounds_failed_, random_), &RingSource::on_rested);
+  if (denial_) return events_.on_unreachable(Error(*denial_));
   std::string all;
   for (const auto& failure : failures_) all += (all.empty() ? "" : "; ") + failure;
   events_.on_unreachable({.code = ErrorCode::unavailable,

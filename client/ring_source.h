@@ -59,7 +59,7 @@ class RingSource {
   void dial_next();
   void ask();
   void take(BytesView body);
-  void try_next(const std::string& why);
+  void try_next(const std::string& why, ErrorCode code = ErrorCode::unavailable);
   void end_round();
   void arm(Duration after, void (RingSource::*call)());
   void on_silence();
@@ -85,6 +85,7 @@ class RingSource {
   std::vector<Address> untried_;
   std::optional<Address> address_;
   std::vector<std::string> failures_;  // why each address tried so far did not work
+  std::optional<Error> denial_;        // set if a node in this search has refused the log-in
   std::uint32_t rounds_failed_ = 0;
 };
 

@@ -10,6 +10,7 @@
 
 #include "base/env/descriptors.h"
 #include "base/env/system.h"
+#include "node/accounts/node_accounts.h"
 #include "node/admin/admin.h"
 #include "node/admin/changes_admin.h"
 #include "node/config.h"
@@ -63,17 +64,24 @@ int run_node(Config config, const std::string& config_path, const coterie::Begin
   report_bus_errors();
   coterie::raise_descriptor_limit();
   const coterie::SystemClock clock;
-  coterie::Signals signals(clock, **log, [&log = **log] {
+  coterie::accounts::NodeAccounts users(config, clock, **log);
+  coterie::accounts::Audit& audit = users.accounts().audit();
+  coterie::Signals signals(clock, **log, [&log = **log, &audit] {
     if (auto opened = log.reopen(); !opened) log.error("node", opened.error().message);
+    if (auto opened = audit.open(); !opened) log.error("audit", opened.error().message);
   });
   coterie::Ports ports;
-  if (config.redis.listen) ports.push_back(coterie::redis::make_port(config));
+  if (config.redis.listen) ports.push_back(coterie::redis::make_port(config, users.accounts()));
   auto node = coterie::Node::open(std::move(config), std::move(ports), **log, anew);
   if (!node) {
     (*log)->error("node", node.error().message);
     return 1;
   }
-  auto admin = coterie::admin::Admin::open(**node);
+  if (auto opened = users.open(**node); !opened) {
+    (*log)->error("accounts", opened.error().message);
+    return 1;
+  }
+  auto admin = coterie::admin::Admin::open(**node, users);
   if (!admin) {
     (*log)->error("admin", admin.error().message);
     return 1;
@@ -83,8 +91,14 @@ int run_node(Config config, const std::string& config_path, const coterie::Begin
         coterie::admin::warn_of_stop(node, log);
         node.stop();
       },
-      [&node = **node] { (void)node.read_files_again(); });
+      [&node = **node, &audit] {
+        const auto done = node.read_files_again();
+        audit.record(
+            {.event = "reload", .result = std::string(done ? "ok" : name(done.error().code))});
+      });
+  users.start();
   const auto outcome = (*node)->run();
+  users.stop();
   signals.end_service();
   if (outcome) return 0;
   return outcome.error().code == coterie::ErrorCode::refused ? exit_restored : 1;

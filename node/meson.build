@@ -72,5 +72,6 @@ node_lib = static_library('coterie_node',
                  spdlog, threads])
 node = declare_dependency(link_with: node_lib, include_directories: root,
   dependencies: [base, wire, env, ring, gossip, storage, coordinator, replica, transfer])
+subdir('accounts')
 subdir('admin')
 subdir('redis')

@@ -12,8 +12,9 @@ namespace {
 /// The files of a node, in the order in which they are deleted. The identity comes first: if
 /// a crash interrupts the deletion, the remaining files do not look like the data of a node. The
 /// note that the directory is an old copy comes last, so that this fact is not forgotten too early.
-constexpr std::string_view node_files[] = {"identity", "birth",  "cluster", "epochs",     "marks",
-                                           "recovery", "staged", "vote",    restored_path};
+constexpr std::string_view node_files[] = {"identity", "accounts",   "birth",    "cluster",
+                                           "epochs",   "marks",      "recovery", "staged",
+                                           "vote",     restored_path};
 /// A node that has never belonged to a cluster may have these files, too. They contain no data.
 constexpr std::string_view of_strangers[] = {"birth", "cluster", "identity", "recovery"};
 

@@ -23,7 +23,7 @@ unit_main = declare_dependency(
 subdir('sim/env')
 
 foreach room : ['base', 'wire', 'env', 'ring', 'gossip', 'storage', 'coordinator', 'registers', 'replica',
-                'transfer', 'node', 'client', 'admin', 'redis', 'bench', 'backup']
+                'transfer', 'node', 'client', 'admin', 'redis', 'accounts', 'bench', 'backup']
   subdir('unit' / room)
 endforeach
 subdir('sim')

@@ -10,6 +10,9 @@ CLI::Option& ruled(CLI::Option& option, const OptionRule& rule) {
   if (rule.is_required) option.required();
   if (!rule.choices.empty()) option.check(CLI::IsMember(rule.choices));
   if (!rule.value_if_missing.empty()) option.expected(0, 1)->default_str(rule.value_if_missing);
+  if (!rule.may_be_empty) {
+    option.check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; });
+  }
   return option;
 }
 

@@ -24,6 +24,7 @@ struct OptionRule {
   std::vector<std::string> choices{};  ///< the allowed values, or empty if any text is allowed
   /// If this is not empty, the user may type the option without a value. It then has this value.
   std::string value_if_missing{};
+  bool may_be_empty = true;
 };
 
 /// Declares the options and arguments of one command. Names of options begin with a dash. The

@@ -42,6 +42,8 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command resume_command();
 // Defined in drain_command.cc:
 [[nodiscard]] Command drain_command();
+// Defined in user_command.cc:
+[[nodiscard]] Command user_command();
 // Defined in bucket_command.cc:
 [[nodiscard]] Command bucket_command();
 // Defined in certificates_command.cc:

@@ -26,7 +26,7 @@ std::vector<Command> all_commands() {
           clear_command(),         abort_command(),         pause_command(),     resume_command(),
           drain_command(),         bucket_command(),        backup_command(),    restore_command(),
           verify_backup_command(), force_lineage_command(), transfers_command(), config_command(),
-          certificates_command(),  keys_command(),          local_command()};
+          certificates_command(),  keys_command(),          user_command(),      local_command()};
 }
 
 constexpr const char* exit_codes =

@@ -10,6 +10,7 @@ admin_tool_lib = static_library('coterie_admin_tool',
   'doctor/bundle.cc', 'doctor/commands.cc', 'doctor/examination.cc', 'doctor/load_rules.cc',
   'doctor/report.cc', 'doctor/rules.cc',
   'backup_command.cc', 'backup_parts.cc', 'restore_command.cc', 'verify_backup_command.cc',
+  'user_command.cc', 'user_views.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: unhurried,
   dependencies: [backup, base, client, cli11, command_line, nlohmann_json, httplib, libcrypto, threads, tomlplusplus])

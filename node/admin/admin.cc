@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "node/admin/access.h"
 #include "node/admin/activity_admin.h"
 #include "node/admin/routes.h"
 
@@ -20,11 +21,13 @@ std::string machine_name() {
 
 }  // namespace
 
-Result<std::unique_ptr<Admin>> Admin::open(Node& node) {
+Result<std::unique_ptr<Admin>> Admin::open(Node& node, accounts::NodeAccounts& users) {
   std::unique_ptr<Admin> admin(new Admin(node));
   node.report_activity_with(activity_report);
-  auto door = HttpDoor::open(node.config().doors.admin, routes(admin->asker_.source()),
-                             host_rules(node.config(), machine_name()), node.tls());
+  auto door = HttpDoor::open(
+      node.config().doors.admin,
+      guarded(routes(admin->asker_.source()), users.accounts(), users.local_password()),
+      host_rules(node.config(), machine_name()), node.tls());
   if (!door) return std::unexpected(door.error());
   admin->door_ = *std::move(door);
   return admin;

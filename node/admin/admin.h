@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "node/accounts/node_accounts.h"
 #include "node/admin/asker.h"
 #include "node/admin/http_door.h"
 
@@ -12,7 +13,8 @@ namespace coterie::admin {
 class Admin {
  public:
   /// Opens the door. Returns `io` if it cannot listen on doors.admin. The message says what to do.
-  [[nodiscard]] static Result<std::unique_ptr<Admin>> open(Node& node);
+  [[nodiscard]] static Result<std::unique_ptr<Admin>> open(Node& node,
+                                                           accounts::NodeAccounts& users);
 
  private:
   explicit Admin(Node& node) : asker_(node) {}

@@ -361,6 +361,7 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
   out["members"] = std::move(members);
   Json buckets = Json::array();
   for (const auto& bucket : epoch.buckets()) {
+    if (bucket.is_system()) continue;
     Json settings = {{"id", bucket.id.value}};
     for (const auto& setting : bucket_settings()) {
       settings[std::string(setting.key)] = value_of(setting.show(bucket));
@@ -419,6 +420,7 @@ std::string config_document(const Config& config) {
   out["settings"] = std::move(settings);
   Json buckets = Json::array();
   for (const auto& bucket : config.buckets) {
+    if (bucket.is_system()) continue;
     Json entry = Json::object();
     for (const auto& setting : bucket_settings()) {
       entry[std::string(setting.key)] = value_of(setting.show(bucket));

@@ -223,9 +223,11 @@ Result<Question> read_question(const HttpRequest& request, const Epoch& epoch) {
   const auto asked = request.parameters.find("bucket");
   const std::string bucket = asked == request.parameters.end() ? "default" : asked->second;
   out.bucket = epoch.bucket(bucket);
-  if (out.bucket == nullptr) {
+  if (out.bucket == nullptr || out.bucket->is_system()) {
     std::string names;
-    for (const auto& known : epoch.buckets()) names += (names.empty() ? "" : ", ") + known.name;
+    for (const auto& known : epoch.buckets()) {
+      if (!known.is_system()) names += (names.empty() ? "" : ", ") + known.name;
+    }
     return fail(ErrorCode::unknown_bucket,
                 "there is no bucket \"" + bucket + "\"; the buckets are: " + names);
   }
@@ -237,6 +239,10 @@ Result<Question> read_question(const HttpRequest& request, const Epoch& epoch) {
   out.sort_key = *std::move(sort_key);
   if (out.partition_key.empty()) {
     return fail(ErrorCode::invalid_argument, "name a key with ?key=TEXT or ?key_base64=BYTES");
+  }
+  if (!request.may_read(bucket, out.partition_key)) {
+    return fail(ErrorCode::forbidden,
+                "the user " + request.user + " lacks the role read for this key");
   }
   // The key's place on the ring can be computed only if the key is not too long.
   if (out.partition_key.size() + out.sort_key.size() > limits::key_bytes) {

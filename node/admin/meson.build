@@ -11,8 +11,9 @@ admin_lib = static_library('coterie_admin',
   'activity_admin.cc', 'activity_metrics.cc',
   'tls_facts.cc',
   'console.cc',
+  'access.cc', 'user_orders.cc', 'users_admin.cc',
   link_with: console_lib,
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
-  dependencies: [node, nlohmann_json, httplib, fmt, threads])
+  dependencies: [node, accounts, nlohmann_json, httplib, fmt, threads])
 admin = declare_dependency(link_with: admin_lib, include_directories: root,
-  dependencies: [node, httplib])
+  dependencies: [node, accounts, httplib])

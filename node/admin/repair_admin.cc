@@ -52,12 +52,14 @@ void add(std::optional<RepairCommand>& all, const RepairCommand& of_shard) {
   all->keys.insert(all->keys.end(), of_shard.keys.begin(), of_shard.keys.end());
 }
 
-Json key_of(const transfer::DifferingKey& key, const Epoch* epoch) {
+Json key_of(const transfer::DifferingKey& key, const Epoch* epoch, const MayRead& may_read) {
   Json out = {{"partition", key.partition.value}, {"other", to_hex(key.other)}};
   const auto parts = decode_key(key.key);
   if (!parts) return out;
   const auto* bucket = epoch == nullptr ? nullptr : epoch->bucket(parts->bucket);
   out["bucket"] = bucket == nullptr ? Json() : Json(bucket->name);
+  if (!may_read || !may_read(bucket == nullptr ? "" : bucket->name, parts->partition_key))
+    return out;
   out["key"] = std::string(parts->partition_key);
   out["key_base64"] = to_base64(parts->partition_key);
   out["sort_key"] = std::string(parts->sort_key);
@@ -65,9 +67,9 @@ Json key_of(const transfer::DifferingKey& key, const Epoch* epoch) {
   return out;
 }
 
-Json command_of(const RepairCommand& command, const Epoch* epoch) {
+Json command_of(const RepairCommand& command, const Epoch* epoch, const MayRead& may_read) {
   Json keys = Json::array();
-  for (const auto& key : command.keys) keys.push_back(key_of(key, epoch));
+  for (const auto& key : command.keys) keys.push_back(key_of(key, epoch, may_read));
   return {{"action", command.action == RepairAction::verify ? "verify" : "repair"},
           {"began_ms", wall_of(command.began)},
           {"ended_ms", wall_of(command.ended)},
@@ -162,7 +164,7 @@ AntiEntropyStatus anti_entropy_of(const std::vector<ShardStatus>& shards) {
   return out;
 }
 
-std::string repair_document(const NodeStatus& status, WallTime now) {
+std::string repair_document(const NodeStatus& status, WallTime now, const MayRead& may_read) {
   const auto repair = anti_entropy_of(status.shards);
   const Epoch* epoch = status.view == nullptr ? nullptr : status.view->epoch.get();
   Json out = {{"format", 1}, {"node", to_hex(status.node)}, {"name", short_name(status.node)}};
@@ -175,7 +177,7 @@ std::string repair_document(const NodeStatus& status, WallTime now) {
                       {"partitions", repair.running->partitions},
                       {"partitions_done", repair.running->partitions_done}};
   }
-  out["command"] = repair.command ? command_of(*repair.command, epoch) : Json();
+  out["command"] = repair.command ? command_of(*repair.command, epoch, may_read) : Json();
   std::optional<WallTime> oldest;
   for (const auto& [partition, through] : repair.verified) {
     oldest = oldest ? std::min(*oldest, through) : through;

@@ -16,7 +16,9 @@ namespace coterie::admin {
 [[nodiscard]] transfer::AntiEntropyStatus anti_entropy_of(const std::vector<ShardStatus>& shards);
 
 /// Returns the answer to a GET. `now` is this node's wall clock.
-[[nodiscard]] std::string repair_document(const NodeStatus& status, WallTime now);
+/// Without `may_read`, the document names no keys.
+[[nodiscard]] std::string repair_document(const NodeStatus& status, WallTime now,
+                                          const MayRead& may_read = {});
 
 /// Answers a POST. `status.view` must not be null. The "action" in the JSON body is one of:
 /// - "verify": compares this node's copies with those of the other owners and changes nothing. It

@@ -34,6 +34,10 @@ int status_for(ErrorCode code) {
     case ErrorCode::invalid_argument:
     case ErrorCode::too_large:
       return 400;
+    case ErrorCode::unauthenticated:
+      return 401;
+    case ErrorCode::forbidden:
+      return 403;
     case ErrorCode::not_found:
     case ErrorCode::unknown_bucket:
       return 404;
@@ -45,10 +49,6 @@ int status_for(ErrorCode code) {
     default:
       return 500;
   }
-}
-
-HttpAnswer refusal(const Error& error) {
-  return {.status = status_for(error.code), .body = error_document(error)};
 }
 
 Error forming(const NodeStatus& status) {
@@ -116,15 +116,6 @@ HttpAnswer ring(const NodeStatus& status, const HttpRequest& request, const Sour
   return {.body = ring_document(status, PartitionId{number})};
 }
 
-/// Returns an error if the body of a POST is not declared as JSON. This protects operators: a
-/// browser does not let a page of another site send JSON to this node without asking the node
-/// first.
-std::optional<Error> bad_post(const HttpRequest& request) {
-  if (request.content_type.starts_with("application/json")) return std::nullopt;
-  return Error{.code = ErrorCode::invalid_argument,
-               .message = "the body of a POST should be JSON, with Content-Type: application/json"};
-}
-
 HttpAnswer config(const NodeStatus& status, const HttpRequest&, const Source&) {
   if (status.view == nullptr) return {.body = config_document(status.config)};
   return {.body = config_document(with_cluster(status.config, *status.view->epoch))};
@@ -168,8 +159,8 @@ HttpAnswer order_handoff(const NodeStatus&, const HttpRequest& request, const So
   return answer_of(act_on_handoff(request, source));
 }
 
-HttpAnswer repair(const NodeStatus& status, const HttpRequest&, const Source&) {
-  return {.body = repair_document(status, wall_now())};
+HttpAnswer repair(const NodeStatus& status, const HttpRequest& request, const Source&) {
+  return {.body = repair_document(status, wall_now(), request.may_read)};
 }
 
 HttpAnswer order_repair(const NodeStatus& status, const HttpRequest& request,
@@ -294,6 +285,16 @@ HttpAnswer respond(const Source& source, const HttpRequest& request) {
 }
 
 }  // namespace
+
+HttpAnswer refusal(const Error& error) {
+  return {.status = status_for(error.code), .body = error_document(error)};
+}
+
+std::optional<Error> bad_post(const HttpRequest& request) {
+  if (request.content_type.starts_with("application/json")) return std::nullopt;
+  return Error{.code = ErrorCode::invalid_argument,
+               .message = "the body of a POST should be JSON, with Content-Type: application/json"};
+}
 
 HttpDoor::Handler routes(Source source) {
   return [source = std::move(source)](const HttpRequest& request) -> HttpAnswer {

@@ -16,6 +16,12 @@ Result<void> check_newcomer_knows(const NodeFacts& facts, const Epoch& epoch) {
                 "this cluster has deleted or restored buckets, which the node at " +
                     facts.gossip_address + " does not understand; install a newer version there");
   }
+  if (epoch.bucket(system_bucket_name) != nullptr &&
+      (facts.features & wire::accounts_feature) == 0) {
+    return fail(ErrorCode::refused, "this cluster has accounts, but the node at " +
+                                        facts.gossip_address +
+                                        " does not know them; install a newer version there first");
+  }
   if (!has_linearizable(epoch.buckets()) || wire::knows_linearizable_buckets(facts.features)) {
     return {};
   }

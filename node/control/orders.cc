@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/limits.h"
+#include "base/wire/feature_bits.h"
 #include "node/control/deletion_support.h"
 #include "node/control/known_kinds.h"
 #include "ring/bucket_entries.h"
@@ -147,6 +148,11 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
     const auto create = [this, order, facts](EpochContents& next) -> Result<void> {
       if (order.bucket.is_staging()) {
         if (auto fine = check_deletion_support(next, members_); !fine) return fine;
+      } else if (order.bucket.is_system()) {
+        auto fine =
+            check_members_know(next.members, facts, wire::accounts_feature,
+                               "the first user can be created only when all members know accounts");
+        if (!fine) return fine;
       } else if (order.bucket.is_linearizable()) {
         if (auto fine = check_members_know(next.members, facts); !fine) return fine;
       }

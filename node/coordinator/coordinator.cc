@@ -44,7 +44,8 @@ void Coordinator::scan(const Request& request, const KeyRange& range, const wire
                 .bucket = request.bucket,
                 .placement = request.placement,
                 .range = range,
-                .scan = scan},
+                .scan = scan,
+                .hides_other_buckets = request.hides_other_buckets},
                now);
 }
 

@@ -44,6 +44,7 @@ class Coordinator {
     Instant deadline;
     const Bucket& bucket;
     const Placement& placement;
+    bool hides_other_buckets = false;  ///< for a scan: its cursor may not name their keys
   };
 
   /// These functions serve a put, a get and a scan. Each call leads to exactly one reply() or

@@ -109,6 +109,7 @@ void Scans::start(const Start& start, const Now& now) {
       start.scan.limit_records == 0 ? most : std::min(start.scan.limit_records, most);
   operation.is_sloppy = start.placement.is_sloppy;
   operation.resolver = start.bucket.resolver;
+  operation.hides_other_buckets = start.hides_other_buckets;
   operation.is_linearizable = start.bucket.is_linearizable();
   if (operation.is_weak) ++parts_.counters.weak;
   advance(*id, operation, now);

@@ -32,6 +32,7 @@ class Scans {
     const Placement& placement;
     const KeyRange& range;
     const wire::Scan& scan;
+    bool hides_other_buckets = false;
   };
   void start(const Start& start, const Now& now);
 
@@ -70,6 +71,7 @@ class Scans {
     Bytes from;
     std::uint32_t limit_records = 0;
     bool is_linearizable = false;
+    bool hides_other_buckets = false;
     Bytes backup;  // see wire::Scan::backup
   };
 

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
+#include "base/wire/messages_accounts.h"
 #include "node/control/deletion_support.h"
 #include "ring/bucket_kinds.h"
 #include "ring/epoch_codec.h"
@@ -47,6 +48,22 @@ std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epo
   return std::make_shared<const Epoch>(*std::move(plain));
 }
 
+std::shared_ptr<const Epoch> without_system_bucket(const std::shared_ptr<const Epoch>& epoch) {
+  if (epoch->bucket(system_bucket_name) == nullptr) return epoch;
+  EpochContents contents = epoch->contents();
+  std::erase_if(contents.buckets, std::mem_fn(&Bucket::is_system));
+  auto shown = Epoch::make(std::move(contents));
+  check(shown.has_value(), "an epoch with fewer buckets is valid");
+  return std::make_shared<const Epoch>(*std::move(shown));
+}
+
+BucketId bucket_asked(const wire::Scan& scan) {
+  return scan.bucket;
+}
+BucketId bucket_asked(const auto& request) {
+  return request.key.bucket;
+}
+
 /// Encodes the epoch without its linearizable buckets. Returns no bytes if the epoch has no such
 /// buckets.
 Bytes encode_eventual(const Epoch& epoch) {
@@ -71,7 +88,9 @@ NativeProtocol::NativeProtocol(const Parts& parts)
 
 void NativeProtocol::set_view(std::shared_ptr<const RingView> view) {
   if (view_ == nullptr || view_->epoch != view->epoch) {
-    const auto epoch = for_clients(view->epoch);
+    const Bucket* hidden = view->epoch->bucket(system_bucket_name);
+    system_bucket_ = hidden == nullptr ? BucketId{} : hidden->id;
+    const auto epoch = without_system_bucket(for_clients(view->epoch));
     epoch_bytes_ = encode_epoch(*epoch);
     epoch_of_eventual_ = encode_eventual(*epoch);
   }
@@ -80,7 +99,7 @@ void NativeProtocol::set_view(std::shared_ptr<const RingView> view) {
 
 bool NativeProtocol::takes(wire::Kind kind) {
   return kind == wire::Kind::get || kind == wire::Kind::put || kind == wire::Kind::scan ||
-         kind == wire::Kind::apply || kind == wire::Kind::ring;
+         kind == wire::Kind::apply || kind == wire::Kind::ring || kind == wire::Kind::log_in;
 }
 
 void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& header,
@@ -94,6 +113,11 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = parts_.turns.began()}};
   const auto serve = [&](const auto& request) {
     if (!request) return parts_.service.refuse(call, request.error());
+    if (bucket_asked(*request) == system_bucket_ &&
+        parts_.connections.peer(connection) == nullptr) {
+      return parts_.service.refuse(
+          call, {.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"});
+    }
     parts_.service.serve(call, *request);
   };
   switch (header.kind) {
@@ -105,6 +129,9 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
       return serve(wire::decode<wire::Scan>(body));
     case wire::Kind::apply:
       return serve(wire::decode<wire::Apply>(body));
+    case wire::Kind::log_in:
+      // A node with accounts answers this frame in its ClientGuard. Any other accepts all clients.
+      return send(connection, header.request_id, wire::encode(wire::LogInReply{}, {}));
     default: {
       const auto request = wire::decode<wire::RingRequest>(body);
       if (!request) return parts_.service.refuse(call, request.error());

@@ -20,8 +20,6 @@ struct Call {
   Reply reply;
 };
 
-constexpr BytesView wrong_user = "WRONGPASS invalid username-password pair or user is disabled.";
-
 Bytes shown(BytesView word) {
   return Bytes(word.substr(0, 128));
 }
@@ -67,7 +65,7 @@ void select(Call& call) {
   call.reply.ok();
 }
 
-/// Answers like a Redis without passwords.
+/// Answers like a Redis without passwords. With accounts, Access::log_in() answers instead.
 void auth(Call& call) {
   if (call.words.size() > 3) return call.reply.error(syntax_error);
   if (call.words.size() == 2) {
@@ -140,8 +138,8 @@ void client_info(Call& call) {
                   " age=" + std::to_string(age.count()) + " idle=0 flags=N db=" +
                   std::to_string(caller.database) + " sub=" + std::to_string(caller.subscriptions) +
                   " psub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem=0 "
-                  "cmd=client user=default resp=" +
-                  std::to_string(std::to_underlying(caller.version)) +
+                  "cmd=client user=" +
+                  caller.user + " resp=" + std::to_string(std::to_underlying(caller.version)) +
                   " lib-name=" + caller.library + " lib-ver=" + caller.library_version + "\n");
 }
 

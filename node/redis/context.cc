@@ -26,7 +26,7 @@ Refusable<Database> Context::database(std::size_t number) const {
                            "\" (setting redis.databases), which " + why);
   };
   const Bucket* bucket = view().epoch->bucket(name);
-  if (bucket == nullptr) {
+  if (bucket == nullptr || bucket->is_system()) {
     return refuse("does not exist; create it with: cluster-admin --node " +
                   announced(config).admin.text() + " bucket create " + name +
                   " --kind linearizable");

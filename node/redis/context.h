@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <memory>
 #include <span>
 
 #include "base/address.h"
@@ -15,6 +16,13 @@
 #include "node/redis/requests.h"
 #include "node/registers/redis/command.h"
 #include "node/ring_view.h"
+
+namespace coterie {
+class Mailbox;
+}
+namespace coterie::accounts {
+class Accounts;
+}
 
 namespace coterie::redis {
 
@@ -39,6 +47,8 @@ struct Caller {
   Bytes name = {};
   Bytes library = {};
   Bytes library_version = {};
+  Bytes certificate_user = {};
+  Bytes user = "default";
 };
 
 /// The bucket behind a database number.
@@ -46,6 +56,7 @@ struct Database {
   BucketId bucket;
   bool is_linearizable = true;
   bool is_atomic = false;
+  std::shared_ptr<const Bytes> permits = {};  ///< see Request::permits
 
   /// In an eventual bucket the partition key is the key itself, and the sort key is empty.
   [[nodiscard]] Bytes partition_key(BytesView key) const;
@@ -80,6 +91,8 @@ struct Context {
   std::function<void(ConnectionId, BytesView)> push = {};
   /// Sends the messages in Answer::published.
   std::function<void(BytesView)> publish = [](BytesView) {};
+  accounts::Accounts* accounts = nullptr;  ///< null if accounts are off
+  std::shared_ptr<Mailbox> mailbox = {};   ///< runs tasks of other threads on this shard
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
   /// Returns the database. If its bucket is missing or unsuitable, the error says what to do.
@@ -91,6 +104,8 @@ struct Context {
 [[nodiscard]] Bytes error_reply(const Error& error);
 
 inline constexpr BytesView ok_reply = "+OK\r\n";
+inline constexpr BytesView wrong_user =
+    "WRONGPASS invalid username-password pair or user is disabled.";
 inline constexpr BytesView cross_slot =
     "CROSSSLOT Keys in request don't hash to the same slot. Give the keys one hash tag, as in "
     "{user1}:cart and {user1}:name, or name the bucket in the setting redis.atomic";

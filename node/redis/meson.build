@@ -4,7 +4,8 @@ redis_lib = static_library('coterie_redis',
   'redis_port.cc', 'service_requests.cc',
   'extension.cc', 'broadcasts.cc', 'channels.cc', 'cluster_facts.cc', 'command_facts.cc', 'facts.cc',
   'known_scripts.cc', 'partition_walk.cc', 'subcommands.cc', 'whole_database.cc',
+  'access.cc', 'acl_command.cc', 'acl_rules.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false,
-  dependencies: [node, registers])
+  dependencies: [node, accounts, registers])
 redis = declare_dependency(link_with: redis_lib, include_directories: root,
-  dependencies: [node, registers])
+  dependencies: [node, accounts, registers])

@@ -15,6 +15,7 @@ namespace {
 struct PortState {
   std::array<Counters, limits::shards_most> counters;
   Config config;
+  accounts::Accounts* accounts = nullptr;
   MakeExtensions make_extensions = extensions_of_node();
 };
 
@@ -35,7 +36,9 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
                   .shard = shard.options().shard,
                   .counters = std::span(state.counters).first(shard.options().shards),
                   .random = Random(parts.seed),
-                  .view = [&shard]() -> const RingView& { return shard.view(); }};
+                  .view = [&shard]() -> const RingView& { return shard.view(); },
+                  .accounts = state.accounts,
+                  .mailbox = parts.mailbox};
   return std::make_unique<Server>(
       std::move(context), std::move(requests), parts.streams,
       [&](Context& kept) { return state.make_extensions(kept, shard, parts.mailbox); });
@@ -43,9 +46,10 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
 
 }  // namespace
 
-Port make_port(const Config& config) {
+Port make_port(const Config& config, accounts::Accounts& accounts) {
   const auto state = std::make_shared<PortState>();
   state->config = config;
+  if (accounts.mode() != AccountsMode::off) state->accounts = &accounts;
   return {.setting = "redis.listen",
           .address = *config.redis.listen,
           .refusal = refuse_connection,

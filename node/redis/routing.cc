@@ -19,6 +19,7 @@ Route route_of(const Database& database, const Command& command, Words words) {
 Requests::Call call_for(Context& context, const Database& database, Bytes partition_key,
                         Request request) {
   request.is_whole_database = database.is_atomic;
+  if (database.permits != nullptr) request.permits = *database.permits;
   request.seed = context.random.next();
   return {.bucket = database.bucket,
           .partition_key = std::move(partition_key),

@@ -33,9 +33,11 @@ Server::Server(Context context, std::unique_ptr<Requests> requests, ByteStreams&
                      serve(id);
                    }
                  }),
-      silence_alarm_(context_.clock, context_.timers, [this] { close_silent(); }) {
+      silence_alarm_(context_.clock, context_.timers, [this] { close_silent(); }),
+      review_alarm_(context_.clock, context_.timers, [this] { review_users(); }) {
   context_.push = [this](ConnectionId id, BytesView bytes) { push(id, bytes); };
   extensions_ = make_extensions(context_);
+  if (context_.accounts != nullptr) review_users();
 }
 
 Server::Connection* Server::find(ConnectionId id) {
@@ -52,7 +54,8 @@ void Server::on_open(ConnectionId id, const StreamEnds& ends) {
                              .id = id.value * context_.counters.size() + context_.shard.value,
                              .from = ends.theirs,
                              .to = ends.ours,
-                             .since = context_.clock.now()});
+                             .since = context_.clock.now(),
+                             .certificate_user = ends.certificate_user});
 }
 
 void Server::on_bytes(ConnectionId id, BytesView bytes) {
@@ -131,9 +134,10 @@ void Server::run_session(ConnectionId id, Connection& connection) {
     return streams_.close(id);
   }
   const std::size_t waiting = session.input().waiting_bytes();
+  const std::size_t window =
+      session.must_log_in() ? limits::log_in_bytes : limits::redis_window_bytes;
   // Keep reading from a blocked client, because only a read shows that it has disconnected.
-  streams_.set_reading(id, waiting < limits::redis_window_bytes || step == Step::needs_input ||
-                               step == Step::blocked);
+  streams_.set_reading(id, waiting < window || step == Step::needs_input || step == Step::blocked);
   connection.is_within_command = step == Step::needs_input && waiting > 0;
   if (connection.is_within_command) silence_alarm_.set(context_.clock.now() + silence_look);
 }
@@ -181,6 +185,18 @@ void Server::close_silent() {
         error_reply("ERR Protocol error: the rest of the command did not arrive in time");
     connection.session->stop();
     serve_later(id);
+  }
+}
+
+void Server::review_users() {
+  review_alarm_.set(context_.clock.now() + limits::accounts_look);
+  for (auto& [id, connection] : connections_) {
+    if (connection.session == nullptr || connection.session->may_go_on()) continue;
+    flush(id, *connection.session);
+    connection.is_within_command = false;
+    end_session(connection);
+    streams_.close(id);
+    count_memory(id, connection);
   }
 }
 

@@ -49,6 +49,7 @@ class Server final : public PortServer {
   void count_memory(ConnectionId id, Connection& connection);
   void cut_off(ConnectionId id);
   void close_silent();
+  void review_users();
 
   Context context_;
   std::unique_ptr<Requests> requests_;
@@ -60,6 +61,7 @@ class Server final : public PortServer {
   std::vector<ConnectionId> due_;
   Alarm due_alarm_;
   Alarm silence_alarm_;
+  Alarm review_alarm_;
   std::size_t held_bytes_ = 0;
   bool is_draining_ = false;
 };

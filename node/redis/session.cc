@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "node/redis/acl_command.h"
 #include "node/redis/connection_commands.h"
 
 namespace coterie::redis {
@@ -25,6 +26,10 @@ bool goes_in_batch(const Command& command) {
 }
 
 }  // namespace
+
+Session::Session(const Parts& parts, Caller caller) : parts_(parts), caller_(std::move(caller)) {
+  if (parts.context.accounts != nullptr) access_ = std::make_shared<Access>(parts.context, caller_);
+}
 
 std::size_t Session::held_bytes() const {
   const auto of = [](const auto& part) { return part == nullptr ? 0 : part->held_bytes(); };
@@ -53,10 +58,41 @@ Session::Step Session::begin_next() {
     is_stopping_ = true;
     return Step::ended;
   }
-  if (words->empty()) return has_input_ended_ ? Step::ended : Step::needs_input;
+  if (words->empty()) {
+    if (must_log_in() && input_.waiting_bytes() > limits::log_in_bytes) {
+      answer(error_reply("NOAUTH Authentication required before a command of this size."));
+      return Step::ended;
+    }
+    return has_input_ended_ ? Step::ended : Step::needs_input;
+  }
+  if (access_ != nullptr && !may_take_command()) return Step::ended;
   pop_command();
   dispatch(*words);
   return Step::advanced;
+}
+
+bool Session::may_go_on() {
+  // An administrator who changes their own account gets the answer first.
+  if (is_in_acl_ && caller_.subscriptions == 0) return true;
+  const Access::Loss loss = access_->refresh();
+  const bool is_idle =
+      !is_awaiting_ && batch_ == nullptr && transaction_ == nullptr && caller_.subscriptions == 0;
+  return !access_->visitor().is_overdue() &&
+         (loss == Access::Loss::nothing || (loss == Access::Loss::some_rights && is_idle));
+}
+
+bool Session::may_take_command() {
+  return may_go_on() && (!must_log_in() || access_->visitor().count_early_request());
+}
+
+Refusable<Database> Session::selected_database() {
+  auto database = parts_.context.database(caller_.database);
+  if (database && access_ != nullptr) database->permits = access_->permits();
+  return database;
+}
+
+void Session::refuse(BytesView error) {
+  answer(is_in(Transaction::Phase::queueing) ? transaction_->refuse(error) : error_reply(error));
 }
 
 void Session::pop_command() {
@@ -69,9 +105,7 @@ void Session::dispatch(Words words) {
   if (command == nullptr) {
     // A web page can make a browser send commands in the body of an HTTP request.
     if (is_word(words[0], "post") || is_word(words[0], "host:")) return stop();
-    const Bytes error = *refusal(words);
-    return answer(is_in(Transaction::Phase::queueing) ? transaction_->refuse(error)
-                                                      : error_reply(error));
+    return refuse(*refusal(words));
   }
   const BytesView name = command->name;
   if (name == "reset") return reset();
@@ -85,6 +119,10 @@ void Session::dispatch(Words words) {
                               "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
                               "allowed in this context"));
   }
+  if (access_ != nullptr) {
+    if (const BytesView error = access_->objection(*command, words); !error.empty())
+      return refuse(error);
+  }
   if (run_in_transaction(*command, words)) return;
   if (goes_in_batch(*command)) return begin_batch(*command, words);
   if ((command->flags & blocking) != 0 && takes_keys(*command)) return block(*command, words);
@@ -92,7 +130,7 @@ void Session::dispatch(Words words) {
 }
 
 void Session::begin_batch(const Command& first, Words words) {
-  const auto database = parts_.context.database(caller_.database);
+  const auto database = selected_database();
   if (!database) return answer(error_reply(database.error()));
   batch_ =
       std::make_shared<Batch>(parts_.context, *database, caller_.version,
@@ -102,6 +140,7 @@ void Session::begin_batch(const Command& first, Words words) {
     const Words next = input_.peek().value_or(Words());
     const Command* command = next.empty() ? nullptr : accepted_command(next);
     if (command == nullptr || !goes_in_batch(*command)) return;
+    if (access_ != nullptr && !access_->objection(*command, next).empty()) return;
     pop_command();
     add_to_batch(*command, next);
   }
@@ -132,14 +171,28 @@ Refusable<std::vector<BytesView>> Session::rewritten(Words words) {
 
 void Session::block(const Command& command, Words words) {
   if (has_input_ended_) return stop();
-  const auto database = parts_.context.database(caller_.database);
+  const auto database = selected_database();
   if (!database) return answer(error_reply(database.error()));
   blocked_ = std::make_shared<Blocked>(parts_.context, parts_.waits, *database, caller_.version);
   blocked_->start(command, words, await());
 }
 
+bool Session::run_on_accounts(const Command& command, Words words) {
+  if (command.name == "acl") {
+    is_in_acl_ = true;
+    run_acl(parts_.context, caller_, access_ == nullptr ? nullptr : &access_->visitor(), words,
+            await());
+    return true;
+  }
+  if (access_ == nullptr) return false;
+  Done done = await();
+  is_awaiting_ = access_->log_in(command, words, done);
+  return is_awaiting_;
+}
+
 /// Returns false if neither the connection nor an extension serves the command.
 bool Session::run_without_keys(const Command& command, Words words) {
+  if (run_on_accounts(command, words)) return true;
   if (auto reply = run_on_connection(parts_.context, caller_, command, words)) {
     answer(*std::move(reply));
     return true;
@@ -178,7 +231,7 @@ void Session::extend_transaction(const Command& command, Words words) {
     transaction_->begin();
     return answer(Bytes(ok_reply));
   }
-  const auto database = parts_.context.database(caller_.database);
+  const auto database = selected_database();
   if (!database) {
     answer(name == "watch" ? error_reply(database.error())
                            : transaction_->refuse(database.error()));
@@ -207,6 +260,7 @@ void Session::reset() {
   caller_.version = Version::resp2;
   caller_.database = 0;
   caller_.name.clear();
+  if (access_ != nullptr) access_->log_out();
   answer("+RESET\r\n");
 }
 
@@ -216,6 +270,7 @@ Done Session::await() {
     const auto self = weak.lock();
     if (self == nullptr) return;
     self->is_awaiting_ = false;
+    self->is_in_acl_ = false;
     if (!bytes.empty()) self->answer(std::move(bytes));
     self->parts_.resume_later(self->caller_.connection);
   };

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "node/redis/access.h"
 #include "node/redis/batch.h"
 #include "node/redis/blocked.h"
 #include "node/redis/extension.h"
@@ -27,7 +28,7 @@ class Session : public std::enable_shared_from_this<Session> {
   };
   enum class Step : std::uint8_t { advanced, needs_input, busy, blocked, ended };
 
-  Session(const Parts& parts, Caller caller) : parts_(parts), caller_(std::move(caller)) {}
+  Session(const Parts& parts, Caller caller);
 
   [[nodiscard]] Reader& input() { return input_; }
   /// The bytes to send. They are whole answers, so a published message may be appended at any time.
@@ -44,9 +45,23 @@ class Session : public std::enable_shared_from_this<Session> {
   /// Call this when the connection has ended.
   void close();
 
+  [[nodiscard]] bool must_log_in() const {
+    return access_ != nullptr && access_->visitor().user() == nullptr;
+  }
+  /// Returns false if the connection must end: it has not logged in in time, its log-in is no
+  /// longer valid, or its user has lost a right that work in progress may use. Accounts must be on.
+  [[nodiscard]] bool may_go_on();
+
  private:
   [[nodiscard]] Step begin_next();
   void dispatch(Words words);
+  /// Like may_go_on(), but it also counts a command that comes before the log-in.
+  [[nodiscard]] bool may_take_command();
+  /// Answers with an error, which also spoils a transaction that is being queued.
+  void refuse(BytesView error);
+  /// Returns false unless the command is ACL or a log-in.
+  [[nodiscard]] bool run_on_accounts(const Command& command, Words words);
+  [[nodiscard]] Refusable<Database> selected_database();
   void begin_batch(const Command& first, Words words);
   void add_to_batch(const Command& command, Words words);
   void block(const Command& command, Words words);
@@ -69,12 +84,14 @@ class Session : public std::enable_shared_from_this<Session> {
 
   const Parts& parts_;
   Caller caller_;
+  std::shared_ptr<Access> access_;  // null if accounts are off
   Reader input_;
   Bytes output_;
   std::shared_ptr<Batch> batch_;
   std::shared_ptr<Blocked> blocked_;
   std::shared_ptr<Transaction> transaction_;
   bool is_awaiting_ = false;
+  bool is_in_acl_ = false;  // true while the session awaits the answer to ACL
   bool has_input_ended_ = false;
   bool is_stopping_ = false;
 };

@@ -60,7 +60,8 @@ void Transaction::watch(const Database& database, const Command& command, Words 
 
 Bytes Transaction::queue(const Database& database, const Command& command, Words words) {
   const BytesView name = command.name;
-  if (name == "select" || name == "hello" || name.ends_with("subscribe")) {
+  const bool is_on_accounts = name == "acl" || (name == "auth" && context_.accounts != nullptr);
+  if (is_on_accounts || name == "select" || name == "hello" || name.ends_with("subscribe")) {
     return refuse("ERR Command not allowed inside a transaction");
   }
   if (name == "unwatch") return add({.reply = Bytes(ok_reply)});

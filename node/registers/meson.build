@@ -15,7 +15,7 @@ registers_lib = static_library('coterie_registers',
   'redis/keyspace.cc', 'redis/lists.cc', 'redis/numbers.cc', 'redis/pubsub.cc', 'redis/reply.cc',
   'redis/request.cc', 'redis/run.cc', 'redis/scripts.cc', 'redis/server.cc', 'redis/sets.cc',
   'redis/sorted_sets.cc', 'redis/strings.cc', 'redis/transactions.cc',
-  'redis/partition_key.cc', 'backup.cc',
+  'redis/partition_key.cc', 'backup.cc', 'redis/permits.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, ring, storage])
 registers = declare_dependency(link_with: [registers_lib, lua_lib], include_directories: root,

@@ -174,11 +174,13 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   if (!client) return;
   if (!is_at_hand(in, {})) return park(in, scan, *client, page_wanted(*range, placed));
   ++counters_.scans;
-  parts_.coordinator.scan({.client = *client,
-                           .deadline = deadline_of(in.call),
-                           .bucket = *place->bucket,
-                           .placement = parts_.placements.of(place->asked)},
-                          *range, placed, now());
+  parts_.coordinator.scan(
+      {.client = *client,
+       .deadline = deadline_of(in.call),
+       .bucket = *place->bucket,
+       .placement = parts_.placements.of(place->asked),
+       .hides_other_buckets = view_->epoch->bucket(system_bucket_name) != nullptr},
+      *range, placed, now());
 }
 
 void Service::execute(const Incoming& in, const wire::Apply& apply) {

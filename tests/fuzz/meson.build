@@ -15,6 +15,7 @@ fuzz_targets = [
   ['hint', [transfer]],
   ['key', [storage]],
   ['log_batch', [storage]],
+  ['log_in', [admin, redis]],
   ['record', [storage]],
   ['redis', [redis]],
   ['tls', [tls_files]],

@@ -45,6 +45,7 @@ foreach name, suites : {
     'redis_server': ['process', 'tsan'],
     'activity': ['process'], 'monitoring': ['process'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],
+    'accounts': ['process', 'tsan'],
     'election_faults': ['process'],
     'certificates': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}

@@ -45,8 +45,9 @@ struct Invocation {
   /// Set by a blocking command, such as BLPOP, that finds no data. The command answers as if it had
   /// timed out, and the caller may execute it again.
   bool must_wait = false;
-  bool is_whole_database = false;  ///< see Request::is_whole_database
-  Effects* effects = nullptr;      ///< shared by the commands of a request
+  bool is_whole_database = false;         ///< see Request::is_whole_database
+  Effects* effects = nullptr;             ///< shared by the commands of a request
+  std::optional<BytesView> permits = {};  ///< see Request::permits
   bool has_failed = false;
 
   /// Answers with this error, unless the command has failed before.

@@ -25,7 +25,7 @@ Group connection_commands() {
               .arity = -2,
               .flags = fast | noscript,
               .keys = {},
-              .help = "Answers like a Redis without passwords. There are no accounts."},
+              .help = "Logs in with a password, as the named user or as the user default."},
       Command{.name = "select",
               .arity = 2,
               .flags = fast | noscript,

@@ -10,6 +10,8 @@ namespace coterie::redis {
 namespace {
 
 constexpr std::uint8_t format = 1;
+/// An older node would ignore a new bit, but it refuses this format.
+constexpr std::uint8_t format_with_permits = 2;
 constexpr std::uint8_t transaction_bit = 1;
 constexpr std::uint8_t only_reads_bit = 2;
 constexpr std::uint8_t whole_database_bit = 4;
@@ -22,12 +24,13 @@ constexpr std::uint8_t aborted_bit = 2;
 Bytes encode(const Request& request) {
   Bytes out = spare_buffer();
   ByteWriter writer(out);
-  writer.u8(format);
+  writer.u8(request.permits ? format_with_permits : format);
   writer.u8(std::to_underlying(request.version));
   writer.u8(static_cast<std::uint8_t>((request.is_transaction ? transaction_bit : 0) |
                                       (request.only_reads ? only_reads_bit : 0) |
                                       (request.is_whole_database ? whole_database_bit : 0)));
   writer.u64(request.seed);
+  if (request.permits) writer.sized(*request.permits);
   writer.varint(request.watched.size());
   for (const auto& watched : request.watched) {
     writer.sized(watched.key);
@@ -58,7 +61,8 @@ bool only_reads(BytesView request) {
 Result<Request> decode_request(BytesView bytes) {
   ByteReader reader(bytes);
   Request out;
-  const bool is_known = reader.u8() == format;
+  const std::uint8_t written_as = reader.u8();
+  const bool is_known = written_as == format || written_as == format_with_permits;
   const std::uint8_t version = reader.u8();
   const std::uint8_t bits = reader.u8();
   out.version = static_cast<Version>(version);
@@ -66,6 +70,7 @@ Result<Request> decode_request(BytesView bytes) {
   out.only_reads = (bits & only_reads_bit) != 0;
   out.is_whole_database = (bits & whole_database_bit) != 0;
   out.seed = reader.u64();
+  if (written_as == format_with_permits) out.permits = reader.sized();
   for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
     const BytesView key = reader.sized();
     out.watched.push_back({.key = key, .revision = reader.varint()});

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -34,6 +35,8 @@ struct Request {
   std::uint64_t seed = 0;  ///< for commands that choose at random
   std::vector<Watched> watched;
   std::vector<std::vector<BytesView>> commands;
+  /// Limits what scripts may call (permits.h). Without permits, they may call everything.
+  std::optional<BytesView> permits = {};
 };
 
 [[nodiscard]] Bytes encode(const Request& request);

@@ -51,7 +51,8 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
                     .reply = reply,
                     .random = random,
                     .is_whole_database = request->is_whole_database,
-                    .effects = &effects};
+                    .effects = &effects,
+                    .permits = request->permits};
     execute(*request, call);
     if (!effects.abort_reason.empty()) {
       return fail(ErrorCode::too_large, std::string(effects.abort_reason));

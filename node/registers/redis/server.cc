@@ -155,6 +155,8 @@ Group server_commands() {
       row("info", -1, noscript, "Returns facts about this node."),
       row("config", -2, admin | noscript,
           "GET returns the settings that clients of Redis ask for."),
+      row("acl", -2, admin | noscript,
+          "Manages users: WHOAMI, USERS, LIST, GETUSER, SETUSER, DELUSER."),
       row("command", -1, noscript, "Describes the commands: COUNT, INFO, DOCS, GETKEYS, LIST."),
       row("wait", 3, noscript, "Returns how many further nodes hold every acknowledged write."),
       row("cluster", -2, noscript,

@@ -50,13 +50,16 @@ NodeStatus with_command() {
 std::string merged_of(const NodeStatus& status) {
   return admin_tool::merge_answers(
       {{to_hex(node_id(1)),
-        admin_tool::Fetched{.status = 200, .body = repair_document(status, now), .at = now}}});
+        admin_tool::Fetched{.status = 200,
+                            .body = repair_document(status, now, HttpRequest().may_read),
+                            .at = now}}});
 }
 
 }  // namespace
 
 TEST_CASE("a command is that of all shards, and goes on while one does") {
-  const auto document = Json::parse(repair_document(with_command(), now));
+  CHECK_FALSE(repair_document(with_command(), now).contains("key_base64"));
+  const auto document = Json::parse(repair_document(with_command(), now, HttpRequest().may_read));
   const auto& command = document["command"];
   CHECK(command["action"] == "verify");
   CHECK(command["partitions"] == 60);

@@ -68,7 +68,7 @@ class Rig final : private ByteStreams {
     bool is_closed = false;
   };
 
-  Rig() {
+  explicit Rig(accounts::Accounts* users = nullptr, std::shared_ptr<Mailbox> mailbox = {}) {
     config_.redis = {.databases = {"plain", "atomic", "commit"}, .atomic = {"atomic"}};
     EpochContents contents = sample_epoch()->contents();
     contents.buckets[1] = {.id = BucketId{2}, .name = "plain", .kind = BucketKind::linearizable};
@@ -82,15 +82,17 @@ class Rig final : private ByteStreams {
                                                     .value());
     auto made = std::make_unique<HandRequests>();
     requests = made.get();
-    server = std::make_unique<Server>(
-        Context{.clock = clock,
-                .timers = timers,
-                .requests = *requests,
-                .config = config_,
-                .counters = counters_,
-                .random = Random(1),
-                .view = [this]() -> const RingView& { return view_; }},
-        std::move(made), static_cast<ByteStreams&>(*this), [](Context&) { return Extensions(); });
+    server = std::make_unique<Server>(Context{.clock = clock,
+                                              .timers = timers,
+                                              .requests = *requests,
+                                              .config = config_,
+                                              .counters = counters_,
+                                              .random = Random(1),
+                                              .view = [this]() -> const RingView& { return view_; },
+                                              .accounts = users,
+                                              .mailbox = std::move(mailbox)},
+                                      std::move(made), static_cast<ByteStreams&>(*this),
+                                      [](Context&) { return Extensions(); });
   }
 
   /// Sends bytes, and lets no request be answered yet.

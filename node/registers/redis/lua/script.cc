@@ -15,6 +15,7 @@
 #include "node/registers/redis/lua/library.h"
 #include "node/registers/redis/lua/values.h"
 #include "node/registers/redis/partition_key.h"
+#include "node/registers/redis/permits.h"
 
 namespace coterie::redis::lua {
 namespace {
@@ -49,6 +50,9 @@ BytesView objection(const Running& running, Words words) {
   }
   if (running.script.only_reads && (command->flags & write) != 0) {
     return "ERR Write commands are not allowed from read-only scripts.";
+  }
+  if (const auto& permits = running.call.permits) {
+    if (const BytesView error = denial(*permits, *command, words); !error.empty()) return error;
   }
   const auto is_foreign = [named = running.script.keys](BytesView key) {
     return named.empty() || tag_of(key) != tag_of(named[0]);

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string>
+
+#include "client/admin_tool/views.h"
+
+namespace coterie::admin_tool {
+
+/// Formats the users, and the hosts that still come without a log-in.
+[[nodiscard]] Result<Rendered> users_view(const std::string& document, bool use_color);
+/// Formats the answer to a change of one user.
+[[nodiscard]] Result<Rendered> changed_user_view(const std::string& document, bool use_color);
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <map>
+
+#include "base/env/hello.h"
+#include "base/env/timers.h"
+#include "base/env/transport.h"
+#include "client/options.h"
+
+namespace coterie::client {
+
+/// Stands between a transport and its handler, and logs in on each new connection. The handler sees
+/// a connection as open only after that. It sees a refused log-in as a connection that failed.
+class LogIns final : public TransportHandler {
+ public:
+  LogIns(Account account, Timers& timers, TransportHandler& handler);
+  LogIns(const LogIns&) = delete;
+  LogIns& operator=(const LogIns&) = delete;
+  ~LogIns() override { stop(); }
+
+  void attach(Transport& transport) { transport_ = &transport; }
+  /// Call this before the transport is destroyed.
+  void stop();
+
+  void on_open(ConnectionId connection, const wire::Hello& theirs) override;
+  void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) override;
+  void on_closed(ConnectionId connection, const Error& why) override;
+
+ private:
+  struct Waiting {
+    OwnedHello theirs;
+    TimerId timer;
+  };
+
+  void give_up(ConnectionId connection, const Error& why);
+
+  Account account_;
+  Timers& timers_;
+  TransportHandler& handler_;
+  Transport* transport_ = nullptr;
+  std::map<ConnectionId, Waiting> waiting_;
+};
+
+}  // namespace coterie::client

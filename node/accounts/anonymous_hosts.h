@@ -1,0 +1,39 @@
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "base/account_limits.h"
+#include "node/accounts/audit.h"
+
+namespace coterie::accounts {
+
+/// The hosts that were served without a log-in, in the mode `optional`. All threads may use it.
+class AnonymousHosts {
+ public:
+  /// For each pair of a host and a door, the time of its last request.
+  using List = std::map<std::pair<std::string, std::string_view>, Instant>;
+
+  /// Returns true if the list did not have the origin yet.
+  bool note(const Origin& origin, Instant now) {
+    const std::scoped_lock lock(mutex_);
+    const bool is_new = list_.insert_or_assign({origin.from.host, origin.door}, now).second;
+    if (list_.size() > limits::anonymous_hosts) {
+      list_.erase(std::ranges::min_element(list_, {}, &List::value_type::second));
+    }
+    return is_new;
+  }
+  [[nodiscard]] List list() const {
+    const std::scoped_lock lock(mutex_);
+    return list_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  List list_;
+};
+
+}  // namespace coterie::accounts

@@ -1,0 +1,174 @@
+#include "node/accounts/keeper.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/account_limits.h"
+#include "base/env/system.h"
+
+namespace coterie::accounts {
+namespace {
+
+constexpr BytesView table_record = "table";
+/// An empty record that is written with the table. Its revision shows a change without the cost of
+/// reading the table.
+constexpr BytesView stamp_record = "stamp";
+constexpr int edit_tries = 10;
+/// The node warns if it could not read the system bucket for this long.
+constexpr std::chrono::seconds keeper_patience{10};
+
+struct StoredRecord {
+  bool is_applied = false;
+  std::uint64_t revision = 0;
+  Bytes value = {};
+};
+
+/// Applies a batch, and returns the record of its first step.
+Result<StoredRecord> first_record(UserStore& store, const wire::Batch& batch) {
+  const auto bytes = store.apply(batch);
+  if (!bytes && bytes.error().code == ErrorCode::unknown_bucket) return StoredRecord{};
+  if (!bytes) return std::unexpected(bytes.error());
+  const auto reply = wire::decode_batch_reply(*bytes);
+  if (!reply || reply->results.empty())
+    return fail(ErrorCode::internal, "the owner's answer is malformed");
+  return StoredRecord{reply->is_applied, reply->results[0].revision,
+                      Bytes(reply->results[0].value)};
+}
+
+}  // namespace
+
+Keeper::Keeper(Accounts& accounts, UserStore& store, Log& log,
+               std::vector<std::string> redis_buckets)
+    : accounts_(accounts),
+      store_(store),
+      log_(log),
+      redis_buckets_(std::move(redis_buckets)),
+      followed_at_(accounts.now()) {}
+
+void Keeper::start() {
+  thread_ = std::thread([this] { run(); });
+}
+
+void Keeper::stop() {
+  {
+    const std::scoped_lock lock(mutex_);
+    is_stopping_ = true;
+  }
+  changed_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+void Keeper::change(Edit edit, Accounts::Changed done) {
+  std::unique_lock lock(mutex_);
+  if (is_stopping_ || jobs_.size() >= limits::user_changes) {
+    lock.unlock();
+    return done(fail(ErrorCode::overloaded, "this node takes no further changes of users now"));
+  }
+  jobs_.push_back({std::move(edit), std::move(done)});
+  changed_.notify_all();
+}
+
+void Keeper::run() {
+  name_thread("accounts");
+  for (bool is_last = false; !is_last;) {
+    // Nobody can log in before the first read, so the thread hurries until then.
+    const auto pause = limits::accounts_look / (accounts_.version() == 0 ? 10 : 1);
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, pause, [this] { return is_stopping_ || !jobs_.empty(); });
+    is_last = is_stopping_;
+    auto jobs = std::exchange(jobs_, {});
+    lock.unlock();
+    work(jobs);
+    accounts_.audit().on_time();
+  }
+}
+
+void Keeper::work(std::vector<Job>& jobs) {
+  const auto followed = follow();
+  report(followed);
+  const std::uint64_t before = revision_;
+  for (Job& job : jobs) job.outcome = followed ? carry_out(job.edit) : followed;
+  if (revision_ != before && store_.has_other_members()) {
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, limits::accounts_look * 5 / 4, [this] { return is_stopping_; });
+  }
+  for (Job& job : jobs) job.done(job.outcome);
+  const auto is_listed = [this](const std::string& bucket) {
+    return accounts_.table()->redis_buckets.contains(bucket);
+  };
+  if (followed && revision_ != 0 && !std::ranges::all_of(redis_buckets_, is_listed)) {
+    // Every change adds this node's Redis databases. After a failure the next round tries again.
+    (void)carry_out({.apply = [](UserTable&) { return Result<void>(); }});
+  }
+}
+
+Result<void> Keeper::follow() {
+  if (is_copy_old_) keep_copy();
+  const auto stamp = first_record(store_, {.steps = {{.sort_key = stamp_record}}});
+  if (!stamp) return std::unexpected(stamp.error());
+  if (stamp->revision == 0) {
+    // If the cluster has lost the table, the known users stay. The next change stores them again.
+    if (accounts_.table() == nullptr) accounts_.publish({});
+    revision_ = 0;
+  }
+  if (stamp->revision == revision_) return {};
+  const auto stored = first_record(store_, {.steps = {{.sort_key = table_record}}});
+  if (!stored) return std::unexpected(stored.error());
+  auto table = decode_user_table(stored->value);
+  if (!table) return std::unexpected(table.error());
+  adopt(*std::move(table), stored->revision);
+  return {};
+}
+
+Result<void> Keeper::carry_out(const Edit& edit) {
+  for (int i = 0; i < edit_tries; ++i) {
+    auto table = edited(*accounts_.table(), edit);
+    if (!table) return std::unexpected(table.error());
+    table->redis_buckets.insert(redis_buckets_.begin(), redis_buckets_.end());
+    const Bytes bytes = encode(*table);
+    const auto stamp = first_record(
+        store_,
+        {.steps = {{.sort_key = stamp_record,
+                    .condition = wire::Condition::revision,
+                    .revision = revision_,
+                    .action = wire::Action::put},
+                   {.sort_key = table_record, .action = wire::Action::put, .value = bytes}}});
+    if (!stamp) return std::unexpected(stamp.error());
+    if (stamp->is_applied) {
+      adopt(*std::move(table), stamp->revision);
+      return {};
+    }
+    if (auto followed = follow(); !followed) return followed;
+  }
+  return fail(ErrorCode::overloaded, "other nodes keep changing the users; try again");
+}
+
+void Keeper::adopt(UserTable table, std::uint64_t revision) {
+  revision_ = revision;
+  accounts_.publish(std::move(table));
+  keep_copy();
+}
+
+void Keeper::keep_copy() {
+  const auto kept = store_.keep_copy(encode(*accounts_.table()));
+  if (!kept && !is_copy_old_) {
+    log_.error("accounts", "cannot store this node's copy of the users: " + kept.error().message);
+  }
+  is_copy_old_ = !kept;
+}
+
+void Keeper::report(const Result<void>& followed) {
+  if (followed) {
+    followed_at_ = accounts_.now();
+    if (std::exchange(is_cut_off_, false)) log_.info("accounts", "the users are up to date again");
+  } else if (accounts_.now() - followed_at_ > keeper_patience &&
+             !std::exchange(is_cut_off_, true)) {
+    log_.warn(
+        "accounts",
+        "this node cannot read the system bucket, and goes on with the users that it knows: " +
+            followed.error().message);
+  }
+}
+
+}  // namespace coterie::accounts

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "base/log.h"
+#include "base/wire/batch.h"
+#include "node/accounts/accounts.h"
+
+namespace coterie::accounts {
+
+/// The places in which a node stores the users. All calls block.
+class UserStore {
+ public:
+  virtual ~UserStore() = default;
+  /// Applies a batch to the register of the users, and returns the encoded wire::BatchReply. If the
+  /// system bucket is missing, a batch that writes creates it, and any other gets `unknown_bucket`.
+  [[nodiscard]] virtual Result<Bytes> apply(const wire::Batch& batch) = 0;
+  /// Replaces the copy in this node's data directory.
+  [[nodiscard]] virtual Result<void> keep_copy(BytesView table) = 0;
+  [[nodiscard]] virtual bool has_other_members() const = 0;
+};
+
+/// Reads and changes the users in the system bucket, on a thread of its own. If the bucket cannot
+/// be read, the users that were published last stay in force.
+class Keeper {
+ public:
+  /// `redis_buckets` are the buckets that this node serves as Redis databases.
+  Keeper(Accounts& accounts, UserStore& store, Log& log, std::vector<std::string> redis_buckets);
+  ~Keeper() { stop(); }
+
+  void start();
+  void stop();
+  /// Changes the users of the cluster. Calls `done` when the other nodes have had time to see the
+  /// change, on any thread. All threads may call this.
+  void change(Edit edit, Accounts::Changed done);
+
+  // The thread calls these two functions. Tests call them instead of start().
+  [[nodiscard]] Result<void> follow();
+  /// Call follow() first.
+  [[nodiscard]] Result<void> carry_out(const Edit& edit);
+
+ private:
+  struct Job {
+    Edit edit;
+    Accounts::Changed done;
+    Result<void> outcome = {};
+  };
+
+  void run();
+  void work(std::vector<Job>& jobs);
+  void adopt(UserTable table, std::uint64_t revision);
+  void keep_copy();
+  void report(const Result<void>& followed);
+
+  Accounts& accounts_;
+  UserStore& store_;
+  Log& log_;
+  const std::vector<std::string> redis_buckets_;
+  std::uint64_t revision_ = 0;  // of the stored table that was published last; 0 if there is none
+  bool is_copy_old_ = false;
+  Instant followed_at_;
+  bool is_cut_off_ = false;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::vector<Job> jobs_;
+  bool is_stopping_ = false;
+  std::thread thread_;
+};
+
+}  // namespace coterie::accounts

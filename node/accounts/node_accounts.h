@@ -1,0 +1,44 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "node/accounts/accounts.h"
+#include "node/accounts/node_user_store.h"
+#include "node/config.h"
+
+namespace coterie::accounts {
+
+/// Connects the accounts and the audit log with a node. It must outlive the node.
+class NodeAccounts {
+ public:
+  NodeAccounts(const Config& config, const Clock& clock, Log& log);
+
+  /// Opens the audit log and the files in the data directory. Call this before the admin door
+  /// opens.
+  [[nodiscard]] Result<void> open(Node& node);
+  /// Call these two functions directly before and after Node::run().
+  void start();
+  void stop();
+
+  [[nodiscard]] Accounts& accounts() { return accounts_; }
+  /// The content of the file "local-password". Empty if the node has written none.
+  [[nodiscard]] const std::string& local_password() const { return local_password_; }
+
+ private:
+  void read_copy();
+  void write_local_password();
+  void audit_settings(const Config& config);
+
+  Log& log_;
+  Audit audit_;
+  PasswordChecks passwords_;
+  Accounts accounts_;
+  std::string local_password_;
+  std::unique_ptr<PosixFileSystem> files_;
+  std::optional<NodeUserStore> store_;
+  std::optional<Keeper> keeper_;
+};
+
+}  // namespace coterie::accounts

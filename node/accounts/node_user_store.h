@@ -1,0 +1,55 @@
+#pragma once
+
+#include <atomic>
+#include <future>
+#include <memory>
+
+#include "base/env/posix_file.h"
+#include "node/accounts/keeper.h"
+#include "node/redis/requests.h"
+
+namespace coterie {
+class Node;
+}
+
+namespace coterie::accounts {
+
+/// The file in the data directory with a node's copy of the users.
+inline constexpr const char* users_file = "accounts";
+
+/// Replaces a file durably. Only its owner can read the new one.
+[[nodiscard]] Result<void> replace_private_file(PosixFileSystem& files, const std::string& name,
+                                                BytesView content);
+
+/// The UserStore of a running node. It reaches the system bucket through shard 0.
+class NodeUserStore final : public UserStore {
+ public:
+  NodeUserStore(Node& node, PosixFileSystem& files) : node_(node), files_(files) {}
+
+  /// Shard 0 calls this before it serves.
+  void attach(redis::Requests& requests) { requests_ = &requests; }
+  /// Lets the current call of apply() and all later ones fail.
+  void interrupt() { is_interrupted_ = true; }
+
+  [[nodiscard]] Result<Bytes> apply(const wire::Batch& batch) override;
+  [[nodiscard]] Result<void> keep_copy(BytesView table) override;
+  [[nodiscard]] bool has_other_members() const override { return has_other_members_; }
+
+ private:
+  using Promise = std::promise<Result<Bytes>>;
+
+  [[nodiscard]] Result<Bytes> send(const wire::Batch& batch);
+  [[nodiscard]] Result<Bytes> create_bucket();
+  /// If no answer will come, returns an error with the code `otherwise`.
+  [[nodiscard]] Result<Bytes> wait_for(std::future<Result<Bytes>> answer,
+                                       ErrorCode otherwise) const;
+
+  Node& node_;
+  PosixFileSystem& files_;
+  redis::Requests* requests_ = nullptr;  // used only by shard 0
+  std::atomic<std::uint32_t> replicas_ = 0;
+  std::atomic<bool> has_other_members_ = false;
+  std::atomic<bool> is_interrupted_ = false;
+};
+
+}  // namespace coterie::accounts

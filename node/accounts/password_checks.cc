@@ -1,0 +1,119 @@
+#include "node/accounts/password_checks.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/account_limits.h"
+#include "base/env/system.h"
+
+namespace coterie::accounts {
+namespace {
+
+Result<std::string> too_many_log_ins() {
+  return std::unexpected(Error{.code = ErrorCode::overloaded,
+                               .message = "too many log-ins wait at this node; try again later",
+                               .retry_after_ms = 1000});
+}
+
+}  // namespace
+
+void PasswordChecks::start() {
+  thread_ = std::thread([this] { run(); });
+}
+
+void PasswordChecks::stop() {
+  {
+    const std::scoped_lock lock(mutex_);
+    is_stopping_ = true;
+  }
+  changed_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+void PasswordChecks::check(Attempt attempt, Done done) {
+  if (auto outcome = decide(attempt, done)) done(*std::move(outcome));
+}
+
+std::optional<Result<std::string>> PasswordChecks::decide(Attempt& attempt, Done& done) {
+  const Bytes print = fingerprint(attempt.password, secret_);
+  const std::scoped_lock lock(mutex_);
+  if (is_paused(attempt)) return too_many_log_ins();
+  for (const std::string& hash : attempt.hashes) {
+    const auto found = proven_.find(hash);
+    if (found != proven_.end() && found->second == print) return Result<std::string>(hash);
+  }
+  if (attempt.may_wait && enqueue(attempt, print, done)) return std::nullopt;
+  if (!attempt.hashes.empty()) paused_[attempt.user].insert(attempt.host);
+  return too_many_log_ins();
+}
+
+bool PasswordChecks::is_paused(const Attempt& attempt) {
+  if (const Instant now = clock_.now(); now >= paused_until_) {
+    paused_.clear();
+    paused_until_ = now + std::chrono::seconds(1);
+  }
+  const auto hosts = paused_.find(attempt.user);
+  return hosts != paused_.end() && (hosts->second.contains(attempt.host) ||
+                                    hosts->second.size() >= limits::paused_hosts_a_user);
+}
+
+bool PasswordChecks::enqueue(Attempt& attempt, const Bytes& print, Done& done) {
+  std::size_t of_host = 0;
+  std::uint64_t turn = jobs_.empty() ? 0 : jobs_.front().turn + 1;
+  for (Job& job : jobs_) {
+    if (job.print == print && job.attempt.user == attempt.user &&
+        job.attempt.hashes == attempt.hashes && job.waiting.size() < limits::log_ins_a_check) {
+      job.waiting.push_back(std::move(done));
+      return true;
+    }
+    if (job.attempt.host != attempt.host) continue;
+    ++of_host;
+    turn = job.turn + 1;
+  }
+  if (of_host >= limits::password_checks_a_host || jobs_.size() >= limits::password_checks) {
+    return false;
+  }
+  const auto added = jobs_.insert(std::ranges::upper_bound(jobs_, turn, {}, &Job::turn),
+                                  Job{.attempt = std::move(attempt), .print = print, .turn = turn});
+  added->waiting.push_back(std::move(done));
+  changed_.notify_all();
+  return true;
+}
+
+bool PasswordChecks::check_next() {
+  std::unique_lock lock(mutex_);
+  if (jobs_.empty()) return false;
+  Job& job = jobs_.front();
+  lock.unlock();
+  Result<std::string> hash = matching_hash(job.attempt.password, job.attempt.hashes);
+  lock.lock();
+  if (hash->empty()) {
+    hash = fail(ErrorCode::unauthenticated, "the user's name or the password is wrong");
+  } else {
+    if (proven_.size() >= 2 * limits::users * limits::passwords_a_user) proven_.clear();
+    proven_[*hash] = job.print;
+  }
+  auto waiting = std::move(job.waiting);
+  jobs_.pop_front();
+  lock.unlock();
+  for (Done& done : waiting) done(hash);
+  return hash.has_value();
+}
+
+void PasswordChecks::run() {
+  name_thread("passwords");
+  std::unique_lock lock(mutex_);
+  while (true) {
+    changed_.wait(lock, [this] { return is_stopping_ || !jobs_.empty(); });
+    if (is_stopping_) return;
+    lock.unlock();
+    const Instant began = clock_.now();
+    const bool was_right = check_next();
+    lock.lock();
+    // With this pause, wrong passwords can take only half of one core.
+    if (!was_right) changed_.wait_for(lock, clock_.now() - began, [this] { return is_stopping_; });
+  }
+}
+
+}  // namespace coterie::accounts

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "base/env/clock.h"
+#include "node/accounts/passwords.h"
+
+namespace coterie::accounts {
+
+/// Checks passwords on a thread of its own, one at a time. Hosts take turns. A password that was
+/// right once is accepted again without argon2id. All threads may call check().
+class PasswordChecks {
+ public:
+  struct Attempt {
+    std::string host;
+    std::string user;
+    Bytes password;
+    std::vector<std::string> hashes;  ///< empty if the user is unknown
+    bool may_wait = true;             ///< if false, the queue counts as full
+  };
+  /// Gets the hash that matches. Errors: unauthenticated, overloaded.
+  using Done = std::move_only_function<void(Result<std::string>)>;
+
+  explicit PasswordChecks(const Clock& clock) : clock_(clock) {}
+  ~PasswordChecks() { stop(); }
+
+  void start();
+  /// Ends the thread. Waiting attempts get no answer.
+  void stop();
+  /// Calls `done` within this call, or later on the thread that checks.
+  void check(Attempt attempt, Done done);
+  /// Does the next waiting check, if any. Returns true if the password was right. Tests call this
+  /// instead of start().
+  bool check_next();
+
+ private:
+  struct Job {
+    Attempt attempt;
+    Bytes print;  // the fingerprint of the password
+    std::uint64_t turn = 0;
+    std::vector<Done> waiting = {};
+  };
+
+  /// Returns nullopt if it has queued the attempt and taken `done`.
+  [[nodiscard]] std::optional<Result<std::string>> decide(Attempt& attempt, Done& done);
+  [[nodiscard]] bool enqueue(Attempt& attempt, const Bytes& print, Done& done);
+  [[nodiscard]] bool is_paused(const Attempt& attempt);
+  void run();
+
+  const Clock& clock_;
+  const std::string secret_ = random_secret();
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::list<Job> jobs_;                  // sorted by turn; the first one may be in progress
+  std::map<std::string, Bytes> proven_;  // for each hash, the fingerprint of its password
+  // For each user, the hosts that have found the queue full in this second. They may not use
+  // `proven_`, because its quick answers would let them try passwords at no cost.
+  std::map<std::string, std::set<std::string>> paused_;
+  Instant paused_until_;
+  bool is_stopping_ = false;
+  std::thread thread_;
+};
+
+}  // namespace coterie::accounts

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+namespace coterie::accounts {
+
+/// `write` includes `read`, and `admin` includes all roles. The numbers are stored.
+enum class Role : std::uint8_t { monitor = 0, read = 1, write = 2, admin = 3 };
+inline constexpr std::string_view role_names[] = {"monitor", "read", "write", "admin"};
+
+/// Says what a role applies to. The numbers are stored.
+enum class Scope : std::uint8_t {
+  cluster = 0,  ///< all buckets; for the role `admin` also channels, users and the ring
+  bucket = 1,
+  channels = 2,  ///< the channels of the Redis protocol
+};
+
+/// The right that a request needs.
+struct Need {
+  Role role = Role::admin;
+  Scope scope = Scope::cluster;
+  std::string_view bucket = {};
+  BytesView key = {};  ///< empty if the request may touch any key
+};
+
+/// A role that a user has for the keys with a prefix.
+struct Grant {
+  Role role = Role::monitor;
+  Scope scope = Scope::cluster;
+  std::string bucket = {};
+  Bytes prefix = {};
+
+  [[nodiscard]] bool covers(const Need& need) const;
+  bool operator==(const Grant&) const = default;
+};
+
+struct User {
+  std::string name;
+  bool is_enabled = true;
+  std::vector<std::string> password_hashes = {};
+  std::vector<Grant> grants = {};
+
+  [[nodiscard]] bool may(const Need& need) const;
+  [[nodiscard]] bool is_administrator() const { return may({.role = Role::admin}); }
+  /// Returns true if this user may do everything that `other` may.
+  [[nodiscard]] bool may_as_much_as(const User& other) const;
+  /// Adds the grant, unless the user has it already.
+  void add(const Grant& grant);
+  bool operator==(const User&) const = default;
+};
+
+/// Checks the name, the grants and the limits. Errors: invalid_argument.
+[[nodiscard]] Result<void> check_user(const User& user);
+/// Returns the error `forbidden`. Its message names the role that the user lacks.
+[[nodiscard]] Error lacks(const User& user, const Need& need);
+
+}  // namespace coterie::accounts

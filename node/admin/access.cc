@@ -1,0 +1,221 @@
+#include "node/admin/access.h"
+
+#include <strings.h>
+
+#include <algorithm>
+#include <atomic>
+#include <future>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "base/base64.h"
+#include "base/limits.h"
+#include "base/local_user.h"
+#include "node/accounts/visitor.h"
+#include "node/admin/orders.h"
+#include "node/admin/routes.h"
+#include "node/admin/users_admin.h"
+
+namespace coterie::admin {
+namespace guard {
+namespace {
+
+using accounts::Role;
+using accounts::User;
+using Json = nlohmann::ordered_json;
+
+/// The role `monitor` may GET these paths. They show a key only if HttpRequest::may_read allows it.
+constexpr std::string_view monitor_paths[] = {
+    "/metrics",   "/v1/activity", "/v1/changes", "/v1/config", "/v1/handoff",  "/v1/members",
+    "/v1/repair", "/v1/ring",     "/v1/scrub",   "/v1/status", "/v1/transfers"};
+/// The administrator of a bucket may POST these actions to /v1/changes.
+constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
+/// The audit log shows the texts in these fields of an order. Any other text may be a secret.
+constexpr std::string_view shown_fields[] = {
+    "action", "address",  "bucket",   "by",   "change", "durability", "hash",
+    "kind",   "lost",     "member",   "name", "node",   "partition",  "prefix",
+    "r",      "replicas", "resolver", "role", "sloppy", "target",     "time_to_live_s",
+    "w",      "weight",   "what",     "zone"};
+
+bool is_public(const HttpRequest& request) {
+  return !request.is_post && (request.path == "/healthz" || request.path == "/" ||
+                              request.path.starts_with("/console/"));
+}
+
+std::optional<Error> objection(const User& user, const HttpRequest& request) {
+  if (user.is_administrator()) return std::nullopt;
+  const auto unless = [&user](const accounts::Need& need) {
+    return user.may(need) ? std::nullopt : std::optional(lacks(user, need));
+  };
+  if (!request.is_post) {
+    if (request.path == "/v1/explain") return std::nullopt;  // the route checks the key
+    if (std::ranges::count(monitor_paths, request.path) > 0) return unless({.role = Role::monitor});
+  } else if (request.path == "/v1/changes") {
+    const Order order = read_order(request).value_or(Order());
+    if (std::ranges::count(bucket_actions, field(order, "action")) > 0) {
+      return unless({Role::admin, accounts::Scope::bucket, field(order, "name")});
+    }
+  }
+  return lacks(user, {.role = Role::admin});
+}
+
+void add_fields(accounts::Audit::Entry& entry, const std::string& body) {
+  const Json order = Json::parse(body, nullptr, false);
+  if (!order.is_object()) return;
+  for (const auto& [key, value] : order.items()) {
+    const bool is_listed = std::ranges::count(shown_fields, key) > 0;
+    if (!is_listed && entry.details.size() >= limits::audit_details) continue;
+    std::string text = "(hidden)";
+    if (value.is_string() && is_listed) text = value.get<std::string>();
+    if ((value.is_number() || value.is_boolean()) && key != "password") text = value.dump();
+    entry.details.emplace(key, std::move(text));
+  }
+}
+
+std::string result_of(const HttpAnswer& answer) {
+  if (answer.status < 300) return "ok";
+  const Json document = Json::parse(answer.body, nullptr, false);
+  return document.contains("error") ? document["error"].value("code", "internal") : "internal";
+}
+
+HttpAnswer who_am_i(const User* user, AccountsMode mode) {
+  Json out = {{"format", 1}, {"user", nullptr}, {"mode", mode_name(mode)}};
+  if (user != nullptr && !user->name.empty()) out["user"] = user->name;
+  out["may_monitor"] = user != nullptr && user->may({.role = Role::monitor});
+  out["may_administer"] = user != nullptr && user->is_administrator();
+  return {.body = out.dump(2) + "\n"};
+}
+
+class Guard {
+ public:
+  Guard(HttpDoor::Handler routes, accounts::Accounts& accounts, std::string local_password)
+      : routes_(std::move(routes)),
+        accounts_(accounts),
+        local_password_(std::move(local_password)) {}
+
+  HttpAnswer answer(const HttpRequest& request) {
+    if (is_public(request)) return routes_(request);
+    accounts::Visitor visitor(accounts_, {.door = "admin", .from = request.from},
+                              request.certificate_user);
+    const auto user = identify(request, visitor);
+    if (!user) return refusal(user.error());
+    if (request.path == "/v1/whoami" && !request.is_post) return who_am_i(*user, accounts_.mode());
+    if (*user != &local_) visitor.note_request();
+    if (*user == nullptr) return refusal(visitor.must_log_in());
+    accounts::Audit::Entry entry{.event = request.is_post ? "order" : "look",
+                                 .user = (*user)->name,
+                                 .origin = visitor.origin(),
+                                 .details = {{"path", request.path}}};
+    if (request.is_post) add_fields(entry, request.body);
+    const auto forbidden = objection(**user, request);
+    HttpAnswer out = forbidden ? refusal(*forbidden) : serve(request, visitor, **user);
+    entry.result = result_of(out);
+    if (out.status == 401 || out.status == 403) {
+      accounts_.audit().record_limited(entry);
+    } else if (request.is_post) {
+      accounts_.audit().record(entry);
+    }
+    return out;
+  }
+
+ private:
+  HttpAnswer serve(HttpRequest request, const accounts::Visitor& visitor, const User& user) {
+    if (request.path == "/v1/users") {
+      if (accounts_.mode() == AccountsMode::off) return refusal(accounts::accounts_off());
+      // Otherwise anybody could make an account in the mode `optional`, and use it later.
+      if (user.name.empty()) return refusal(visitor.must_log_in());
+      auto document =
+          request.is_post ? act_on_users(accounts_, request) : users_document(accounts_);
+      return document ? HttpAnswer{.body = *std::move(document)} : refusal(document.error());
+    }
+    request.user = user.name;
+    request.may_read = [&](std::string_view bucket, BytesView key) {
+      return user.may({Role::read, accounts::Scope::bucket, bucket,
+                       visitor.is_redis_bucket(bucket) ? "" : key});
+    };
+    return routes_(request);
+  }
+
+  /// Returns null if the client must log in and has not tried to.
+  Result<const User*> identify(const HttpRequest& request, accounts::Visitor& visitor) {
+    const auto header = request.headers.find("authorization");
+    if (header == request.headers.end() || accounts_.mode() == AccountsMode::off)
+      return visitor.user();
+    const bool is_basic = strncasecmp(header->second.c_str(), "basic ", 6) == 0;
+    // A proxy in front of the node may send a header of another scheme for its own purposes.
+    if (!is_basic) return visitor.user();
+    const Bytes pair = from_base64(BytesView(header->second).substr(6)).value_or("");
+    const std::size_t colon = pair.find(':');
+    if (colon == Bytes::npos) return refuse(visitor, "", "the header Authorization is malformed");
+    const accounts::Credentials given{BytesView(pair).substr(0, colon),
+                                      BytesView(pair).substr(colon + 1)};
+    if (given.user == local_user) {
+      if (is_local_password(given.password)) return &local_;
+      return refuse(visitor, local_user,
+                    "the password is not from the data directory of this node; name the right node "
+                    "with --node");
+    }
+    const auto proof = log_in(given, visitor.origin());
+    if (!proof) return std::unexpected(proof.error());
+    (void)visitor.accept(*proof);
+    return visitor.user();
+  }
+
+  [[nodiscard]] bool is_local_password(BytesView given) const {
+    return !local_password_.empty() &&
+           accounts::fingerprint(given, secret_) == accounts::fingerprint(local_password_, secret_);
+  }
+
+  std::unexpected<Error> refuse(const accounts::Visitor& visitor, const char* user,
+                                const char* why) {
+    accounts_.audit().record_limited({.event = "log_in",
+                                      .user = user,
+                                      .origin = visitor.origin(),
+                                      .details = {{"with", "password"}},
+                                      .result = "unauthenticated"});
+    return fail(ErrorCode::unauthenticated, why);
+  }
+
+  Result<accounts::Proof> log_in(const accounts::Credentials& given,
+                                 const accounts::Origin& origin) {
+    const auto promise = std::make_shared<std::promise<Result<accounts::Proof>>>();
+    auto proof = promise->get_future();
+    const bool may_wait = ++waiting_ <= limits::admin_log_ins;
+    accounts_.log_in(
+        given, origin,
+        [promise](const Result<accounts::Proof>& outcome) { promise->set_value(outcome); },
+        may_wait);
+    const bool is_ready = proof.wait_for(limits::admin_patience) == std::future_status::ready;
+    --waiting_;
+    if (is_ready) return proof.get();
+    return fail(ErrorCode::overloaded, "the password was not checked in time; try again");
+  }
+
+  const HttpDoor::Handler routes_;
+  accounts::Accounts& accounts_;
+  const std::string local_password_;
+  const std::string secret_ = accounts::random_secret();
+  const User local_{.name = local_user, .grants = {{.role = Role::admin}}};
+  std::atomic<int> waiting_ = 0;
+};
+
+}  // namespace
+}  // namespace guard
+
+HttpDoor::Handler guarded(HttpDoor::Handler routes, accounts::Accounts& accounts,
+                          const std::string& local_password) {
+  const auto shared = std::make_shared<guard::Guard>(std::move(routes), accounts, local_password);
+  return [shared](const HttpRequest& request) {
+    HttpAnswer answer = shared->answer(request);
+    // This header makes a browser ask for a password. The console has a form of its own for that.
+    if (answer.status == 401 && !request.headers.contains("x-requested-with")) {
+      answer.headers["WWW-Authenticate"] = R"(Basic realm="Coterie", charset="UTF-8")";
+    }
+    return answer;
+  };
+}
+
+}  // namespace coterie::admin

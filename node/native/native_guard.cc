@@ -1,0 +1,173 @@
+#include "node/native/native_guard.h"
+
+#include <optional>
+#include <utility>
+
+#include "base/account_limits.h"
+#include "base/limits.h"
+#include "base/wire/batch.h"
+#include "base/wire/feature_bits.h"
+#include "base/wire/messages_accounts.h"
+
+namespace coterie {
+namespace {
+
+/// The records that a request uses. An empty partition key stands for the whole bucket. The default
+/// value needs an administrator.
+struct RecordUse {
+  accounts::Role role = accounts::Role::admin;
+  BucketId bucket = {};
+  BytesView partition_key = {};
+};
+
+RecordUse use_of(const wire::Get& get) {
+  return {accounts::Role::read, get.key.bucket, get.key.partition_key};
+}
+
+RecordUse use_of(const wire::Put& put) {
+  return {accounts::Role::write, put.key.bucket, put.key.partition_key};
+}
+
+RecordUse use_of(const wire::Scan& scan) {
+  if (!scan.backup.empty()) return {};  // a backup reads several buckets
+  return {accounts::Role::read, scan.bucket, scan.partition_key};
+}
+
+RecordUse use_of(const wire::Apply& apply) {
+  if (apply.function == "redis") return {accounts::Role::write, apply.key.bucket};
+  RecordUse use{accounts::Role::read, apply.key.bucket, apply.key.partition_key};
+  if (apply.function == "range") return use;
+  if (apply.function != "batch") return {};
+  const auto batch = wire::decode_batch(apply.arguments);
+  if (!batch || !batch->only_reads()) use.role = accounts::Role::write;
+  return use;
+}
+
+Result<RecordUse> use_of(wire::Kind kind, BytesView body) {
+  const auto of = [](const auto& request) -> Result<RecordUse> {
+    if (!request) return std::unexpected(request.error());
+    return use_of(*request);
+  };
+  if (kind == wire::Kind::get) return of(wire::decode<wire::Get>(body));
+  if (kind == wire::Kind::put) return of(wire::decode<wire::Put>(body));
+  if (kind == wire::Kind::scan) return of(wire::decode<wire::Scan>(body));
+  if (kind == wire::Kind::apply) return of(wire::decode<wire::Apply>(body));
+  return RecordUse{};
+}
+
+std::optional<Error> objection_to(const accounts::Visitor& visitor, const Epoch& epoch,
+                                  wire::Kind kind, BytesView body) {
+  const accounts::User* user = visitor.user();
+  if (user == nullptr) return visitor.must_log_in();
+  if (kind == wire::Kind::ring || user->is_administrator()) return std::nullopt;
+  const auto use = use_of(kind, body);
+  if (!use) return use.error();
+  if (use->role == accounts::Role::admin) return lacks(*user, {});
+  const Bucket* bucket = epoch.bucket(use->bucket);
+  if (bucket == nullptr) {
+    return Error{.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"};
+  }
+  if (bucket->is_staging()) return lacks(*user, {});
+  accounts::Need need{use->role, accounts::Scope::bucket, bucket->name, use->partition_key};
+  if (bucket->is_linearizable() && visitor.is_redis_bucket(bucket->name)) need.key = {};
+  if (user->may(need)) return std::nullopt;
+  return lacks(*user, need);
+}
+
+}  // namespace
+
+NativeGuard::NativeGuard(Parts parts) : parts_(std::move(parts)) {
+  review_all();
+}
+
+void NativeGuard::on_open(ConnectionId id) {
+  const Remote remote = parts_.connections.transport().remote(id);
+  const auto client = std::make_shared<Client>(Client{
+      .visitor = {
+          parts_.accounts, {.door = "client", .from = remote.from}, remote.certificate_user}});
+  clients_[id] = client;
+  survives(id, *client, accounts::Visitor::Loss::nothing);
+}
+
+bool NativeGuard::lets_pass(ConnectionId id, const wire::FrameHeader& header, BytesView body) {
+  Client& client = *clients_.at(id);
+  accounts::Visitor& visitor = client.visitor;
+  if (!survives(id, client, visitor.refresh())) return false;
+  const bool is_log_in = header.kind == wire::Kind::log_in;
+  if ((visitor.user() == nullptr && !visitor.count_early_request()) ||
+      (is_log_in && std::exchange(client.has_sent_password, true))) {
+    parts_.connections.hang_up(id);
+    return false;
+  }
+  if (is_log_in) {
+    log_in(id, header.request_id, body);
+    return false;
+  }
+  visitor.note_request();
+  const auto objection = objection_to(visitor, parts_.epoch(), header.kind, body);
+  if (objection) refuse(id, header.request_id, *objection);
+  return !objection;
+}
+
+void NativeGuard::log_in(ConnectionId id, std::uint64_t request_id, BytesView body) {
+  const auto request = wire::decode<wire::LogIn>(body);
+  if (!request) return on_checked(id, request_id, std::unexpected(request.error()));
+  const auto& client = clients_.at(id);
+  parts_.accounts.log_in({request->user, request->password}, client->visitor.origin(),
+                         [this, id, request_id, mailbox = parts_.mailbox,
+                          alive = std::weak_ptr(client)](const Result<accounts::Proof>& proof) {
+                           // If the mailbox is full, the client gets no answer and connects again.
+                           (void)mailbox->post([this, id, request_id, alive, proof] {
+                             if (!alive.expired()) on_checked(id, request_id, proof);
+                           });
+                         });
+}
+
+void NativeGuard::on_checked(ConnectionId id, std::uint64_t request_id,
+                             const Result<accounts::Proof>& proof) {
+  if (!proof) {
+    refuse(id, request_id, proof.error());
+    return parts_.connections.hang_up(id);
+  }
+  Client& client = *clients_.at(id);
+  if (!survives(id, client, client.visitor.accept(*proof))) return;
+  parts_.connections.send(id, wire::encode(wire::LogInReply{}, {.request_id = request_id}));
+}
+
+bool NativeGuard::survives(ConnectionId id, Client& client, accounts::Visitor::Loss loss) {
+  using Loss = accounts::Visitor::Loss;
+  // A request in progress may be a watch, which would show later changes to the client.
+  if (loss == Loss::log_in || client.visitor.is_overdue() ||
+      (loss == Loss::some_rights && parts_.connections.find(id)->load.requests > 0)) {
+    parts_.connections.hang_up(id);
+    return false;
+  }
+  const bool must_log_in = client.visitor.user() == nullptr;
+  if (std::exchange(client.has_small_frames, must_log_in) != must_log_in) {
+    parts_.connections.transport().limit_frames(
+        id, must_log_in ? limits::log_in_bytes : limits::frame_bytes);
+  }
+  return true;
+}
+
+void NativeGuard::refuse(ConnectionId id, std::uint64_t request_id, const Error& why) {
+  wire::ErrorReply reply{
+      .code = why.code, .retry_after_ms = why.retry_after_ms, .message = why.message};
+  // An older client would read these codes as `internal`, and could not know that nothing was
+  // executed.
+  if ((why.code == ErrorCode::unauthenticated || why.code == ErrorCode::forbidden) &&
+      (parts_.connections.find(id)->features & wire::accounts_feature) == 0) {
+    reply.code = ErrorCode::refused;
+  }
+  parts_.connections.send(id, wire::encode(reply, {.request_id = request_id}));
+}
+
+void NativeGuard::review_all() {
+  timer_ = parts_.timers.start(limits::accounts_look, [this] { review_all(); });
+  for (auto next = clients_.begin(); next != clients_.end();) {
+    const auto& [id, client] = *next++;
+    survives(id, *client, client->visitor.refresh());
+  }
+}
+
+}  // namespace coterie

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "base/env/mailbox.h"
+#include "base/env/timers.h"
+#include "node/accounts/visitor.h"
+#include "node/client_guard.h"
+#include "node/connections.h"
+#include "ring/epoch.h"
+
+namespace coterie {
+
+/// Lets the native clients of one shard log in, and checks each of their requests. A kind of frame
+/// that this class does not know needs the role `admin`.
+class NativeGuard : public ClientGuard {
+ public:
+  struct Parts {
+    accounts::Accounts& accounts;
+    Timers& timers;
+    std::shared_ptr<Mailbox> mailbox;
+    Connections& connections;
+    std::function<const Epoch&()> epoch;
+  };
+
+  explicit NativeGuard(Parts parts);
+  ~NativeGuard() override { parts_.timers.cancel(timer_); }
+
+  void on_open(ConnectionId id) override;
+  void on_closed(ConnectionId id) override { clients_.erase(id); }
+  [[nodiscard]] bool lets_pass(ConnectionId id, const wire::FrameHeader& header,
+                               BytesView body) override;
+
+ private:
+  struct Client {
+    accounts::Visitor visitor;
+    bool has_sent_password = false;
+    bool has_small_frames = false;
+  };
+
+  void log_in(ConnectionId id, std::uint64_t request_id, BytesView body);
+  void on_checked(ConnectionId id, std::uint64_t request_id, const Result<accounts::Proof>& proof);
+  /// Acts on a change of the client's user. Returns false if that has closed the connection.
+  bool survives(ConnectionId id, Client& client, accounts::Visitor::Loss loss);
+  void refuse(ConnectionId id, std::uint64_t request_id, const Error& why);
+  void review_all();
+
+  Parts parts_;
+  std::map<ConnectionId, std::shared_ptr<Client>> clients_;
+  TimerId timer_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,13 @@
+#pragma once
+
+#include "node/accounts/visitor.h"
+#include "node/redis/context.h"
+
+namespace coterie::redis {
+
+/// Executes the command ACL, and calls `done` during this call or after it. `visitor` is null if
+/// the node has no accounts.
+void run_acl(const Context& context, const Caller& caller, const accounts::Visitor* visitor,
+             Words words, Done done);
+
+}  // namespace coterie::redis

@@ -1,0 +1,393 @@
+"""Accounts, roles and the audit log on all three doors, with real nodes."""
+
+import base64
+import json
+import os
+import signal
+import socket
+import ssl
+import struct
+import unittest
+import urllib.error
+import urllib.request
+
+import redis
+
+from cluster import ADMIN, COTERIE, Cluster, run, wait_until
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
+
+PASSWORD = "open: sesame"
+NEW_PASSWORD = "another sesame"
+
+
+class Guarded(RedisCluster):
+    """A cluster with accounts. All users have the same password."""
+
+    def __init__(self, peers, shards=1, mode="required"):
+        super().__init__(peers, shards, partitions=16)
+        self.tls = None
+        for peer in self.peers:
+            self.append(peer, f'[accounts]\nmode = "{mode}"\n'
+                              f'[log]\naudit_file = "{peer.log}.audit"\n')
+        with open(self.path("password"), "w", encoding="utf-8") as out:
+            out.write(PASSWORD + "\n")
+        os.chmod(self.path("password"), 0o600)
+
+    @staticmethod
+    def append(peer, text):
+        with open(peer.config, "a", encoding="utf-8") as out:
+            out.write(text)
+
+    def wait_ready(self):
+        Cluster.wait_ready(self)
+
+    def restart(self, old_mode, new_mode):
+        peer = self.peers[0]
+        assert peer.terminate() == 0
+        with open(peer.config, encoding="utf-8") as config:
+            text = config.read()
+        with open(peer.config, "w", encoding="utf-8") as out:
+            out.write(text.replace(f'"{old_mode}"', f'"{new_mode}"'))
+        self.start()
+
+    def http(self, path, order=None, user="root", password=PASSWORD, at=0):
+        """Returns the status and the body."""
+        request = urllib.request.Request(
+            f"http{'s' if self.tls else ''}://{self.peers[at].address('admin')}{path}",
+            None if order is None else json.dumps(order).encode(),
+            {"Content-Type": "application/json"})
+        if user:
+            pair = base64.b64encode(f"{user}:{password}".encode()).decode()
+            request.add_header("Authorization", "Basic " + pair)
+        try:
+            with urllib.request.urlopen(request, timeout=30, context=self.tls) as answer:
+                return answer.status, answer.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
+        except OSError:
+            return 0, ""
+
+    def change(self, action, name, **fields):
+        if action == "create":
+            fields["password"] = PASSWORD
+        status, body = self.http("/v1/users", {"action": action, "name": name, **fields})
+        assert status == 200, body
+
+    def admin(self, *words, user="root"):
+        return run([ADMIN, *words, "--node", self.peers[0].address("admin")], env=account(user))
+
+    def local(self, *words):
+        return self.admin("user", *words, "--data-directory", self.peers[0].data, user="")
+
+    def make_root(self):
+        words = ["create", "root", "admin", "--new-password-file", self.path("password")]
+        wait_until(lambda: self.local(*words)[0] == 0, "the first administrator")
+
+    def coterie(self, user, *words, password=PASSWORD):
+        return run([COTERIE, *words, *self.seeds()], env=account(user, password))
+
+    def redis(self, user=None, db=PLAIN, at=0):
+        return Talk(redis.Connection(port=self.redis_ports[at], db=db, username=user,
+                                     password=user and PASSWORD, socket_timeout=30))
+
+    def audit(self):
+        with open(self.peers[0].log + ".audit", encoding="ascii") as lines:
+            return [json.loads(line) for line in lines]
+
+
+class Talk:
+    """One Redis connection. An error comes back as the name of its class."""
+
+    def __init__(self, connection):
+        self.connection = connection
+
+    def __call__(self, command, *words):
+        try:
+            self.connection.send_command(*command.split(), *words)
+        except redis.RedisError as error:
+            return type(error).__name__
+        return self.read()
+
+    def read(self):
+        try:
+            return self.connection.read_response()
+        except redis.RedisError as error:
+            return "WRONGPASS" if "username-password" in str(error) else type(error).__name__
+
+
+NOPERM, NOAUTH, CLOSED = "NoPermissionError", "AuthenticationError", "ConnectionError"
+
+
+def account(user, password=PASSWORD):
+    return {**os.environ, "COTERIE_USER": user, "COTERIE_PASSWORD": password}
+
+
+class Checks(unittest.TestCase):
+    def works(self, outcome):
+        self.assertEqual(outcome[0], 0, outcome)
+        return outcome[1]
+
+    def fails(self, outcome, words, code=1):
+        self.assertEqual(outcome[0], code, outcome)
+        self.assertIn(words, outcome[2])
+
+
+class OneNode(Checks):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(Guarded(peers=1, shards=2))
+        cls.cluster.start()
+        cls.cluster.make_root()
+        cls.cluster.change("create", "app", role="write", all_buckets=True, prefix="app:")
+        cls.cluster.change("create", "eye", role="monitor")
+
+    def test_the_sdk_logs_in_and_keeps_to_its_prefix(self):
+        coterie = self.cluster.coterie
+        self.fails(coterie("", "get", "app:1"), "log in")
+        self.fails(coterie("app", "get", "app:1", password="not this one"), "password is wrong")
+        self.fails(coterie("nobody", "get", "app:1"), "password is wrong")
+        self.works(coterie("app", "put", "app:1", "x" * 20000))
+        self.assertIn("xxx", self.works(coterie("app", "get", "app:1")))
+        self.fails(coterie("app", "put", "other", "x"), "lacks the role")
+        self.fails(coterie("eye", "get", "app:1"), "lacks the role read")
+        self.fails(coterie("app", "get", "app:1", "--bucket", "redis"), "whole bucket")
+
+    def test_a_large_frame_before_the_log_in_closes_the_connection(self):
+        golden = os.path.join(os.path.dirname(__file__), "../unit/wire/golden/hello_client.hex")
+        door = ("127.0.0.1", self.cluster.peers[0].ports["client"])
+        with open(golden, encoding="ascii") as hello, socket.create_connection(door, 8) as raw:
+            raw.sendall(bytes.fromhex(hello.read()))
+            self.assertEqual(struct.unpack_from("<H", raw.recv(4096), 4), (1,))
+            raw.sendall(struct.pack("<IHHQI4s", 8192, 12, 0, 1, 0, b"COT1"))
+            self.assertEqual(raw.recv(4096), b"")
+
+    def test_the_admin_door_refuses_by_default(self):
+        http = self.cluster.http
+        for path, order, expected in [
+                ("/healthz", None, [200, 200, 200, 200]),
+                ("/v1/whoami", None, [200, 200, 200, 200]),
+                ("/metrics", None, [401, 403, 200, 200]),
+                ("/v1/status", None, [401, 403, 200, 200]),
+                ("/v1/users", None, [401, 403, 403, 200]),
+                ("/v1/explain?key=app:1", None, [401, 200, 403, 200]),
+                ("/v1/explain?key=other", None, [401, 403, 403, 200]),
+                ("/v1/explain?key=app:1&bucket=redis", None, [401, 403, 403, 200]),
+                ("/v1/explain?key=users&bucket=system%20accounts", None, [401, 404, 404, 404]),
+                ("/v1/not-listed", None, [401, 403, 403, 404]),
+                ("/v1/handoff", {"action": "resume"}, [401, 403, 403, 200]),
+                ("/v1/changes", {"action": "set_bucket", "name": "system accounts",
+                                 "time_to_live_s": 1}, [401, 403, 403, 400])]:
+            found = [http(path, order, user)[0] for user in (None, "app", "eye", "root")]
+            self.assertEqual(found, expected, path)
+        for user in ("root", "@local"):
+            for password in ("", "not this one"):
+                self.assertEqual(http("/v1/status", None, user, password)[0], 401)
+        self.assertNotIn("system accounts", http("/v1/ring")[1] + http("/v1/config")[1])
+        self.assertNotIn("argon2", http("/v1/users")[1])
+
+    def test_the_administrator_of_a_bucket_manages_only_that_one(self):
+        self.cluster.change("create", "team", role="admin", bucket="ours")
+        admin = self.cluster.admin
+        self.works(admin("bucket", "create", "ours", user="team"))
+        self.fails(admin("bucket", "create", "theirs", user="team"), "lacks the role admin")
+        self.fails(admin("user", "grant", "team", "admin", user="team"), "lacks the role admin")
+
+    def test_mistakes_change_nothing(self):
+        admin, http = self.cluster.admin, self.cluster.http
+        before = http("/v1/users")
+        for words in ("delete root", "revoke root admin", "password root --no-password"):
+            self.fails(admin("user", *words.split()), "last administrator")
+        for command in ("ACL DELUSER root", "ACL SETUSER root off", "ACL SETUSER root -@write"):
+            self.assertEqual(self.cluster.redis("root")(command), "ResponseError")
+        self.fails(admin("user", "grant", "app", "write"), "--all-buckets", 2)
+        self.fails(admin("user", "grant", "app", "admin", "--bucket", ""), "empty", 2)
+        self.fails(admin("user", "revoke", "app", "read", "--bucket", "b"), "no such grant", 2)
+        self.fails(admin("user", "create", "app", "--no-password"), "already")
+        self.fails(admin("user", "create", "@local", "--no-password"), "name", 2)
+        for order in ({"action": "create", "name": "new", "password": "short"},
+                      {"action": "grant", "name": "app", "role": "admin", "buckt": "b"},
+                      {"action": "import", "accounts": "AQID"}):
+            self.assertEqual(http("/v1/users", order)[0], 400)
+        self.assertEqual(http("/v1/users"), before)
+
+    def test_passwords_change_without_a_pause_and_can_be_recovered(self):
+        cluster = self.cluster
+        cluster.change("create", "turn")
+        cluster.change("password", "turn", password=NEW_PASSWORD, keep_old=True)
+        old, new = cluster.redis("turn"), cluster.redis()
+        self.assertEqual([old("PING"), new("AUTH turn", NEW_PASSWORD)], [b"PONG", b"OK"])
+        cluster.change("password", "turn", password=NEW_PASSWORD)
+        self.assertEqual([old("PING"), new("PING")], [CLOSED, b"PONG"])
+        self.assertEqual(new("AUTH turn", PASSWORD), "WRONGPASS")
+        self.works(cluster.local("password", "turn",
+                                 "--new-password-file", cluster.path("password")))
+        self.assertEqual(cluster.redis("turn")("PING"), b"PONG")
+        for name in ("local-password", "accounts"):
+            self.assertEqual(os.stat(f"{cluster.peers[0].data}/{name}").st_mode & 0o77, 0)
+
+    def test_an_import_adds_the_missing_users(self):
+        http = self.cluster.http
+        self.cluster.change("create", "kept", role="monitor")
+        parts = json.loads(http("/v1/users", {"action": "export"})[1])["parts"]
+        self.cluster.change("delete", "kept")
+        self.assertEqual(http("/metrics", user="kept")[0], 401)
+        answers = [http("/v1/users", {"action": "import", "accounts": part}) for part in parts]
+        self.assertEqual(sum(json.loads(body)["added"] for _, body in answers), 1)
+        self.assertEqual(http("/metrics", user="kept")[0], 200)
+
+    def test_redis_logs_in(self):
+        talk = self.cluster.redis()
+        for command in ("PING", "GET app:1", "HELLO 2", "MULTI", "ACL WHOAMI", "SUBSCRIBE a"):
+            self.assertEqual(talk(command), NOAUTH)
+        for command in ("AUTH any", "AUTH app wrong", "HELLO 2 AUTH default any"):
+            self.assertEqual(talk(command), "WRONGPASS")
+        self.assertIn(b"proto", talk("HELLO 2 SETNAME auth AUTH app", PASSWORD))
+        self.assertEqual([talk("ACL WHOAMI"), talk("CLIENT GETNAME")], [b"app", b"auth"])
+        self.assertEqual([talk("RESET"), talk("PING")], [b"RESET", NOAUTH])
+
+    def test_redis_has_no_way_round_a_prefix(self):
+        for db in (PLAIN, ATOMIC, EVENTUAL):
+            root, app = self.cluster.redis("root", db), self.cluster.redis("app", db)
+            self.assertEqual([root("SET their:{t} 1"), app("SET app:{t} 2")], [b"OK", b"OK"])
+            for command in ("GET their:{t}", "MGET app:{t} their:{t}", "COPY their:{t} app:{t}2",
+                            "RENAME app:{t} their:{t}", "SORT app:{t}l STORE their:{t}",
+                            "ZUNIONSTORE app:{t}z 1 their:{t}", "BLPOP their:{t} 1",
+                            "WATCH their:{t}", "MEMORY USAGE their:{t}", "KEYS *", "KEYS app?*",
+                            "SCAN 0", "SCAN 0 MATCH app:* MATCH *", "RANDOMKEY", "DBSIZE",
+                            "FLUSHDB", "FLUSHALL", "SCRIPT FLUSH", "PUBLISH app:c m",
+                            "SUBSCRIBE app:c", "PSUBSCRIBE *", "PUBSUB CHANNELS", "ACL LIST",
+                            "ACL SETUSER app allkeys"):
+                self.assertEqual(app(command), NOPERM, command)
+            for command in ("SORT app:{t}l BY their:*", "SORT app:{t}l GET their:*",
+                            "CLIENT KILL USER root"):
+                self.assertEqual(app(command), "ResponseError", command)
+            self.assertEqual(app("KEYS app:*"), [b"app:{t}"])
+            self.assertEqual([app("MULTI"), app("DEL their:{t}"), app("EXEC")],
+                             [b"OK", NOPERM, "ExecAbortError"])
+            if db != EVENTUAL:
+                script = ["return redis.call(unpack(ARGV))", 1, "app:{t}"]
+                self.assertEqual(app("EVAL", *script, "GET", "app:{t}"), b"2")
+                for call in ("GET their:{t}", "DEL their:{t}", "KEYS *", "FLUSHDB", "PUBLISH c m"):
+                    self.assertEqual(app("EVAL", *script, *call.split()), NOPERM, call)
+                app("MULTI")
+                app("EVAL", *script, "DEL", "their:{t}")
+                self.assertIsInstance(app("EXEC")[0], redis.exceptions.NoPermissionError)
+            self.assertEqual(root("GET their:{t}"), b"1")
+
+    def test_acl_manages_the_same_users(self):
+        root = redis.Redis(port=self.cluster.redis_ports[0], username="root", password=PASSWORD)
+        root.acl_setuser("made", enabled=True, passwords=["+" + PASSWORD], keys=["m:*"],
+                         categories=["+@read"])
+        self.assertIn("user made on %R~m:* resetchannels -@all +@read", root.acl_list())
+        self.assertIn("made", root.acl_users())
+        self.assertTrue(root.acl_getuser("made")["enabled"])
+        self.assertRegex(self.works(self.cluster.admin("user", "list")), 'made .* read .* "m:"')
+        made = self.cluster.redis("made")
+        self.assertEqual([made("GET m:1"), made("SET m:1 x")], [None, NOPERM])
+        self.assertEqual(root.acl_deluser("made", "never"), 1)
+        self.assertEqual(made("GET m:1"), CLOSED)
+
+
+class Stages(Checks):
+    def test_from_optional_to_required_with_an_audit_log(self):
+        with Guarded(peers=1, mode="optional") as cluster:
+            cluster.start()
+            peer = cluster.peers[0]
+            self.fails(cluster.admin("user", "create", "me", "admin", "--no-password", user=""),
+                       "log")
+            cluster.make_root()
+            self.works(cluster.coterie("", "put", "key", "value"))
+            self.assertEqual(cluster.redis()("ACL SETUSER me on"), NOPERM)
+            self.assertEqual(cluster.redis()("AUTH default anything"), b"OK")
+            listed = json.loads(self.works(cluster.admin("user", "list", "--json")))
+            self.assertEqual([each["door"] for each in listed["without_log_in"]],
+                             ["admin", "client", "redis"])
+            cluster.restart("optional", "required")
+            self.fails(cluster.coterie("", "get", "key"), "log in")
+            self.works(cluster.admin("bucket", "create", "fresh"))
+            self.assertEqual(cluster.redis("root")("ACL SETUSER x", ">" + PASSWORD), b"OK")
+            cluster.redis()("AUTH", PASSWORD, "root")
+            cluster.redis()("AUTH root", NEW_PASSWORD)
+            cluster.http("/v1/later", {"action": "a\nb", "token": PASSWORD})
+            lines = cluster.audit()
+            self.assertNotIn("sesame", json.dumps(lines) + peer.log_text())
+            self.assertIn({"accounts.mode": '"optional" -> "required"'},
+                          [line["details"] for line in lines])
+            self.assertLessEqual({("order", "@local", "admin", "create", "ok"),
+                                  ("order", "root", "admin", "create_bucket", "ok"),
+                                  ("order", "root", "admin", "a\nb", "not_found"),
+                                  ("order", "root", "redis", "acl setuser", "ok"),
+                                  ("log_in", None, "client", None, "tolerated"),
+                                  ("log_in", "root", "redis", None, "unauthenticated")},
+                                 {(line["event"], line["user"], line["door"],
+                                   line["details"].get("action"), line["result"])
+                                  for line in lines if "127.0.0.1:" in line.get("from", "")})
+            os.rename(peer.log + ".audit", peer.log + ".old")
+            peer.signal(signal.SIGHUP)
+            wait_until(lambda: os.path.exists(peer.log + ".audit") and cluster.audit(), "a line")
+            self.assertIn("reload", [line["event"] for line in cluster.audit()])
+            cluster.restart("required", "off")
+            self.works(cluster.coterie("anybody", "get", "key"))
+            self.assertEqual(cluster.http("/v1/users")[0], 409)
+
+    def test_changes_reach_all_nodes_and_outlast_a_quorum(self):
+        with Guarded(peers=3) as cluster:
+            cluster.start()
+            cluster.make_root()
+            root = cluster.redis("root")
+            self.assertEqual(root("ACL SETUSER app on ~a:* &a:* +@all", ">" + PASSWORD), b"OK")
+            for at in (1, 2):
+                wait_until(lambda: cluster.http("/v1/whoami", user="app", at=at)[0] == 200, "app")
+            listener, waiter = cluster.redis("app", at=1), cluster.redis("app", at=2)
+            self.assertEqual(listener("PSUBSCRIBE a:*")[0], b"psubscribe")
+            self.assertEqual(waiter("EVAL", "return redis.call('get', 'b:{t}')", 1, "a:{t}"),
+                             NOPERM)
+            waiter.connection.send_command("BLPOP", "a:queue", 0)
+            wait_until(lambda: b"blocked_clients:1" in cluster.redis("root", at=2)("INFO"), "pop")
+            self.assertEqual(root("ACL SETUSER app -@all"), b"OK")
+            self.assertEqual([listener.read(), waiter.read()], [CLOSED, CLOSED])
+
+            for peer in cluster.peers:
+                peer.kill()
+            alone = cluster.peers[0]
+            alone.start()
+            wait_until(lambda: cluster.http("/v1/status")[0] == 200, "a log-in without a quorum")
+            self.assertEqual(cluster.http("/v1/status", user="app")[0], 403)
+            self.assertEqual(alone.terminate(), 0)
+            os.truncate(alone.data + "/accounts", 30)
+            alone.start()
+            wait_until(alone.is_ready, "the node with a damaged copy")
+            self.assertEqual([cluster.http("/v1/status", user=user)[0] for user in ("root", None)],
+                             [503, 401])
+            cluster.peers[1].start()
+            wait_until(lambda: cluster.http("/v1/status")[0] == 200, "the users again")
+
+    def test_a_certificate_logs_in_at_every_door(self):
+        with Guarded(peers=1) as cluster:
+            peer, path = cluster.peers[0], cluster.path
+            for words in ("init --cluster test", "issue one", "issue-user bot"):
+                self.works(run([ADMIN, "certificates", *words.split(), "--directory", path("c")]))
+            authority = path("c/authority.crt")
+            certificate, key = path("c/user-bot.crt"), path("c/user-bot.key")
+            cluster.append(peer, f'[tls]\ncertificate = "{path("c/node-one.crt")}"\n'
+                                 f'key = "{path("c/node-one.key")}"\nauthority = "{authority}"\n')
+            cluster.tls = ssl.create_default_context(cafile=authority)
+            cluster.tls.load_cert_chain(certificate, key)
+            peer.start()
+            wait_until(lambda: cluster.http("/metrics", user=None)[0] == 401, "the node")
+            flags = ["--tls-authority", authority, "--tls-certificate", certificate,
+                     "--tls-key", key]
+            talk = Talk(redis.SSLConnection(port=peer.ports["redis"], ssl_ca_certs=authority,
+                                            ssl_certfile=certificate, ssl_keyfile=key))
+            self.fails(cluster.coterie("", "put", "k", "v", *flags), "does not exist")
+            self.assertEqual(talk("PING"), NOAUTH)
+            self.works(cluster.local("create", "bot", "write", "--bucket", "default",
+                                     "--no-password", *flags))
+            self.works(cluster.coterie("", "put", "k", "v", *flags))
+            self.assertEqual([talk("ACL WHOAMI"), talk("GET k")], [b"bot", NOPERM])
+            self.assertEqual(cluster.http("/v1/explain?key=k", user=None)[0], 200)
+            self.assertEqual(cluster.http("/v1/explain?key=k", user="bot", password="")[0], 401)
+
+
+if __name__ == "__main__":
+    unittest.main()

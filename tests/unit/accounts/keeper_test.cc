@@ -1,0 +1,97 @@
+#include "node/accounts/keeper.h"
+
+#include <doctest/doctest.h>
+
+#include "base/base64.h"
+#include "node/registers/functions.h"
+#include "tests/unit/accounts/bench.h"
+
+namespace coterie::accounts::test {
+namespace {
+
+struct StoreInMemory final : UserStore {
+  Result<Bytes> apply(const wire::Batch& batch) override {
+    if (!has_quorum) return fail(ErrorCode::unavailable, "no quorum");
+    registers::Draft draft(stored.empty() ? Register{} : *decode_register("key", stored),
+                           {.now = {}, .key = "key"});
+    const Bytes arguments = wire::encode(batch);
+    auto reply = registers::find_function("batch")->run(draft, arguments);
+    draft.finish();
+    if (draft.is_changed()) stored = encode_register("key", draft.close({.counter = 1}));
+    return reply;
+  }
+  Result<void> keep_copy(BytesView table) override {
+    if (is_disk_full) return fail(ErrorCode::read_only, "full");
+    copy = table;
+    return {};
+  }
+  bool has_other_members() const override { return false; }
+
+  Bytes stored;
+  Bytes copy;
+  bool has_quorum = true;
+  bool is_disk_full = false;
+};
+
+struct KeeperBench : Bench {
+  explicit KeeperBench(UserStore& store) : keeper(accounts, store, log, {}) {
+    REQUIRE(keeper.follow());
+  }
+  bool add(const std::string& called) {
+    const auto apply = [&](UserTable& table) {
+      table.users[called].name = called;
+      return Result<void>();
+    };
+    return keeper.carry_out({.apply = apply}).has_value();
+  }
+  [[nodiscard]] std::size_t users() const { return accounts.table()->users.size(); }
+  Keeper keeper;
+};
+
+TEST_CASE("changes of users at two nodes both last") {
+  StoreInMemory store;
+  KeeperBench one(store);
+  KeeperBench other(store);
+  CHECK(one.add("a"));
+  CHECK(other.add("b"));
+  CHECK(one.keeper.follow());
+  CHECK(one.users() == 2);
+}
+
+TEST_CASE("users outlast a full disk, a lost quorum and a lost system bucket") {
+  StoreInMemory store;
+  KeeperBench node(store);
+  store.is_disk_full = true;
+  CHECK(node.add("a"));
+  store.is_disk_full = false;
+  store.has_quorum = false;
+  CHECK_FALSE(node.keeper.follow());
+  CHECK_FALSE(node.add("b"));
+  CHECK(node.users() == 1);
+  CHECK(store.copy == encode(*node.accounts.table()));
+  store = {};
+  CHECK(node.keeper.follow());
+  CHECK(node.add("c"));
+  CHECK(KeeperBench(store).users() == 2);
+}
+
+TEST_CASE("the table of users keeps its bytes, and any damage is noticed") {
+  User user{.name = "app", .grants = {{Role::write, Scope::bucket, "carts", "eu:"}}};
+  const Bytes bytes = encode(UserTable{{{"app", user}}, {"redis"}});
+  CHECK(to_base64(bytes) == "GOLDEN");
+  CHECK(decode_user_table(bytes).value().users.at("app") == user);
+  for (std::size_t i = 0; i < bytes.size(); ++i) {
+    Bytes changed = bytes;
+    changed[i] ^= 1;
+    CHECK_FALSE(decode_user_table(changed));
+    CHECK_FALSE(decode_user_table(bytes.substr(0, i)));
+  }
+  // An imported hash must not be able to ask for more memory.
+  std::string& costly = user.password_hashes.emplace_back(right_hash());
+  CHECK(decode_user_table(encode(UserTable{{{"app", user}}})));
+  costly.insert(costly.find("m=") + 2, "9");
+  CHECK_FALSE(decode_user_table(encode(UserTable{{{"app", user}}})));
+}
+
+}  // namespace
+}  // namespace coterie::accounts::test

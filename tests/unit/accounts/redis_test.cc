@@ -1,0 +1,105 @@
+// Tests of Redis connections with accounts, and of the rules of ACL SETUSER.
+
+#include <doctest/doctest.h>
+
+#include "node/redis/acl_rules.h"
+#include "tests/unit/accounts/bench.h"
+#include "tests/unit/redis/rig.h"
+
+namespace coterie::accounts::test {
+namespace {
+
+struct RedisBench : Bench {
+  RedisBench() {
+    grant({{Role::write, Scope::bucket, "plain", "w:"}, {Role::read, Scope::cluster, "", "r:"}});
+  }
+  Bytes log_in(const Bytes& further_commands = "") {
+    rig.write("AUTH app " + Bytes(right_password) + "\n" + further_commands);
+    finish_log_in();
+    return rig("");
+  }
+  bool is_closed() {
+    rig.timers.advance(limits::accounts_look);
+    return rig.clients[1].is_closed;
+  }
+  redis::test::Rig rig{&accounts, mailbox};
+};
+
+TEST_CASE_FIXTURE(RedisBench, "a Redis client gets little before its log-in") {
+  CHECK(rig("GET r:1\n").starts_with("-NOAUTH"));
+  CHECK_FALSE(is_closed());
+  SUBCASE("time") {
+    clock.time += limits::log_in_time / 2;
+    rig("RESET\n");
+    clock.time += limits::log_in_time / 2;
+  }
+  SUBCASE("bytes") {
+    rig("*1\r\n$100000\r\n" + Bytes(limits::log_in_bytes, 'x'));
+  }
+  SUBCASE("commands") {
+    rig(redis::test::repeated("nonsense\n", limits::log_in_requests));
+  }
+  CHECK(is_closed());
+  CHECK(rig.requests->sent == 0);
+}
+
+TEST_CASE_FIXTURE(RedisBench, "each command of a pipeline is checked, for its database") {
+  const Bytes answers = log_in("SET w:1 " + Bytes(5000, 'x') + "\nSET r:1 x\nEXISTS r:1 w:1\n");
+  CHECK(answers.starts_with("+OK +OK -NOPERM"));
+  CHECK(answers.ends_with(" :1 "));
+  CHECK(rig("EVAL \"return redis.call('exists', KEYS[1])\" 1 r:1\n") == ":0 ");
+  CHECK(rig("EVAL \"return redis.call('del', KEYS[1])\" 1 r:1\n").starts_with("-NOPERM"));
+  CHECK(rig("SELECT 1\nGET r:1\nGET w:1\n").starts_with("+OK $-1 -NOPERM"));
+}
+
+TEST_CASE_FIXTURE(RedisBench, "a user without roles reaches no command on data") {
+  grant({{Role::monitor}});
+  log_in();
+  for (const auto& group : redis::all_groups()) {
+    for (const auto& command : group.commands) {
+      if (command.run == nullptr || command.name == "time") continue;
+      const auto arguments = static_cast<std::size_t>(std::abs(command.arity) - 1);
+      const Bytes line = Bytes(command.name) + redis::test::repeated(" 1", arguments) + "\n";
+      CHECK_MESSAGE(rig(line).starts_with("-NOPERM"), line);
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(RedisBench, "a right that is lost between MULTI and EXEC stops the transaction") {
+  CHECK(log_in("MULTI\nSET w:1 x\n") == "+OK +OK +QUEUED ");
+  grant({});
+  CHECK(rig("EXEC\n").empty());
+  CHECK(is_closed());
+  CHECK(rig.requests->sent == 0);
+}
+
+TEST_CASE("ACL rules become grants, or are refused") {
+  const std::vector<std::string> databases = {"redis"};
+  const Grant elsewhere{Role::write, Scope::bucket, "carts"};
+  User user{.name = "app", .grants = {elsewhere}};
+  const auto after = [&](const std::vector<Bytes>& rules) -> Bytes {
+    User changed = user;
+    if (!redis::apply_acl_rules(changed, rules, databases)) return "refused";
+    user = changed;
+    const auto shown = redis::acl_rules_of(user, databases);
+    return shown.keys + "|" + shown.channels;
+  };
+  CHECK(after({"~a:*"}) == "refused");
+  CHECK(after({"+@all"}) == "refused");
+  CHECK(after({"~a:*", "+@write"}) == "refused");
+  CHECK(after({"~a:*", "%R~b:*", "&c:*", "+@all"}) == "%R~b:* ~a:*|&c:*");
+  for (const char* rule :
+       {"", "*", "~exact", "~a*b*", "~a?*", "%W~a*", "nopass", "+get", "-del", "+@admin",
+        "-@dangerous", "-@scripting", "(~a* +@all)", ">short", "<not a password"}) {
+    CHECK_MESSAGE(after({rule}) == "refused", rule);
+  }
+  CHECK(after({"-@write", "-@pubsub"}) == "%R~a:* %R~b:*|");
+  CHECK(after({"resetkeys", "allkeys"}) == "%R~*|");
+  CHECK(after({"allkeys", "allchannels", "allcommands"}) == "%R~* ~*|&*");
+  CHECK_FALSE(user.is_administrator());
+  CHECK(after({"reset"}) == "|");
+  CHECK(user == User{.name = "app", .is_enabled = false, .grants = {elsewhere}});
+}
+
+}  // namespace
+}  // namespace coterie::accounts::test
