@@ -35,10 +35,10 @@ constexpr std::string_view monitor_paths[] = {
 constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
 /// The audit log shows the texts in these fields of an order. Any other text may be a secret.
 constexpr std::string_view shown_fields[] = {
-    "action", "address",  "bucket",   "by",   "change", "durability", "hash",
-    "kind",   "lost",     "member",   "name", "node",   "partition",  "prefix",
-    "r",      "replicas", "resolver", "role", "sloppy", "target",     "time_to_live_s",
-    "w",      "weight",   "what",     "zone"};
+    "action",         "address", "bucket",   "by",       "change", "durability", "hash",
+    "kind",           "lost",    "member",   "name",     "names",  "node",       "partition",
+    "prefix",         "r",       "replicas", "resolver", "role",   "sloppy",     "target",
+    "time_to_live_s", "w",       "weight",   "what",     "zone"};
 
 bool is_public(const HttpRequest& request) {
   return !request.is_post && (request.path == "/healthz" || request.path == "/" ||

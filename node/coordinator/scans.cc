@@ -355,7 +355,17 @@ void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
     return advance(id, operation, now);
   }
   Bytes cursor;
-  if (merged.has_more) cursor = encode_cursor(operation.range, merged.last);
+  if (merged.has_more) {
+    Bytes last(merged.last);
+    const auto parts = decode_key(merged.last);
+    if (operation.hides_other_buckets && parts && parts->bucket != operation.bucket) {
+      // The cursor keeps only the key's token and bucket. 0xff sorts after all keys that have
+      // these.
+      last.resize(sizeof parts->token + sizeof parts->bucket);
+      last += '\xff';
+    }
+    cursor = encode_cursor(operation.range, last);
+  }
   const Answering answering(parts_, operation.waits);
   parts_.outbox.reply(operation.client,
                       wire::ScanReply{.entries = std::move(merged.entries),

@@ -113,7 +113,7 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
       .arrived = {.earliest = parts_.turns.waits_since(), .latest = parts_.turns.began()}};
   const auto serve = [&](const auto& request) {
     if (!request) return parts_.service.refuse(call, request.error());
-    if (bucket_asked(*request) == system_bucket_ &&
+    if (system_bucket_ != BucketId{} && bucket_asked(*request) == system_bucket_ &&
         parts_.connections.peer(connection) == nullptr) {
       return parts_.service.refuse(
           call, {.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"});

@@ -78,7 +78,7 @@ TEST_CASE("users outlast a full disk, a lost quorum and a lost system bucket") {
 TEST_CASE("the table of users keeps its bytes, and any damage is noticed") {
   User user{.name = "app", .grants = {{Role::write, Scope::bucket, "carts", "eu:"}}};
   const Bytes bytes = encode(UserTable{{{"app", user}}, {"redis"}});
-  CHECK(to_base64(bytes) == "GOLDEN");
+  CHECK(to_base64(bytes) == "AQEDYXBwAQABAgEFY2FydHMDZXU6AQVyZWRpc9+yZGXOoFlQ");
   CHECK(decode_user_table(bytes).value().users.at("app") == user);
   for (std::size_t i = 0; i < bytes.size(); ++i) {
     Bytes changed = bytes;
