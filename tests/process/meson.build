@@ -54,7 +54,7 @@ foreach name, suites : {
     env: {'COTERIE_BUILD': meson.project_build_root()},
     depends: [coterie_node, coterie_tool, cluster_admin, client_example, coordination_example, power_loss, load],
     suite: suites, timeout: 400,
-    is_parallel: name in ['faults', 'monitoring', 'owners', 'soak', 'first_session'])
+    is_parallel: name in ['accounts', 'faults', 'monitoring', 'owners', 'soak', 'first_session'])
 endforeach
 test('process surroundings', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'surroundings_test.py'],
