@@ -22,6 +22,8 @@ inline constexpr int slow_lines_burst = 10;
 inline constexpr std::chrono::seconds slow_line_interval{1};
 /// The number of owners for which a shard keeps answer times.
 inline constexpr std::size_t owners_timed = 1024;
+/// How long a shard keeps measuring the answers to a sampled change of a register.
+inline constexpr std::chrono::seconds owner_timing_patience{2};
 /// How long a node waits for the activity report of another node.
 inline constexpr std::chrono::milliseconds activity_patience{1000};
 /// An activity report leaves out each document of an admin route that is larger than this.

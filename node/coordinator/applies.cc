@@ -218,6 +218,7 @@ Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Order
     if (!order) return active.proposer.give_up();
     *orders_.find(*order) = {.active = id, .page = page};
     active.orders.push_back(*order);
+    if (orders.ask == Ask::accept) parts_.owner_times.on_proposed(*order, now.time);
     const std::uint32_t not_asked = ask_others(active, orders, page);
     active.awaited = ((1U << active.owners.count) - 1) & ~not_asked & ~(1U << active.owners.self);
     for (std::uint8_t place = 0; place < active.owners.count; ++place) {

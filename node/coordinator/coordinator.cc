@@ -70,6 +70,7 @@ void Coordinator::on_local_durable(Tag tag, const Now& now) {
     case Kind::scan:
       return scans_.on_local_durable(parts, now);
     case Kind::apply:
+      parts_.owner_times.on_accepted(parts.operation, parts_.self, now.time);
       return applies_.on_local_durable(parts, now);
   }
 }
@@ -83,7 +84,9 @@ void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaWriteReply&,
   if (parts.kind == Kind::get && parts.purpose == Purpose::repair) {
     gets_.on_repaired(parts, from, now);
   }
-  if (parts.kind == Kind::apply) applies_.on_accepted(parts, from, now);
+  if (parts.kind != Kind::apply) return;
+  parts_.owner_times.on_accepted(parts.operation, from, now.time);
+  applies_.on_accepted(parts, from, now);
 }
 
 void Coordinator::on_reply(Tag tag, NodeId from, const wire::ReplicaReadReply& reply,

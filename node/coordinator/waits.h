@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <vector>
 
@@ -54,12 +55,28 @@ class OwnerTimes {
     until_sample_ = sample_distance;
     (find(node).*kind).add({.count = 1, .time = time});
   }
+  /// Call this when the owners are asked to accept a register. The coordinator forgets the order
+  /// once most of them have answered, so this class remembers some orders for the late answers.
+  void on_proposed(std::uint64_t order, Instant now) {
+    Proposal& slot = slot_of(order);
+    if (slot.sent + limits::owner_timing_patience <= now) slot = {.order = order, .sent = now};
+  }
+  void on_accepted(std::uint64_t order, NodeId node, Instant now) {
+    const Proposal& slot = slot_of(order);
+    if (slot.order == order) find(node).writes.add({.count = 1, .time = now - slot.sent});
+  }
   [[nodiscard]] const std::vector<Owner>& owners() const { return owners_; }
 
  private:
   // Owners tend to answer in turn. A prime distance gives each of them the same share of samples.
   static constexpr unsigned sample_distance = 17;
 
+  struct Proposal {
+    std::uint64_t order = UINT64_MAX;
+    Instant sent = Instant::min();
+  };
+
+  Proposal& slot_of(std::uint64_t order) { return proposals_[order % proposals_.size()]; }
   Owner& find(NodeId node) {
     for (Owner& owner : owners_) {
       if (owner.node == node) return owner;
@@ -70,6 +87,8 @@ class OwnerTimes {
 
   unsigned until_sample_ = 1;
   std::vector<Owner> owners_;
+  std::array<Proposal, 59>
+      proposals_;  // the size is prime, so that all bits of an id choose the slot
 };
 
 }  // namespace coterie::coordinator

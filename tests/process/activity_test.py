@@ -51,11 +51,14 @@ class Activity(unittest.TestCase):
 
     def test_one_node_reports_the_requests_and_resources_of_all(self):
         second = self.cluster.peers[1]
+        redis(second, *["INCR my-counter"] * 30, *(f"EXISTS key{i}" for i in range(20)))
+        wait_until(lambda: {owner["id"] for node in self.complete_reports()
+                            for owner in node["owners"] if owner["writes"]["count"] >= 20}
+                   == set(self.ids), "the answer times of all owners, not only of the quorum")
         for _ in range(3):
             code, _, errors = run([COTERIE, "put", *self.cluster.seeds(), "--blind", "--w=all",
                                    "my-cart", "x" * 100000])
             self.assertEqual(code, 0, errors)
-        redis(second, *["INCR my-counter"] * 30, *(f"EXISTS key{i}" for i in range(20)))
         nodes = self.complete_reports()
         # A busy machine may cause a few more tries.
         self.assertIn(nodes[1]["latency"]["change"]["count"], range(30, 35))
@@ -66,7 +69,6 @@ class Activity(unittest.TestCase):
         self.assertEqual((hot["bucket"], hot["key"]), ("redis", "my-counter"))
         self.assertIn(("my-cart", 3), [(key["key"], key["siblings"])
                                        for node in nodes for key in node["siblings"]["keys"]])
-        self.assertTrue(any(owner["writes"]["sum_us"] for n in nodes for owner in n["owners"]))
         self.assertGreater(sum(node["network"]["sent_bytes"] for node in nodes), 1200000)
         for node in nodes:
             self.assertGreater(node["network"]["received_bytes"], 300000)

@@ -20,6 +20,7 @@ namespace {
 /// Returns a status in which each shard has served a Redis read, and each metric has a line.
 NodeStatus busy_status() {
   NodeStatus status = admin_samples::status_of();
+  status.tls.certificates.push_back({.what = "node"});
   status.clock.peers.push_back({.node = admin_samples::node_id(2)});
   for (ShardStatus& shard : status.shards) {
     shard.purge.waiting[admin_samples::node_id(2)] = {};

@@ -63,6 +63,7 @@ TEST_CASE("a slow put says how long it waited in the queue, for the disk and for
   CHECK(slow.owners == 100ms);
   CHECK(slow.owner == node_id(3));
   CHECK(!slow.error);
+  CHECK(world.shard.status().owner_times.at(0).writes.time == 50ms);
 }
 
 TEST_CASE("a request that fails at its deadline blames a disk that has not synced") {
