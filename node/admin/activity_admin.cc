@@ -125,7 +125,8 @@ Json slow_facts(const activity::SlowRequest& slow) {
 }
 
 void add_top_lists(Json& out, const NodeStatus& status, const activity::Report& requests) {
-  for (const char* list : {"hot_keys", "hot_partitions", "slow_requests"}) out[list] = Json::array();
+  for (const char* list : {"hot_keys", "hot_partitions", "slow_requests"})
+    out[list] = Json::array();
   for (const auto& hot : requests.hot_keys) {
     out["hot_keys"].push_back(subject_entry(status, hot.subject, {{"per_second", hot.per_second}}));
   }
@@ -162,9 +163,12 @@ Json embedded_documents(const NodeStatus& status, WallTime now) {
   }
   Json own = parse(status_document(alone, judge(facts_of(status)), now));
   if (own.is_object()) own["cluster"].erase("epoch_agreed");
+  // hide_keys() does not recognize the keys that a comparison lists, so they are left out.
+  Json repair = parse(repair_document(status, now));
+  if (repair.is_object() && repair["command"].is_object()) repair["command"]["keys"].clear();
   return {{"status", std::move(own)},
           {"transfers", parse(transfers_document(status))},
-          {"repair", parse(repair_document(status, now))},
+          {"repair", std::move(repair)},
           {"handoff", parse(handoff_document(status, now))},
           {"scrub", parse(scrub_document(status, now))}};
 }

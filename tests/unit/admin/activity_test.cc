@@ -10,6 +10,7 @@
 
 #include "node/admin/activity_admin.h"
 #include "node/admin/metrics.h"
+#include "storage/key.h"
 #include "tests/unit/admin/samples.h"
 
 using namespace coterie;
@@ -109,6 +110,8 @@ TEST_CASE("latencies are summed over the shards, and left out while a shard is s
 TEST_CASE("the activity shows only the keys that the user may read") {
   NodeStatus status = busy_status();
   use_key(status, "secret");
+  status.shards[0].anti_entropy.command.emplace().keys = {
+      {.key = *encode_key({.bucket = BucketId{1}, .partition_key = "secret"})}};
   use_key(status, "open\xff");
   use_key(status, "open" + Bytes(59, 'x') + "\xc3\xa4");
   const std::string text =
