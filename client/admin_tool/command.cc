@@ -32,7 +32,8 @@ CLI::Option& OptionList::add(const std::string& name, int& value, const std::str
 
 CLI::Option& OptionList::add(const std::string& name, std::vector<std::string>& values,
                              const std::string& meaning, const OptionRule& rule) {
-  return ruled(*command_.add_option(name, values, meaning), rule);
+  // An option takes one value each time, so that it does not swallow an argument after it.
+  return ruled(*command_.add_option(name, values, meaning)->allow_extra_args(name[0] != '-'), rule);
 }
 
 void OptionList::add_flag(const std::string& name, bool& value, const std::string& meaning) {

@@ -243,7 +243,7 @@ Command restore_command() {
       [](OptionList& list, RestoreOptions& own) {
         list.add("DIRECTORY", own.directory, "the directory of the backups", {.is_required = true});
         list.add("--number", own.number, "the backup to restore; the default is the newest");
-        list.add("--bucket", own.buckets, "restore only these buckets, and no accounts");
+        list.add("--bucket", own.buckets, "restore only this bucket, and no accounts; may be repeated");
         list.add_flag("--replace", own.replaces,
                       "erase the data that the cluster has in buckets of the same names");
         add_rate_option(list, own.rate);

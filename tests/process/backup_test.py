@@ -161,7 +161,7 @@ class Backups(unittest.TestCase):
                 wait_until(lambda: len(buckets(cluster)) == 2 * len(names), "the restore has begun")
                 process.kill()
             self.assertEqual(client.get("later"), "value")
-            admin(cluster, "restore", directory, "--replace", "--number=1", "--bucket=redis")
+            admin(cluster, "restore", "--replace", "--number=1", "--bucket", "redis", directory)
             self.assertEqual(sorted(buckets(cluster)), names)
             self.assertEqual((client.keys(), client.hlen("hash"), plain.get(7)),
                              (["hash"], FIELDS, None))
