@@ -76,7 +76,7 @@ class RestoreSteps {
     }
     for (const std::string& name : own_.buckets) {
       if (std::ranges::count(names_, name) != 0) continue;
-      return usage_error(options_, "the backup has no bucket " + name + "; it has:" + all);
+      return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
     }
     return exit_well;
   }
@@ -131,8 +131,9 @@ class RestoreSteps {
 
   [[nodiscard]] Json staging_order(std::size_t index, std::uint32_t replicas) const {
     const Json& bucket = buckets_[index];
-    const auto fitted = transition::resized(transition::Quorums{.r = bucket.at("r"), .w = bucket.at("w")},
-        {.from = description_.at("cluster").at("replicas"), .to = replicas});
+    const auto fitted =
+        transition::resized(transition::Quorums{.r = bucket.at("r"), .w = bucket.at("w")},
+                            {.from = description_.at("cluster").at("replicas"), .to = replicas});
     const auto base = bucket.at("revision_base").get<std::uint64_t>();
     Json order = {{"action", "stage_bucket"},
                   {"name", run_ + std::to_string(index)},
@@ -243,7 +244,8 @@ Command restore_command() {
       [](OptionList& list, RestoreOptions& own) {
         list.add("DIRECTORY", own.directory, "the directory of the backups", {.is_required = true});
         list.add("--number", own.number, "the backup to restore; the default is the newest");
-        list.add("--bucket", own.buckets, "restore only this bucket, and no accounts; may be repeated");
+        list.add("--bucket", own.buckets,
+                 "restore only this bucket, and no accounts; may be repeated");
         list.add_flag("--replace", own.replaces,
                       "erase the data that the cluster has in buckets of the same names");
         add_rate_option(list, own.rate);
