@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import ssl
 import subprocess
 import threading
 import time
@@ -10,6 +11,7 @@ import unittest
 
 import redis
 
+from accounts_test import Guarded
 from cluster import ADMIN, COTERIE, run, wait_until
 from load import Load
 from redis_cluster import BUCKETS, EVENTUAL, RedisCluster
@@ -63,6 +65,21 @@ class Transfers(threading.Thread):
     def stop(self):
         self.most = 0
         self.join()
+
+
+def start_with_tls(cluster):
+    """Starts a single node with an administrator. Returns the option that tools need."""
+    for words in (["init", "--cluster=test"], ["issue", "one"]):
+        run([os.path.abspath(ADMIN), "certificates", *words], cwd=cluster.directory)
+    files = cluster.path("certificates")
+    cluster.append(cluster.peers[0], f'[tls]\ncertificate = "{files}/node-one.crt"\n'
+                   f'key = "{files}/node-one.key"\nauthority = "{files}/authority.crt"\n')
+    cluster.tls = ssl.create_default_context(cafile=f"{files}/authority.crt")
+    cluster.peers[0].start()
+    option = f"--tls-authority={files}/authority.crt"
+    words = ["create", "root", "admin", "--new-password-file", cluster.path("password"), option]
+    wait_until(lambda: cluster.local(*words)[0] == 0, "the first administrator")
+    return option
 
 
 class Backups(unittest.TestCase):
@@ -174,6 +191,21 @@ class Backups(unittest.TestCase):
                 self.assertIn("000001.backup is damaged", admin(cluster, *words, directory, code=1))
             self.assertEqual(buckets(cluster), before)
             self.assertEqual(admin(cluster, "backup", directory, "--full")["number"], 3)
+
+    def test_accounts_are_restored_and_only_administrators_back_up(self):
+        with Guarded(1) as old, Guarded(1) as new:
+            old_tls, new_tls = start_with_tls(old), start_with_tls(new)
+            directory = old.path("backups")
+            old.change("create", "reader", role="read", bucket="default")
+            old.change("grant", "reader", role="monitor")
+            old.coterie("root", "put", "key", "value", old_tls)
+            self.assertIn("No backup", old.admin("backup", directory, old_tls, user="reader")[2])
+            self.assertEqual(old.admin("backup", directory, old_tls)[0], 0)
+            self.assertIn("accounts added: 1", new.admin("restore", directory, new_tls)[1])
+            wait_until(lambda: new.coterie("reader", "get", "key", new_tls)[1].strip() == "value",
+                       "the restored user reads the restored value")
+            refusal = new.admin("bucket", "delete", "system accounts", "--yes", new_tls)[2]
+            self.assertIn("cannot be deleted", refusal)
 
     def test_a_deleted_bucket_goes_everywhere_and_its_name_is_used_again(self):
         with RedisCluster(partitions=16) as cluster:

@@ -74,6 +74,8 @@ void add_client(std::vector<SampleFrame>& out) {
               envelope)});
   out.push_back(
       {"scan_reply_hinted", encode(ScanReply{.cursor = "next", .stand_ins = 1}, envelope)});
+  out.push_back({"scan_backup", encode(Scan{.bucket = BucketId{5}, .backup = "scan"}, envelope)});
+  out.push_back({"scan_reply_backup", encode(ScanReply{.backup = "page"}, envelope)});
   out.push_back({"get_reply", encode(GetReply{.context = "seen",
                                               .siblings = two_siblings(),
                                               .weak = true,
@@ -205,6 +207,9 @@ void add_replica(std::vector<SampleFrame>& out) {
   out.push_back(
       {"replica_scan_bucket",
        encode(ReplicaScan{.scope = scope, .from = stored_key, .bucket = BucketId{3}}, envelope)});
+  out.push_back(
+      {"replica_scan_known", encode(ReplicaScan{.scope = scope, .known_hash = 9}, envelope)});
+  out.push_back({"replica_scan_reply_known", encode(ReplicaScanReply{.is_known = true}, envelope)});
   out.push_back({"replica_scan_reply",
                  encode(ReplicaScanReply{.entries = {{.key = stored_key, .record = "one"},
                                                      {.key = stored_key, .record = "two"}},
