@@ -40,6 +40,7 @@ test('process completions', find_program('/usr/bin/python3', 'python3'),
 # runs the suite `tsan` under the thread sanitizer. Nothing else runs beside the suite `alone`.
 foreach name, suites : {
     'redis_port': ['process'],
+    'growth': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'backup': ['process'],
     'redis_server': ['process', 'tsan'],

@@ -1,0 +1,146 @@
+"""A cluster grows from the packaged single node to three copies, and shrinks to two, under load."""
+
+import json
+import pathlib
+import re
+import socket
+import threading
+import unittest
+
+from cluster import ADMIN, DOORS, PATIENCE, run, wait_until
+from load import Load
+from redis_cluster import RedisCluster
+
+PACKAGED = pathlib.Path(__file__).parents[2] / "packaging/node.toml"
+
+
+class Packaged(RedisCluster):
+    """Peers with the packaged configuration, but with free ports, one shard and few partitions."""
+
+    more = ""  # further sections for the peers that are added next
+
+    def configure(self, peer, zone, cluster):
+        text = PACKAGED.read_text().replace("/var/lib/coterie", peer.data)
+        for port, door in enumerate(DOORS, 7400):
+            text = text.replace(f'"127.0.0.1:{port}"', f'"{peer.address(door)}"')
+        text = text.replace("\n[node]\n", "\n[node]\nshards = 1\n")
+        text = text.replace("\n[cluster]\n", "\n[cluster]\npartitions = 32\n")
+        text = text.replace("\n[redis]\n", f'\n[redis]\nlisten = "{peer.address("redis")}"\n')
+        if not cluster:  # This node joins later, and its file states an outdated number.
+            text = re.sub(r"(?m)^initial_members.*", "replicas = 1", text)
+        pathlib.Path(peer.config).write_text(text + self.more)
+
+
+class Counter(threading.Thread):
+    """Increments a key of the linearizable bucket through `peer`, and keeps the answers."""
+
+    def __init__(self, peer):
+        super().__init__(daemon=True)
+        self.peer, self.answers, self.tries = peer, [], 0
+        self.ended = threading.Event()
+        self.start()
+
+    def run(self):
+        while not self.ended.wait(0.01):
+            self.tries += 1
+            try:
+                with socket.create_connection(("127.0.0.1", self.peer.ports["redis"]), 10) as link:
+                    link.sendall(b"INCR counter\r\n")
+                    answer = link.recv(1000)
+            except OSError:
+                continue
+            if answer.startswith(b":"):
+                self.answers.append(int(answer[1:]))
+
+    def wait_for(self, more):
+        target = len(self.answers) + more
+        wait_until(lambda: len(self.answers) >= target, f"{target} increments")
+
+
+class Growth(unittest.TestCase):
+    def admin(self, peer, *words, code=0):
+        done, out, errors = run([ADMIN, *words, "--node", peer.address("admin")])
+        self.assertEqual(done, code, out + errors)
+        return out + errors
+
+    def commit(self, peer):
+        plan = json.loads(self.admin(peer, "plan", "--json"))["plan"]
+        self.admin(peer, "commit", plan["hash"])
+
+    def wait_for_copies(self, peers, count):
+        def has_them(peer):
+            cluster = (peer.get("/v1/status") or {}).get("cluster", {})
+            return cluster.get("replicas") == count and "new_replicas" not in cluster
+
+        wait_until(lambda: all(map(has_them, peers)), f"{count} copies")
+
+    def stage_three(self, cluster):
+        first = cluster.peers[0]
+        self.assertIn("stage a `join`", self.admin(first, "replicas", "3", code=1))
+        for peer in cluster.add(["default"] * 2):
+            wait_until(lambda: peer.get("/v1/status"), "the new node answers")
+            self.admin(first, "join", peer.address("gossip"))
+        self.admin(first, "replicas", "3")
+
+    def test_one_copy_becomes_three_and_then_two(self):
+        with Packaged(peers=1) as cluster:
+            cluster.start()
+            first = cluster.peers[0]
+            load, counter = Load(cluster, in_flight=4, a_second=200), Counter(first)
+            self.addCleanup(load.process.kill)
+            self.addCleanup(counter.ended.set)
+            load.wait_for(100)
+            self.stage_three(cluster)
+            self.assertIn("bucket redis: R=1 W=1 now, R=2 W=2 after", self.admin(first, "plan"))
+            self.commit(first)
+            self.wait_for_copies(cluster.peers, 3)
+            load.wait_for(100)
+
+            second = counter.peer = cluster.peers[1]
+            first.kill()
+            load.wait_for(100)
+            counter.wait_for(10)
+            load.verify(self)
+            self.assertIn("do not answer", self.admin(second, "replicas", "2", "--yes", code=1))
+
+            # The file may state more copies than it has initial members.
+            config = pathlib.Path(first.config)
+            text = config.read_text()
+            config.write_text(text.replace("\npartitions", "\nreplicas = 3\npartitions"))
+            first.start()
+            cluster.wait_ready()
+            wait_until(lambda: cluster.states(1) == ["alive"] * 3, "all are alive")
+            self.commit(second)
+            self.wait_for_copies(cluster.peers, 2)
+            load.wait_for(50)
+            counter.wait_for(10)
+            counter.ended.set()
+            counter.join(PATIENCE)
+            load.stop()
+            load.verify(self)
+            self.assertEqual(counter.answers, sorted(set(counter.answers)))
+            self.assertLessEqual(counter.answers[-1], counter.tries)
+
+    def test_an_abort_needs_none_of_the_new_nodes(self):
+        with Packaged(peers=1) as cluster:
+            cluster.start()
+            first = cluster.peers[0]
+            load = Load(cluster, in_flight=4, a_second=400)
+            self.addCleanup(load.process.kill)
+            load.wait_for(200)
+            cluster.more = "\n[streams]\nbytes_a_second = 1024\n"
+            self.stage_three(cluster)
+            self.commit(first)
+            for peer in cluster.peers[1:]:
+                peer.kill()
+            _, status, _ = run([ADMIN, "status", "--node", first.address("admin")])
+            self.assertIn("1 copy (changing to 3)", status)
+            self.admin(first, "abort", "2")
+            self.wait_for_copies([first], 1)
+            load.wait_for(50)
+            load.stop()
+            load.verify(self)
+
+
+if __name__ == "__main__":
+    unittest.main()
