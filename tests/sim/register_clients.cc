@@ -61,6 +61,7 @@ RegisterClients::RegisterClients(Cluster& cluster, Random random)
 
 RegisterClients::~RegisterClients() {
   is_stopped_ = true;
+  hosts_.clear();  // This ends the open calls, which still write to the histories.
 }
 
 void RegisterClients::start() {
