@@ -112,7 +112,8 @@ void Streams::add(PartitionId partition, const Change& change) {
   const auto damaged = env_.store.status().damaged;
   const auto filling = env_.port.filling(partition);
   const bool is_damaged = std::ranges::count(damaged, partition) != 0;
-  const bool may_know = filling && !filling->began_empty && !is_damaged;
+  const bool stays = epoch_->owns(options_.self, partition);
+  const bool may_know = (stays || (filling && !filling->began_empty)) && !is_damaged;
   for (const NodeId owner : configuration.old_owners) {
     auto& source = incoming.sources[owner];
     source.state.opened = configuration.number;
@@ -203,6 +204,8 @@ bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {
   const auto own = incoming.sources.find(options_.self);
   if (own != incoming.sources.end() && !own->second.state.is_covered) {
     own->second.state.is_covered = true;
+    // Ignore an error: after a restart, this node looks at its copy again.
+    (void)save(partition, options_.self, own->second.state);
     report(partition, incoming);
     if (is_enough(partition, incoming)) return false;
   }
