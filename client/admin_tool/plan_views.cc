@@ -132,8 +132,7 @@ std::string pairs_table(const Json& plan, const PlanLook& look) {
 std::string summary(const Json& plan) {
   const auto changing = number(plan, "changing");
   if (changing == 0) return "\nno partition changes owners, so no data moves\n";
-  std::uint64_t copies = 0;
-  for (const auto& node : plan.at("nodes")) copies += number(node, "gained");
+  const std::uint64_t copies = copies_to_move(plan);
   std::string out = resize_lines(plan) + "\n" + with_commas(changing) + " of " +
                     counted(number(plan, "partitions"), "partition") + " change owners";
   if (const auto reordered = number(plan, "reordered"); reordered > 0) {

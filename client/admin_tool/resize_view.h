@@ -1,6 +1,9 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
+
+#include "client/admin_tool/fields.h"
 
 namespace coterie::admin_tool {
 
@@ -19,6 +22,18 @@ std::string resize_lines(const Json& plan) {
            " after\n";
   }
   return out;
+}
+
+/// Returns how many copies a plan moves. In a resize, the owners that stay receive copies, too.
+template <class Json>
+std::uint64_t copies_to_move(const Json& plan) {
+  std::uint64_t copies = 0;
+  if (plan.value("resize", Json()).is_null()) {
+    for (const auto& node : plan.at("nodes")) copies += number(node, "gained");
+  } else {
+    for (const auto& pair : plan.at("pairs")) copies += number(pair, "partitions");
+  }
+  return copies;
 }
 
 }  // namespace coterie::admin_tool

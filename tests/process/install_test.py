@@ -18,6 +18,7 @@ COMMANDS = {
                 "compare"],
     "cluster-admin": ["status", "members", "ring", "explain", "handoff", "repair", "verify",
                       "scrub", "join", "leave", "replace", "weight", "zone", "remove", "plan",
+                      "replicas",
                       "commit", "unstage", "clear", "abort", "pause", "resume", "drain",
                       "bucket", "force-lineage", "transfers", "config",
                       "local"],

@@ -311,7 +311,7 @@ TEST_CASE("in a resize, the bucket's W, quorum and all are counted in each group
   world.nodes[0]->cut_from = {1, 2};
   CHECK_FALSE(world.put_now(0, key, "v").is_ok());
   CHECK_FALSE(world.put_now(0, key, "v", {.w = wire::Quorum::quorum}).is_ok());
-  CHECK(world.put_now(0, key, "v", {.w = 1}).weak);
+  CHECK(world.put_now(0, key, "v", {.w = 1}).is_weak);
   CHECK(world.get_now(0, key).is_ok());
   world.nodes[0]->learn(world.changing(Stage::cut_over, 3, {0, 1, 2}));
   CHECK_FALSE(world.get_now(0, key).is_ok());

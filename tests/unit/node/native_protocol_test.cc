@@ -6,6 +6,7 @@
 
 #include "base/wire/feature_bits.h"
 #include "ring/epoch_codec.h"
+#include "ring/plan/plan.h"
 #include "tests/unit/node/shard_world.h"
 
 namespace coterie::native_protocol_test {
@@ -47,6 +48,17 @@ TEST_CASE("clients that do not know linearizable buckets get the epoch without t
   REQUIRE(theirs);
   contents.buckets = before;
   CHECK(theirs->contents() == contents);
+}
+
+TEST_CASE("during a resize, clients get the old owners in the first format of epochs") {
+  ShardWorld world;
+  const auto before = world.epoch;
+  const plan::StagedChange fewer = plan::Replicas{2};
+  world.epoch = std::make_shared<const Epoch>(plan::make_plan(*before, {&fewer, 1}, {})->next);
+  world.shard.set_view(world.view());
+  const Bytes sent = epoch_sent_to(world, ShardWorld::client);
+  CHECK(sent[0] == 1);
+  CHECK(decode_epoch(sent)->contents().owners == before->contents().owners);
 }
 
 }  // namespace coterie::native_protocol_test
