@@ -1,5 +1,7 @@
 #include "base/env/blocking_socket.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -11,6 +13,11 @@
 #include "base/env/system.h"
 
 namespace coterie {
+
+void acknowledge_now(int socket) {
+  const int on = 1;
+  static_cast<void>(::setsockopt(socket, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on));
+}
 
 void BlockingSocket::limit_time(Duration time) {
   deadline_ = SystemClock().now() + time;
@@ -37,7 +44,10 @@ std::optional<char> BlockingSocket::peek(Duration at_most) const {
 bool BlockingSocket::start_tls(std::shared_ptr<TlsSession> session, std::mutex* turn) {
   tls_ = std::move(session);
   while (send_all(tls_->take_output())) {
-    if (tls_->is_established()) return true;
+    if (tls_->is_established()) {
+      acknowledge_now(socket_);
+      return true;
+    }
     if (tls_->has_input_ended() || receive(turn) <= 0) break;
   }
   return false;

@@ -14,6 +14,10 @@
 
 namespace coterie {
 
+/// Makes TCP acknowledge the received bytes at once. Call it after a TLS handshake, whose last
+/// message gets no answer. Otherwise a client without TCP_NODELAY holds its request back for 40 ms.
+void acknowledge_now(int socket);
+
 /// Reads and writes a connected socket, with or without TLS, on a thread that may wait. The caller
 /// owns the descriptor.
 class BlockingSocket {

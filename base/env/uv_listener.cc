@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/env/blocking_socket.h"
 #include "base/env/frame_reader.h"
 #include "base/env/tls.h"
 #include "base/env/uv_address.h"
@@ -276,7 +277,9 @@ class UvListener::Impl {
       ++counters_.gone;
       return drop(guest);
     }
-    if (session.is_established()) hear(guest, step->bytes);
+    if (!session.is_established()) return;
+    acknowledge_now(descriptor_of(guest));
+    hear(guest, step->bytes);
   }
 
   void hear(Guest* guest, BytesView bytes) {
