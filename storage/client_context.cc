@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::uint8_t context_format = 1;
 constexpr std::size_t context_checksum_bytes = 8;
-constexpr std::size_t context_entry_least = 9;
+constexpr std::size_t client_entry_least = 9;
 constexpr std::size_t fixed_bytes = 1 + 8 + 8 + 3 + context_checksum_bytes;
 constexpr std::size_t entry_most = 8 + 9;
 
@@ -71,7 +71,7 @@ Result<ClientContext> decode_context(BytesView key, BytesView bytes) {
   ClientContext context;
   context.greatest.value = reader.u64();
   const std::uint64_t count = reader.varint();
-  if (count > limits::context_actors || count > reader.left() / context_entry_least) {
+  if (count > limits::context_actors || count > reader.left() / client_entry_least) {
     return std::unexpected(no_context());
   }
   VersionVector::Entries entries;

@@ -10,7 +10,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-std::unexpected<Error> wrong_order(std::string words) {
+std::unexpected<Error> malformed_order(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));
 }
 
@@ -19,7 +19,7 @@ std::unexpected<Error> wrong_order(std::string words) {
 Result<Order> read_order(const HttpRequest& request) {
   const auto object = Json::parse(request.body, nullptr, false);
   if (object.is_discarded() || !object.is_object())
-    return wrong_order("the body should be a JSON object in UTF-8");
+    return malformed_order("the body should be a JSON object in UTF-8");
   Order out;
   for (const auto& [name, value] : object.items()) {
     if (value.is_null()) continue;
@@ -28,7 +28,7 @@ Result<Order> read_order(const HttpRequest& request) {
     } else if (value.is_number_unsigned() || value.is_boolean()) {
       out[name] = value.dump();
     } else {
-      return wrong_order("\"" + name + "\" should be a text, a whole number, true or false");
+      return malformed_order("\"" + name + "\" should be a text, a whole number, true or false");
     }
   }
   return out;
@@ -42,8 +42,8 @@ std::string field(const Order& order, const std::string& name) {
 Result<NodeId> node_in(const Order& order, const std::string& name) {
   const auto id = hex_to_128(field(order, name));
   if (!id)
-    return wrong_order("\"" + name +
-                       "\" should be the id of a node, which has 32 hexadecimal digits");
+    return malformed_order("\"" + name +
+                           "\" should be the id of a node, which has 32 hexadecimal digits");
   return NodeId{.high = id->first, .low = id->second};
 }
 
@@ -51,7 +51,7 @@ Result<bool> flag_in(const Order& order, const std::string& name) {
   const std::string text = field(order, name);
   if (text == "true") return true;
   if (text.empty() || text == "false") return false;
-  return wrong_order("\"" + name + "\" should be true or false");
+  return malformed_order("\"" + name + "\" should be true or false");
 }
 
 Result<std::uint64_t> number_in(const Order& order, const std::string& name) {
@@ -59,7 +59,7 @@ Result<std::uint64_t> number_in(const Order& order, const std::string& name) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error == std::errc{} && end == text.data() + text.size()) return number;
-  return wrong_order("\"" + name + "\" should be a whole number");
+  return malformed_order("\"" + name + "\" should be a whole number");
 }
 
 Result<std::uint64_t> sum_over_shards(const Source& source, ShardTask task) {
