@@ -38,6 +38,7 @@ class FirstSession(unittest.TestCase):
     def shell(self, commands):
         """Runs the commands in a new shell. Returns its exit code and its output."""
         done = subprocess.run(["bash", "-c", commands], cwd=self.directory, text=True, check=False,
+                              env={**os.environ, "COTERIE_BUILD": BUILD},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=300)
         return done.returncode, done.stdout
 
