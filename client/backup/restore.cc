@@ -8,6 +8,15 @@
 namespace coterie::backup {
 namespace {
 
+/// Returns the size of the first half of a patch's steps. Returns 0 if the patch has only one step.
+std::size_t first_half_bytes(BytesView patch) {
+  std::vector<std::size_t> starts;
+  for (ByteReader reader(patch); reader.ok() && reader.left() > 0; (void)wire::read_step(reader)) {
+    starts.push_back(patch.size() - reader.left());
+  }
+  return starts.empty() ? 0 : starts[starts.size() / 2];
+}
+
 /// Collects the writes for items, and sends many at once. Every write may safely be repeated.
 class Restorer {
  public:
@@ -40,7 +49,13 @@ class Restorer {
   Result<void> flush() {
     restore_.pace.wait();
     restore_.pace.count(std::exchange(bytes_, 0));
-    return patiently([this] { return send(); });
+    for (;;) {
+      auto sent = patiently([this] { return send(); });
+      if (!sent || halves_.empty()) return sent;
+      // Each half may make the owners rewrite many megabytes, so only one is sent at a time.
+      changes_.push_back(std::move(halves_.back()));
+      halves_.pop_back();
+    }
   }
 
   [[nodiscard]] std::uint64_t records() const { return tally_.records; }
@@ -70,7 +85,16 @@ class Restorer {
     }
   }
 
-  /// Tries each write once. Those that fail stay in their lists.
+  /// Adds the two halves of a change to halves_. Returns false if the change has only one record.
+  bool split(const client::BackupRequest& change) {
+    const std::size_t middle = first_half_bytes(change.arguments);
+    if (middle == 0) return false;
+    halves_.emplace_back(change).arguments.erase(0, middle);
+    halves_.emplace_back(change).arguments.resize(middle);
+    return true;
+  }
+
+  /// Tries each write once. A write that fails stays in its list, unless it is split.
   Result<void> send() {
     Result<void> outcome;
     const auto keep_if_failed = [&outcome](auto& list, const auto& write) {
@@ -87,8 +111,13 @@ class Restorer {
           put, {.durability = client::Durability::commit, .sloppy = client::Sloppy::no},
           keep_if_failed(puts_, put));
     }
-    for (const auto& change : changes)
-      change.send(restore_.client, keep_if_failed(changes_, change));
+    for (const auto& change : changes) {
+      change.send(restore_.client, [this, &change, &keep_if_failed](const Result<Bytes>& result) {
+        // A node also counts the pages that a change touches, and these may hold large records.
+        if (!result && result.error().code == ErrorCode::too_large && split(change)) return;
+        keep_if_failed(changes_, change)(result);
+      });
+    }
     restore_.client.run_until_idle();
     return outcome;
   }
@@ -96,6 +125,7 @@ class Restorer {
   Restore& restore_;
   std::vector<client::Write> puts_;
   std::vector<client::BackupRequest> changes_;
+  std::vector<client::BackupRequest> halves_;  // unsent parts of changes that were too large
   std::size_t bytes_ = 0;
   Tally tally_;
 };
