@@ -104,8 +104,8 @@ class Copier {
       asked.buckets.push_back({.id = bucket.id, .is_lww = bucket.resolver == Resolver::lww});
     }
     copy_.pace.wait();
-    // The named bucket decides how many owners are asked. The highest R is enough for all buckets.
-    return ask({.bucket = std::ranges::max_element(copy_.buckets, {}, &Bucket::r)->name,
+    // A scan must name a bucket, but the node decides by itself how many owners it asks.
+    return ask({.bucket = copy_.buckets.front().name,
                 .partition = partition,
                 .arguments = wire::encode(asked)},
                from);

@@ -299,6 +299,12 @@ void Scans::on_error(const TagParts& tag, NodeId from, const Error& error, const
   if (!is_news) return;
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   if (error.code == ErrorCode::stale_configuration) {
+    if (!operation->backup.empty()) {
+      // Another bucket may have the highest R in the new configuration, so the client must ask
+      // again.
+      parts_.outbox.seek_epoch(from, error.epoch);
+      return fail(tag.operation, *operation, ErrorCode::unavailable, "the owners are changing");
+    }
     operation->is_stale = true;
     if (!move_on(tag.operation, *operation, now)) parts_.outbox.seek_epoch(from, error.epoch);
     return;

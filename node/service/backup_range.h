@@ -4,6 +4,7 @@
 
 #include "base/wire/backup.h"
 #include "ring/epoch.h"
+#include "ring/transition/resize.h"
 #include "storage/key.h"
 
 namespace coterie::service {
@@ -22,6 +23,19 @@ namespace coterie::service {
   if (!asked->to.empty() && (range.to.empty() || asked->to < range.to)) range.to = asked->to;
   if (!range.to.empty()) range.from = std::min(range.from, range.to);
   return range;
+}
+
+/// Returns the bucket that needs the most owners for a read of this partition. The scan of a backup
+/// covers all buckets, so it must ask that many owners. The epoch must have a bucket.
+[[nodiscard]] inline const Bucket& bucket_with_highest_r(const Epoch& epoch,
+                                                         PartitionId partition) {
+  const bool asks_new_owners = epoch.at(partition).stage == Stage::cut_over;
+  const transition::Resize resize{.from = epoch.replicas(),
+                                  .to = asks_new_owners ? epoch.new_replicas() : epoch.replicas()};
+  return *std::ranges::max_element(epoch.buckets(), {}, [resize](const Bucket& bucket) {
+    if (bucket.is_system() || bucket.is_staging()) return std::uint32_t{0};
+    return transition::resized(transition::Quorums{.r = bucket.r, .w = bucket.w}, resize).r;
+  });
 }
 
 }  // namespace coterie::service

@@ -174,6 +174,7 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   if (!client) return;
   if (!is_at_hand(in, {})) return park(in, scan, *client, page_wanted(*range, placed));
   ++counters_.scans;
+  if (!scan.backup.empty()) place->bucket = &bucket_with_highest_r(*view_->epoch, placed.partition);
   parts_.coordinator.scan(
       {.client = *client,
        .deadline = deadline_of(in.call),
