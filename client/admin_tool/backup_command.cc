@@ -4,6 +4,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdio>
+#include <map>
 #include <thread>
 #include <utility>
 
@@ -26,31 +27,54 @@ struct BackupOptions {
   int rate = 32;
 };
 
-/// Returns true if a fallback still holds a write that it took before `began_ms`.
-bool has_undelivered_writes(const Members& members, std::int64_t began_ms) {
+/// Names each living member that may still hold a write that it took as a fallback before
+/// `began_ms`. Returns an empty text if there is none.
+std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
   const std::int64_t age_s = (wall_clock_ms() - began_ms) / 1000;
+  const auto is_older = [age_s](const Json& target) {
+    return target.at("kind") == "record" && target.at("oldest_s") >= age_s;
+  };
+  // A member's loopback address may lead to another node, so the id is taken from the answer.
+  std::map<std::string, bool> holds_writes;
   for (const auto& answer : fetch_all(members.access, members.doors, "/v1/handoff")) {
     if (!answer || answer->status != 200) continue;
     const Json handoff = Json::parse(answer->body);
-    for (const auto& target : handoff.at("targets")) {
-      if (target.at("kind") == "record" && target.at("oldest_s") >= age_s) return true;
+    const Json& targets = handoff.at("targets");
+    holds_writes[handoff.at("node").get<std::string>()] =
+        std::any_of(targets.begin(), targets.end(), is_older);
+  }
+  std::string out;
+  const Json status = Json::parse(members.status);
+  for (const auto& node : status.at("nodes")) {
+    const bool is_living = node.at("state") == "alive" || node.at("state") == "suspect";
+    if (node.at("member") != true || !is_living) continue;
+    const auto id = node.at("id").get<std::string>();
+    if (!holds_writes.contains(id)) {
+      out += "; the admin door of node " + id.substr(0, 8) + " does not answer";
+    } else if (holds_writes.at(id)) {
+      out += "; node " + id.substr(0, 8) + " has not delivered some writes to their owners";
     }
   }
-  return false;
+  return out;
 }
 
 /// Waits until the owners have the acknowledged writes of sloppy buckets, because a backup reads
-/// only from owners. Returns false if that takes too long.
-bool wait_for_fallbacks(const Members& members, const Json& description) {
+/// only from owners. Returns a warning if that takes too long, and otherwise an empty text.
+std::expected<std::string, int> wait_for_fallbacks(const Options& options,
+                                                   const Json& description) {
   const auto is_sloppy = [](const Json& bucket) { return bucket.at("sloppy") == true; };
   const Json& buckets = description.at("buckets");
-  if (std::none_of(buckets.begin(), buckets.end(), is_sloppy)) return true;
+  if (std::none_of(buckets.begin(), buckets.end(), is_sloppy)) return {};
   const auto until = std::chrono::steady_clock::now() + limits::backup_hint_patience;
-  while (has_undelivered_writes(members, description.at("began_ms"))) {
-    if (std::chrono::steady_clock::now() > until) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+    const auto members = members_of(options);
+    if (!members) return std::unexpected(members.error());
+    const std::string reasons = undelivered_writes(*members, description.at("began_ms"));
+    if (reasons.empty()) return {};
+    if (std::chrono::steady_clock::now() > until) {
+      return "the backup may lack writes to sloppy buckets" + reasons;
+    }
   }
-  return true;
 }
 
 /// Returns one text for each account, or null if the user may not read the accounts.
@@ -86,10 +110,9 @@ std::expected<Json, int> describe_cluster(const Options& options) {
     out["warnings"].push_back(
         "the backup has no accounts, because only an administrator may read them");
   }
-  if (!wait_for_fallbacks(*members, out)) {
-    out["warnings"].push_back(
-        "the backup may lack writes to sloppy buckets that fallbacks had not delivered yet");
-  }
+  const auto warning = wait_for_fallbacks(options, out);
+  if (!warning) return std::unexpected(warning.error());
+  if (!warning->empty()) out["warnings"].push_back(*warning);
   return out;
 }
 
@@ -99,19 +122,28 @@ std::vector<Bucket> buckets_to_copy(const Json& description) {
     out.push_back(
         {.id = BucketId{bucket.at("id").get<std::uint32_t>()},
          .name = bucket.at("name").get<std::string>(),
-         .r = bucket.at("r").get<std::uint32_t>(),
          .resolver = bucket.at("resolver") == "lww" ? Resolver::lww : Resolver::siblings});
   }
   return out;
 }
 
-/// Checks that no bucket was deleted during the backup. A part of its records would be missing.
+bool is_same_lineage(const Json& cluster, const Json& other) {
+  return cluster.at("id") == other.at("id") &&
+         cluster.at("epoch").at("lineage") == other.at("epoch").at("lineage");
+}
+
+/// Checks that no bucket was deleted during the backup, and that the lineage is the same. Otherwise
+/// some records could be missing.
 Result<void> check_buckets_remain(const Options& options, const Json& description) {
   const auto asked = backup::patiently(
       [&] { return fetch(options.access, *Address::parse(options.node), buckets_path); });
   if (!asked) return std::unexpected(asked.error());
   if (asked->status != 200) return fail(ErrorCode::unavailable, asked->body);
-  const auto left = buckets_to_copy(Json::parse(asked->body));
+  const Json ring = Json::parse(asked->body);
+  if (!is_same_lineage(ring.at("cluster"), description.at("cluster"))) {
+    return fail(ErrorCode::refused, "the cluster began a new lineage during the backup");
+  }
+  const auto left = buckets_to_copy(ring);
   for (const Bucket& bucket : buckets_to_copy(description)) {
     if (std::ranges::count(left, bucket.id, &Bucket::id) != 0) continue;
     return fail(ErrorCode::unknown_bucket,
@@ -128,9 +160,8 @@ Result<backup::Chain> base_for(const backup::Directory& directory, const Json& c
   auto newest = directory.open(numbers->back());
   if (!newest) return newest;
   const Json before = Json::parse(newest->summary.description).at("cluster");
-  const bool is_same = before.at("id") == cluster.at("id") &&
-                       before.at("epoch").at("lineage") == cluster.at("epoch").at("lineage");
-  if (!is_same || newest->patches.size() == limits::backup_chain) return {};
+  if (!is_same_lineage(before, cluster) || newest->patches.size() == limits::backup_chain)
+    return {};
   if (auto fine = verify_files(*newest); !fine) return std::unexpected(fine.error());
   return newest;
 }
