@@ -1,5 +1,7 @@
 #include <algorithm>
 #include <cstdio>
+#include <ranges>
+#include <set>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -23,43 +25,117 @@ struct RestoreOptions {
   int number = 0;
   std::vector<std::string> buckets;
   bool replaces = false;
+  bool skips_accounts = false;
   int rate = 32;
 };
 
 constexpr const char* restore_again = "No bucket was replaced. You can run the command again.";
 
-/// Returns how far the revisions of a restored bucket must lie above the base of the original one.
+/// Returns a revision above all that the cluster of this backup has given to clients.
 /// The cluster went on after the backup. So this allows for a further hour, and for one purge
 /// generation in each second since the backup began.
 std::uint64_t revisions_used(const Json& description) {
   const std::int64_t age_ms = wall_clock_ms() - description.at("began_ms").get<std::int64_t>();
   const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(age_ms, 0) / 1000 + 3600);
-  return (description.at("generation").get<std::uint64_t>() + since) *
-         limits::revisions_a_generation;
+  std::uint64_t base = 0;
+  for (const auto& bucket : description.at("buckets")) {
+    base = std::max(base, bucket.at("revision_base").get<std::uint64_t>());
+  }
+  return base + (description.at("generation").get<std::uint64_t>() + since) *
+                    limits::revisions_a_generation;
+}
+
+/// Returns revisions_used() of the newest backup that can be read.
+std::uint64_t newest_revisions_used(const Backups& backups) {
+  for (const std::uint64_t number : std::views::reverse(backups.numbers)) {
+    const auto chain = backup::Directory(*backups.files).open(number);
+    if (chain) return revisions_used(Json::parse(chain->summary.description));
+  }
+  return 0;
+}
+
+/// Says which backup is restored, so that the user can stop the restore of a wrong one.
+void announce_restore(const Options& options, const Backups& backups,
+                      const backup::Summary& chosen) {
+  const Json description = Json::parse(chosen.description);
+  std::string words = "restoring backup " + std::to_string(chosen.number) + " of " +
+                      utc_text(description.at("began_ms")) + ", which has " +
+                      with_commas(chosen.tally.records) + " records";
+  const auto before = backup::Directory(*backups.files).open(chosen.number - 1);
+  if (before && Json::parse(before->summary.description).at("cluster").at("id") !=
+                    description.at("cluster").at("id")) {
+    words += "\nNote that backup " + std::to_string(before->summary.number) +
+             " is of another cluster, and has " + with_commas(before->summary.tally.records) +
+             " records. --number chooses a backup.";
+  }
+  complain(options, exit_well, words);
+}
+
+/// Deletes the staging buckets whose names go on with `run`. Returns the exit code.
+int delete_staging_buckets(const Options& options, const std::string& run) {
+  const auto asked = ask(options, buckets_path);
+  if (!asked) return asked.error();
+  const Json ring = Json::parse(asked->body);
+  for (const auto& bucket : ring.at("buckets")) {
+    const auto name = bucket.at("name").get<std::string>();
+    if (!name.starts_with(std::string(staging_prefix) + run)) continue;
+    const Json order = {{"action", "delete_bucket"}, {"name", name}, {"confirmed", true}};
+    if (const auto answer = tell_changes(options, order.dump()); !answer) return answer.error();
+  }
+  return exit_well;
+}
+
+/// Returns the names of the cluster's users, or the exit code.
+std::expected<std::set<std::string>, int> present_users(const Options& options) {
+  const auto asked = ask(options, "/v1/users");
+  if (!asked) return std::unexpected(asked.error());
+  const Json document = Json::parse(asked->body);
+  std::set<std::string> out;
+  for (const auto& user : document.at("users")) out.insert(user.at("name").get<std::string>());
+  return out;
 }
 
 /// The steps of one restore. Each returns an exit code, and prints the reason if it fails.
 class RestoreSteps {
  public:
   RestoreSteps(const Options& options, const RestoreOptions& own, backup::Chain chain,
-               backup::Pace pace)
+               backup::Pace pace, std::uint64_t least_revision)
       : options_(options),
         own_(own),
         chain_(std::move(chain)),
         pace_(pace),
-        description_(Json::parse(chain_.summary.description)) {}
+        description_(Json::parse(chain_.summary.description)),
+        revision_base_(std::max(least_revision, revisions_used(description_))),
+        adds_accounts_(!own.skips_accounts && own.buckets.empty() &&
+                       !description_.at("accounts").empty()) {}
 
   int run() {
     using Self = RestoreSteps;
-    // The second check finds data that clients wrote while the staging buckets were filled.
-    for (const auto step : {&Self::choose_buckets, &Self::verify, &Self::check_empty, &Self::stage,
-                            &Self::fill, &Self::check_empty, &Self::add_accounts, &Self::finish}) {
+    for (const auto step :
+         {&Self::choose_buckets, &Self::check_accounts, &Self::verify, &Self::check_empty}) {
       if (const int code = (this->*step)(); code != exit_well) return code;
+    }
+    // The second check finds data that clients wrote while the staging buckets were filled.
+    for (const auto step : {&Self::stage, &Self::warn_of_high_revisions, &Self::fill,
+                            &Self::check_empty, &Self::add_accounts, &Self::finish}) {
+      if (const int code = (this->*step)(); code != exit_well) {
+        clean_up();
+        return code;
+      }
     }
     return exit_well;
   }
 
  private:
+  void clean_up() const {
+    Options plain = options_;
+    plain.json = false;  // The step that failed has already printed a JSON document.
+    if (delete_staging_buckets(plain, run_) == exit_well) return;
+    complain(plain, exit_well,
+             "staging buckets may be left. The next restore deletes them, and so does "
+             "`cluster-admin bucket delete`");
+  }
+
   int give_order(const Json& order) {
     const auto answer = tell_changes(options_, order.dump());
     return answer ? exit_well : answer.error();
@@ -79,6 +155,23 @@ class RestoreSteps {
       return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
     }
     return exit_well;
+  }
+
+  /// Finds out before the long steps whether the cluster will take the accounts.
+  int check_accounts() {
+    if (!adds_accounts_) return exit_well;
+    const auto asked = ask(options_, "/v1/whoami");
+    if (!asked) return asked.error();
+    const Json self = Json::parse(asked->body);
+    if (self.at("mode") == "off") {
+      adds_accounts_ = false;
+      return complain(options_, exit_well,
+                      "the backup's accounts are left out, because accounts.mode is \"off\"");
+    }
+    if (!self.at("user").is_null() && self.at("may_administer") == true) return exit_well;
+    return complain(options_, exit_degraded,
+                    "only an administrator may restore the backup's accounts\n"
+                    "Nothing was changed. Log in with --user, or add --no-accounts.");
   }
 
   int verify() {
@@ -113,19 +206,27 @@ class RestoreSteps {
     const auto asked = ask(options_, buckets_path);
     if (!asked) return asked.error();
     const Json ring = Json::parse(asked->body);
-    std::vector<Json> orders;
-    for (const auto& bucket : ring.at("buckets")) {
-      const auto name = bucket.at("name").get<std::string>();
-      if (!name.starts_with(staging_prefix)) continue;
-      orders.push_back({{"action", "delete_bucket"}, {"name", name}, {"confirmed", true}});
-    }
+    if (const int code = delete_staging_buckets(options_, ""); code != exit_well) return code;
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
-      orders.push_back(staging_order(i, ring.at("cluster").at("replicas")));
-    }
-    for (const Json& order : orders) {
-      if (const int code = give_order(order); code != exit_well) return code;
+      const int code = give_order(staging_order(i, ring.at("cluster").at("replicas")));
+      if (code != exit_well) return code;
     }
     wait_for_others(options_);
+    return exit_well;
+  }
+
+  int warn_of_high_revisions() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    for (const auto& bucket : ring.at("buckets")) {
+      if (!bucket.at("name").get<std::string>().starts_with(staging_prefix)) continue;
+      if (bucket.at("revision_base").get<std::uint64_t>() < (1ULL << 53)) continue;
+      return complain(
+          options_, exit_well,
+          "revisions and fencing tokens will be above 2^53. JavaScript and jq 1.6 round "
+          "such numbers, so clients must read them as 64-bit integers");
+    }
     return exit_well;
   }
 
@@ -134,12 +235,11 @@ class RestoreSteps {
     const auto fitted =
         transition::resized(transition::Quorums{.r = bucket.at("r"), .w = bucket.at("w")},
                             {.from = description_.at("cluster").at("replicas"), .to = replicas});
-    const auto base = bucket.at("revision_base").get<std::uint64_t>();
     Json order = {{"action", "stage_bucket"},
                   {"name", run_ + std::to_string(index)},
                   {"r", fitted.r},
                   {"w", fitted.w},
-                  {"revision_base", base + revisions_used(description_)}};
+                  {"revision_base", revision_base_}};
     for (const char* setting : {"kind", "sloppy", "durability", "resolver", "time_to_live_s"}) {
       order[setting] = bucket.at(setting);
     }
@@ -161,22 +261,36 @@ class RestoreSteps {
     return exit_well;
   }
 
+  /// Adds the missing users, and names them. An operator may have deleted them on purpose.
   int add_accounts() {
-    if (!own_.buckets.empty()) return exit_well;
+    if (!adds_accounts_) return exit_well;
+    const auto before = present_users(options_);
+    if (!before) return before.error();
+    const int code = import_accounts();
+    Options listing = options_;
+    if (code != exit_well) listing.json = false;  // The import has already printed a JSON document.
+    const auto after = present_users(listing);
+    if (!after) return after.error();
+    std::string names;
+    for (const std::string& name : *after) {
+      if (!before->contains(name)) names += " " + added_users_.emplace_back(name);
+    }
+    if (names.empty()) return code;
+    complain(options_, exit_well,
+             "these users are back, with their old passwords and rights:" + names +
+                 "\nIf one was deleted on purpose: cluster-admin user delete NAME" +
+                 again(options_));
+    return code;
+  }
+
+  int import_accounts() {
     for (const auto& account : description_.at("accounts")) {
       const Json order = {{"action", "import"}, {"accounts", account}};
-      const auto answer = post_patiently(options_.access, *Address::parse(options_.node),
-                                         "/v1/users", order.dump());
-      if (!answer) return backup_error(options_, answer.error(), restore_again);
-      if (answer->status == 409) {
-        return complain(options_, exit_well,
-                        "the backup's accounts are left out, because accounts.mode is \"off\"");
-      }
-      if (answer->status != 200) {
-        return complain(options_, exit_degraded,
-                        "the accounts cannot be restored: " + answer->body + restore_again);
-      }
-      accounts_ += Json::parse(answer->body).at("added").get<std::uint64_t>();
+      const auto answer =
+          tell_one(options_, *Address::parse(options_.node), "/v1/users", order.dump());
+      if (answer) continue;
+      complain(options_, exit_well, restore_again);
+      return answer.error();
     }
     return exit_well;
   }
@@ -189,15 +303,13 @@ class RestoreSteps {
                                  {"names", names}});
     if (code != exit_well) return code;
     wait_for_others(options_);
-    const Json document = {{"format", 1},
-                           {"number", chain_.summary.number},
-                           {"buckets", names_},
-                           {"records", records_},
-                           {"accounts", accounts_}};
+    const Json document = {
+        {"format", 1},         {"number", chain_.summary.number}, {"buckets", names_},
+        {"records", records_}, {"accounts", added_users_.size()}, {"users", added_users_}};
     std::string words = "backup " + std::to_string(chain_.summary.number) + " of " +
                         utc_text(description_.at("began_ms")) + " is restored, with " +
                         with_commas(records_) + " records in these buckets:" + names;
-    if (accounts_ > 0) words += "\naccounts added: " + with_commas(accounts_);
+    if (!added_users_.empty()) words += "\naccounts added: " + with_commas(added_users_.size());
     std::printf("%s\n", options_.json ? document.dump().c_str() : words.c_str());
     return exit_well;
   }
@@ -207,12 +319,14 @@ class RestoreSteps {
   backup::Chain chain_;
   backup::Pace pace_;
   Json description_;
+  std::uint64_t revision_base_;
+  bool adds_accounts_;
   // This part of the staging buckets' names keeps two restores from writing to the same bucket.
   std::string run_ = to_hex(random_bits()) + "-";
   std::vector<Json> buckets_;
   std::vector<std::string> names_;  // one for each of buckets_
   std::uint64_t records_ = 0;
-  std::uint64_t accounts_ = 0;
+  std::vector<std::string> added_users_;
 };
 
 int run_restore(const Options& options, const RestoreOptions& own) {
@@ -224,7 +338,11 @@ int run_restore(const Options& options, const RestoreOptions& own) {
   const auto wanted =
       own.number == 0 ? backups->numbers.back() : static_cast<std::uint64_t>(own.number);
   auto chain = backup::Directory(*backups->files).open(wanted);
-  if (chain) return RestoreSteps(options, own, *std::move(chain), *pace).run();
+  if (chain) {
+    announce_restore(options, *backups, chain->summary);
+    return RestoreSteps(options, own, *std::move(chain), *pace, newest_revisions_used(*backups))
+        .run();
+  }
   return backup_error(options, chain.error(),
                       "To see all backups: cluster-admin verify-backup " + own.directory);
 }
@@ -248,6 +366,8 @@ Command restore_command() {
                  "restore only this bucket, and no accounts; may be repeated");
         list.add_flag("--replace", own.replaces,
                       "erase the data that the cluster has in buckets of the same names");
+        list.add_flag("--no-accounts", own.skips_accounts,
+                      "add no users; otherwise those deleted since the backup come back");
         add_rate_option(list, own.rate);
       },
       run_restore);
