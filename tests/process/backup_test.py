@@ -1,8 +1,10 @@
 """Backups, restores and the deletion of buckets, with real processes."""
 
+import contextlib
 import json
 import os
 import pathlib
+import signal
 import ssl
 import subprocess
 import threading
@@ -14,7 +16,8 @@ import redis
 from accounts_test import Guarded
 from cluster import ADMIN, COTERIE, run, wait_until
 from load import Load
-from redis_cluster import BUCKETS, EVENTUAL, RedisCluster
+from ports import free_ports
+from redis_cluster import ATOMIC, BUCKETS, EVENTUAL, RedisCluster
 
 FIELDS = 2000  # A hash of this size needs several calls of a backup.
 PADDING = "x" * 300
@@ -28,6 +31,19 @@ def admin(cluster, *words, code=0, before=()):
     ended, out, errors = run([*before, *admin_command(cluster, *words)])
     assert ended == code, (ended, out, errors)
     return json.loads(out) if code == 0 else out
+
+
+@contextlib.contextmanager
+def held(cluster, has_begun, *words):
+    """Starts a slow command, and stops it with SIGSTOP once it has begun."""
+    with subprocess.Popen(admin_command(cluster, *words, "--rate=1"), text=True,
+                          stdout=subprocess.PIPE) as process:
+        try:
+            wait_until(has_begun, "the command has begun")
+            process.send_signal(signal.SIGSTOP)
+            yield process
+        finally:
+            process.kill()
 
 
 def tool(cluster, *words):
@@ -191,6 +207,109 @@ class Backups(unittest.TestCase):
                 self.assertIn("000001.backup is damaged", admin(cluster, *words, directory, code=1))
             self.assertEqual(buckets(cluster), before)
             self.assertEqual(admin(cluster, "backup", directory, "--full")["number"], 3)
+
+    def test_expiring_hashes_between_large_strings_are_restored(self):
+        with RedisCluster(peers=1, partitions=16) as cluster:
+            cluster.start()
+            client = connect(cluster, ATOMIC)
+            hashes = client.pipeline()
+            for i in range(200):
+                hashes.hset(f"hash{i}", "field", i).expire(f"hash{i}", 9000)
+            hashes.execute()
+            for i in range(20):
+                client.set(f"string{i}", "v" * 1_000_000)
+            admin(cluster, "backup", cluster.path("backups"))
+            admin(cluster, "restore", cluster.path("backups"), "--replace", "--bucket=redis-atomic")
+            self.assertEqual([client.strlen(f"string{i}") for i in range(20)], [1_000_000] * 20)
+            for i in range(200):
+                self.assertEqual(client.hgetall(f"hash{i}"), {"field": str(i)})
+            self.assertGreater(client.ttl("hash7"), 0)
+
+    def test_a_backup_reads_enough_owners_after_the_highest_r_was_lowered(self):
+        extra = BUCKETS + '[[bucket]]\nname = "strict"\nr = 3\nw = 3\n'
+        with RedisCluster(extra=extra, partitions=16) as cluster:
+            cluster.start()
+            directory = pathlib.Path(cluster.path("backups"))
+            connect(cluster, EVENTUAL).mset({i: "v" * 30000 for i in range(40)})
+            has_begun = (directory / "unfinished.backup").exists
+            with held(cluster, has_begun, "backup", directory) as process:
+                admin(cluster, "bucket", "set", "strict", "--r=1")
+                for peer in cluster.peers[1:]:
+                    peer.kill()
+                process.send_signal(signal.SIGCONT)
+                self.assertRaises(subprocess.TimeoutExpired, process.wait, 3)
+                cluster.peers[1].start()
+                self.assertEqual(json.load(process.stdout)["records"], 40)
+
+    def test_a_backup_warns_of_fallbacks_that_hold_writes_or_do_not_answer(self):
+        extra = BUCKETS + "sloppy = true\nw = 3\n"
+        with RedisCluster(peers=4, extra=extra, partitions=16) as cluster:
+            hidden = cluster.peers[1]
+            Guarded.append(hidden, f'[advertise]\nadmin = "127.0.0.1:{free_ports(1)[0]}"\n')
+            cluster.start()
+            cluster.peers[3].terminate()
+            wait_until(lambda: cluster.states()[3] != "alive", "the node is away")
+            connect(cluster, EVENTUAL).mset({i: "value" for i in range(60)})
+            made = json.loads(admin(cluster, "backup", cluster.path("backups"), code=1))
+            self.assertEqual(made["records"], 60)
+            self.assertIn("has not delivered", made["warnings"][0])
+            self.assertIn(hidden.get("/v1/handoff")["name"] + " does not answer",
+                          made["warnings"][0])
+
+    def test_a_restore_that_fails_leaves_no_staging_bucket(self):
+        with RedisCluster(peers=1, partitions=16) as cluster:
+            cluster.start()
+            directory, client = cluster.path("backups"), connect(cluster)
+            fill(client, "hash", 2 * FIELDS)
+            admin(cluster, "backup", directory)
+            client.delete("hash")
+            before = buckets(cluster)
+            with held(cluster, lambda: buckets(cluster) != before, "restore", directory) as process:
+                client.set("written", "meanwhile")
+                process.send_signal(signal.SIGCONT)
+                self.assertIn("hold data", json.load(process.stdout)["error"]["message"])
+            self.assertEqual(buckets(cluster), before)
+
+    def test_revisions_rise_across_restores_and_very_high_ones_get_a_warning(self):
+        def restore(cluster, *words):
+            code, _, notes = run(admin_command(cluster, "restore", directory, "--replace",
+                                               "--bucket=redis", *words))
+            self.assertEqual(code, 0, notes)
+            return tool(cluster, "put", "--bucket=redis", "lock", "mine")["revision"], notes
+
+        with RedisCluster(1, partitions=16) as old, Guarded(1, mode="off") as new:
+            old.start()
+            new.start()
+            directory = old.path("backups")
+            for _ in range(2):
+                admin(old, "backup", directory)
+                token, notes = restore(old)
+            self.assertNotRegex(notes, "jq|another cluster")
+            time.sleep(1)  # The jump of the revisions grows once a second.
+            self.assertGreater(restore(new, "--number=1")[0], token)
+            admin(new, "backup", directory)
+            # This order has the effect of an interrupted restore of a very old backup.
+            order = {"action": "stage_bucket", "name": "old", "kind": "linearizable",
+                     "revision_base": 2**53}
+            self.assertEqual(new.http("/v1/changes", order, user=None)[0], 200)
+            token, notes = restore(new)
+            self.assertGreater(token, 2**53)
+            self.assertIn("2^53", notes)
+            self.assertIn("backup 2 is of another cluster", notes)
+
+    def test_a_restore_names_the_users_that_come_back_or_leaves_them_out(self):
+        with Guarded(1, mode="optional") as cluster:
+            cluster.start()
+            cluster.make_root()
+            cluster.change("create", "former", role="read", bucket="default")
+            directory = cluster.path("backups")
+            self.assertEqual(cluster.admin("backup", directory)[0], 0)
+            cluster.change("delete", "former")
+            self.assertRegex(admin(cluster, "restore", directory, code=1),
+                             "Nothing was changed.*--no-accounts")
+            self.assertEqual(cluster.admin("restore", directory, "--no-accounts")[0], 0)
+            self.assertNotIn("former", cluster.admin("user", "list")[1])
+            self.assertIn("passwords and rights: former\n", cluster.admin("restore", directory)[2])
 
     def test_accounts_are_restored_and_only_administrators_back_up(self):
         with Guarded(1) as old, Guarded(1) as new:
