@@ -23,6 +23,10 @@ inline constexpr std::chrono::milliseconds accounts_look{500};
 inline constexpr std::chrono::seconds log_in_time{10};
 inline constexpr std::size_t log_in_bytes = 4096;  // of one frame or command
 inline constexpr unsigned log_in_requests = 32;
+/// Of each shard and door. Beyond this number, the oldest connection is closed.
+inline constexpr std::size_t log_in_connections = 1024;
+/// A Redis connection is closed if AUTH or ACL has no outcome after this time.
+inline constexpr std::chrono::seconds accounts_answer_time{30};
 
 // The cost of one argon2id hash.
 inline constexpr std::size_t password_hash_bytes = 19U << 20;
@@ -33,7 +37,8 @@ inline constexpr std::size_t password_checks_a_host = 16;
 /// The most log-ins that may wait for the check of the same password.
 inline constexpr std::size_t log_ins_a_check = 1024;
 /// The most threads of the admin door that may wait for the check of a password.
-inline constexpr int admin_log_ins = 16;
+inline constexpr std::size_t admin_log_ins = 16;
+inline constexpr std::size_t admin_log_ins_a_host = 4;
 /// If this many hosts find no room to check a user's password in one second, all hosts must wait.
 inline constexpr std::size_t paused_hosts_a_user = 16;
 

@@ -25,7 +25,7 @@ void Accounts::log_in(const Credentials& credentials, const Origin& origin,
   const User* user = users->find(credentials.user);
   // Each text is cut one byte beyond its limit, so that a longer one matches nothing.
   PasswordChecks::Attempt attempt{
-      .host = origin.from.host,
+      .host = counted_host(origin.from.host),
       .user = Bytes(credentials.user.substr(0, limits::user_name_bytes + 1)),
       .password = Bytes(credentials.password.substr(0, limits::password_bytes + 1)),
       .may_wait = may_wait};

@@ -1,5 +1,7 @@
 #include "node/accounts/password_checks.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -17,6 +19,14 @@ Result<std::string> too_many_log_ins() {
 }
 
 }  // namespace
+
+Bytes counted_host(const std::string& address) {
+  Bytes bits(16, '\0');
+  // An IPv4 address in the form of IPv6 begins with "::".
+  if (address.starts_with("::") || inet_pton(AF_INET6, address.c_str(), bits.data()) != 1)
+    return address;
+  return bits.substr(0, 8) + "/64";
+}
 
 void PasswordChecks::start() {
   thread_ = std::thread([this] { run(); });
@@ -71,13 +81,29 @@ bool PasswordChecks::enqueue(Attempt& attempt, const Bytes& print, Done& done) {
     ++of_host;
     turn = job.turn + 1;
   }
-  if (of_host >= limits::password_checks_a_host || jobs_.size() >= limits::password_checks) {
+  if (of_host >= limits::password_checks_a_host ||
+      (jobs_.size() >= limits::password_checks && !make_room(of_host + 1))) {
     return false;
   }
   const auto added = jobs_.insert(std::ranges::upper_bound(jobs_, turn, {}, &Job::turn),
                                   Job{.attempt = std::move(attempt), .print = print, .turn = turn});
   added->waiting.push_back(std::move(done));
   changed_.notify_all();
+  return true;
+}
+
+bool PasswordChecks::make_room(std::size_t jobs) {
+  std::map<BytesView, std::size_t> counts;
+  auto last = jobs_.end();
+  for (auto each = jobs_.begin(); each != jobs_.end(); ++each) {
+    if (++counts[each->attempt.host] <= jobs) continue;
+    ++jobs;
+    last = each;
+  }
+  if (last == jobs_.end()) return false;
+  if (!last->attempt.hashes.empty()) paused_[last->attempt.user].insert(last->attempt.host);
+  for (Done& done : last->waiting) done(too_many_log_ins());
+  jobs_.erase(last);
   return true;
 }
 

@@ -17,6 +17,10 @@
 
 namespace coterie::accounts {
 
+/// Returns the name under which limits count an address. One machine may have a whole IPv6 network
+/// of 64 bits, so that counts as one host.
+[[nodiscard]] Bytes counted_host(const std::string& address);
+
 /// Checks passwords on a thread of its own, one at a time. Hosts take turns. A password that was
 /// right once is accepted again without argon2id. All threads may call check().
 class PasswordChecks {
@@ -37,7 +41,7 @@ class PasswordChecks {
   void start();
   /// Ends the thread. Waiting attempts get no answer.
   void stop();
-  /// Calls `done` within this call, or later on the thread that checks.
+  /// Calls `done` within this call, or later on any thread. `done` must not call check().
   void check(Attempt attempt, Done done);
   /// Does the next waiting check, if any. Returns true if the password was right. Tests call this
   /// instead of start().
@@ -54,6 +58,8 @@ class PasswordChecks {
   /// Returns nullopt if it has queued the attempt and taken `done`.
   [[nodiscard]] std::optional<Result<std::string>> decide(Attempt& attempt, Done& done);
   [[nodiscard]] bool enqueue(Attempt& attempt, const Bytes& print, Done& done);
+  /// Refuses the last job of the host that has most, if it has more than `jobs`.
+  [[nodiscard]] bool make_room(std::size_t jobs);
   [[nodiscard]] bool is_paused(const Attempt& attempt);
   void run();
 

@@ -3,10 +3,11 @@
 #include <strings.h>
 
 #include <algorithm>
-#include <atomic>
 #include <future>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -183,13 +184,18 @@ class Guard {
                                  const accounts::Origin& origin) {
     const auto promise = std::make_shared<std::promise<Result<accounts::Proof>>>();
     auto proof = promise->get_future();
-    const bool may_wait = ++waiting_ <= limits::admin_log_ins;
+    std::unique_lock lock(mutex_);
+    const auto place = waiting_.insert(accounts::counted_host(origin.from.host));
+    const bool may_wait = waiting_.size() <= limits::admin_log_ins &&
+                          waiting_.count(*place) <= limits::admin_log_ins_a_host;
+    lock.unlock();
     accounts_.log_in(
         given, origin,
         [promise](const Result<accounts::Proof>& outcome) { promise->set_value(outcome); },
         may_wait);
     const bool is_ready = proof.wait_for(limits::admin_patience) == std::future_status::ready;
-    --waiting_;
+    lock.lock();
+    waiting_.erase(place);
     if (is_ready) return proof.get();
     return fail(ErrorCode::overloaded, "the password was not checked in time; try again");
   }
@@ -199,7 +205,8 @@ class Guard {
   const std::string local_password_;
   const std::string secret_ = accounts::random_secret();
   const User local_{.name = local_user, .grants = {{.role = Role::admin}}};
-  std::atomic<int> waiting_ = 0;
+  std::mutex mutex_;
+  std::multiset<Bytes> waiting_;  // the host of each request whose password is being checked
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/codec.h"
 #include "node/coordinator/asked_quorum.h"
 #include "node/coordinator/backup_page.h"
 #include "node/coordinator/move_on.h"
@@ -23,6 +24,16 @@ bool is_a_page(const std::vector<LocalScan::Entry>& entries, bool is_truncated, 
   const bool ascends =
       std::ranges::is_sorted(entries, std::ranges::less_equal{}, &LocalScan::Entry::key);
   return ascends && entries.front().key >= from && (to.empty() || entries.back().key < to);
+}
+
+/// If the stored key is not in the bucket `own`, keeps only its token and its bucket. The result
+/// sorts after all keys that have these two.
+void hide_foreign_key(Bytes& key, BucketId own) {
+  ByteReader reader(key);
+  (void)reader.u64_sorted();
+  if (reader.u32_sorted() == own.value || !reader.ok()) return;
+  key.resize(key.size() - reader.left());
+  key += '\xff';
 }
 
 }  // namespace
@@ -97,6 +108,10 @@ void Scans::start(const Start& start, const Now& now) {
   Operation& operation = *operations_.find(*id);
   operation.range = start.range;
   operation.from = *from;
+  // With cursors of its own making, a client could find the keys of other buckets by bisection.
+  if (start.hides_other_buckets && start.scan.backup.empty() && !start.scan.cursor.empty()) {
+    hide_foreign_key(operation.from, start.bucket.id);
+  }
   operation.backup = start.scan.backup;
   operation.client = start.client;
   operation.deadline = start.deadline;
@@ -363,13 +378,7 @@ void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
   Bytes cursor;
   if (merged.has_more) {
     Bytes last(merged.last);
-    const auto parts = decode_key(merged.last);
-    if (operation.hides_other_buckets && parts && parts->bucket != operation.bucket) {
-      // The cursor keeps only the key's token and bucket. 0xff sorts after all keys that have
-      // these.
-      last.resize(sizeof parts->token + sizeof parts->bucket);
-      last += '\xff';
-    }
+    if (operation.hides_other_buckets) hide_foreign_key(last, operation.bucket);
     cursor = encode_cursor(operation.range, last);
   }
   const Answering answering(parts_, operation.waits);

@@ -87,6 +87,8 @@ void NativeGuard::on_open(ConnectionId id) {
           parts_.accounts, {.door = "client", .from = remote.from}, remote.certificate_user}});
   clients_[id] = client;
   survives(id, *client, accounts::Visitor::Loss::nothing);
+  if (without_user_.size() > limits::log_in_connections)
+    parts_.connections.hang_up(*without_user_.begin());
 }
 
 bool NativeGuard::lets_pass(ConnectionId id, const wire::FrameHeader& header, BytesView body) {
@@ -144,6 +146,8 @@ bool NativeGuard::survives(ConnectionId id, Client& client, accounts::Visitor::L
   }
   const bool must_log_in = client.visitor.user() == nullptr;
   if (std::exchange(client.has_small_frames, must_log_in) != must_log_in) {
+    without_user_.erase(id);
+    if (must_log_in) without_user_.insert(id);
     parts_.connections.transport().limit_frames(
         id, must_log_in ? limits::log_in_bytes : limits::frame_bytes);
   }

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "base/env/mailbox.h"
 #include "base/env/timers.h"
@@ -29,7 +30,10 @@ class NativeGuard : public ClientGuard {
   ~NativeGuard() override { parts_.timers.cancel(timer_); }
 
   void on_open(ConnectionId id) override;
-  void on_closed(ConnectionId id) override { clients_.erase(id); }
+  void on_closed(ConnectionId id) override {
+    clients_.erase(id);
+    without_user_.erase(id);
+  }
   [[nodiscard]] bool lets_pass(ConnectionId id, const wire::FrameHeader& header,
                                BytesView body) override;
 
@@ -49,6 +53,7 @@ class NativeGuard : public ClientGuard {
 
   Parts parts_;
   std::map<ConnectionId, std::shared_ptr<Client>> clients_;
+  std::set<ConnectionId> without_user_;  // the clients that must log in, the oldest first
   TimerId timer_;
 };
 

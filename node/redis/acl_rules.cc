@@ -108,6 +108,7 @@ class RuleReader {
       std::erase_if(user_.grants, gives_channels);
       names_channels_ = false;
     } else if (is_word(rule, "reset")) {
+      user_.grants.clear();
       for (const char* part : {"off", "resetpass", "resetkeys", "resetchannels", "-@all"})
         take(part);
     } else {

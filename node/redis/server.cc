@@ -56,15 +56,34 @@ void Server::on_open(ConnectionId id, const StreamEnds& ends) {
                              .to = ends.ours,
                              .since = context_.clock.now(),
                              .certificate_user = ends.certificate_user});
+  if (connections_[id].session->must_log_in()) without_user_[id] = 0;
+  if (without_user_.size() > limits::log_in_connections) cut_off(without_user_.begin()->first);
 }
 
 void Server::on_bytes(ConnectionId id, BytesView bytes) {
   Connection* connection = find(id);
   if (connection == nullptr || connection->session == nullptr) return;
   context_.own_counters().bytes_in += bytes.size();
+  if (!count_early_bytes(id, *connection->session, bytes.size())) return cut_off(id);
   connection->silence = {};
   connection->session->input().feed(bytes);
   serve(id);
+}
+
+bool Server::count_early_bytes(ConnectionId id, Session& session, std::size_t bytes) {
+  if (!session.must_log_in()) return true;
+  const std::size_t before = without_user_[id];
+  without_user_[id] += bytes;
+  // Unread bytes do not count, because a pipeline may follow AUTH at once.
+  return before <= limits::log_in_requests * limits::log_in_bytes + session.input().waiting_bytes();
+}
+
+void Server::close_connection(ConnectionId id, Connection& connection) {
+  const bool has_user = !connection.session->must_log_in();
+  connection.is_within_command = false;
+  end_session(connection);
+  // After close(), the shard would go on reading the client's bytes for some seconds.
+  has_user ? streams_.close(id) : streams_.abort(id);
 }
 
 void Server::on_input_end(ConnectionId id) {
@@ -80,6 +99,7 @@ void Server::on_closed(ConnectionId id) {
   end_session(*connection);
   held_bytes_ -= connection->held_bytes;
   connections_.erase(id);
+  without_user_.erase(id);
 }
 
 void Server::end_session(Connection& connection) {
@@ -129,10 +149,8 @@ void Server::run_session(ConnectionId id, Connection& connection) {
     step = session.step();
   }
   if (step != Step::busy || session.output().size() > gathered_bytes) flush(id, session);
-  if (step == Step::ended) {
-    end_session(connection);
-    return streams_.close(id);
-  }
+  if (step == Step::ended) return close_connection(id, connection);
+  if (!without_user_.empty() && !session.must_log_in()) without_user_.erase(id);
   const std::size_t waiting = session.input().waiting_bytes();
   const std::size_t window =
       session.must_log_in() ? limits::log_in_bytes : limits::redis_window_bytes;
@@ -193,9 +211,7 @@ void Server::review_users() {
   for (auto& [id, connection] : connections_) {
     if (connection.session == nullptr || connection.session->may_go_on()) continue;
     flush(id, *connection.session);
-    connection.is_within_command = false;
-    end_session(connection);
-    streams_.close(id);
+    close_connection(id, connection);
     count_memory(id, connection);
   }
 }

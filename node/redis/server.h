@@ -50,6 +50,9 @@ class Server final : public PortServer {
   void cut_off(ConnectionId id);
   void close_silent();
   void review_users();
+  /// Returns false if a client that has not logged in has sent too much.
+  [[nodiscard]] bool count_early_bytes(ConnectionId id, Session& session, std::size_t bytes);
+  void close_connection(ConnectionId id, Connection& connection);
 
   Context context_;
   std::unique_ptr<Requests> requests_;
@@ -58,6 +61,8 @@ class Server final : public PortServer {
   Extensions extensions_;
   Session::Parts session_parts_;
   std::map<ConnectionId, Connection> connections_;
+  // The connections that must log in, the oldest first, each with the bytes that it has sent.
+  std::map<ConnectionId, std::size_t> without_user_;
   std::vector<ConnectionId> due_;
   Alarm due_alarm_;
   Alarm silence_alarm_;

@@ -72,6 +72,8 @@ Session::Step Session::begin_next() {
 }
 
 bool Session::may_go_on() {
+  // The answer is lost if the shard's mailbox was full.
+  if (accounts_due_ && parts_.context.clock.now() >= *accounts_due_) return false;
   // An administrator who changes their own account gets the answer first.
   if (is_in_acl_ && caller_.subscriptions == 0) return true;
   const Access::Loss loss = access_->refresh();
@@ -180,6 +182,7 @@ void Session::block(const Command& command, Words words) {
 bool Session::run_on_accounts(const Command& command, Words words) {
   if (command.name == "acl") {
     is_in_acl_ = true;
+    accounts_due_ = parts_.context.clock.now() + limits::accounts_answer_time;
     run_acl(parts_.context, caller_, access_ == nullptr ? nullptr : &access_->visitor(), words,
             await());
     return true;
@@ -187,6 +190,7 @@ bool Session::run_on_accounts(const Command& command, Words words) {
   if (access_ == nullptr) return false;
   Done done = await();
   is_awaiting_ = access_->log_in(command, words, done);
+  if (is_awaiting_) accounts_due_ = parts_.context.clock.now() + limits::accounts_answer_time;
   return is_awaiting_;
 }
 
@@ -271,6 +275,7 @@ Done Session::await() {
     if (self == nullptr) return;
     self->is_awaiting_ = false;
     self->is_in_acl_ = false;
+    self->accounts_due_.reset();
     if (!bytes.empty()) self->answer(std::move(bytes));
     self->parts_.resume_later(self->caller_.connection);
   };

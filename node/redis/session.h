@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "node/redis/access.h"
@@ -91,7 +92,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::shared_ptr<Blocked> blocked_;
   std::shared_ptr<Transaction> transaction_;
   bool is_awaiting_ = false;
-  bool is_in_acl_ = false;  // true while the session awaits the answer to ACL
+  bool is_in_acl_ = false;               // true while the session awaits the answer to ACL
+  std::optional<Instant> accounts_due_;  // set while it awaits the answer to ACL or to a log-in
   bool has_input_ended_ = false;
   bool is_stopping_ = false;
 };

@@ -42,17 +42,19 @@ TEST_CASE_FIXTURE(LogInBench, "a right password is hashed once, and a wrong one 
 }
 
 TEST_CASE_FIXTURE(LogInBench, "hosts take turns") {
-  fill_share_of("busy");
-  CHECK(attempt("busy", "one more") == "overloaded");
+  fill_share_of("2001:db8::1");
+  CHECK(attempt("2001:db8::2", "one more") == "overloaded");
+  for (const char* host : {"a", "::ffff:10.0.0.1", "::ffff:10.0.0.2"}) fill_share_of(host);
   const auto& other = attempt("other", right_password);
-  for (int i = 0; i < 3; ++i) passwords.check_next();
+  for (int i = 0; i < 6; ++i) passwords.check_next();
   CHECK(other == "ok");
 }
 
 TEST_CASE_FIXTURE(LogInBench, "a full queue lets known passwords in, but allows no free guesses") {
   attempt("a", right_password);
   passwords.check_next();
-  for (const char* host : {"a", "b", "c", "d"}) fill_share_of(host);
+  for (std::size_t i = 0; i < limits::password_checks; ++i)
+    attempt("host" + std::to_string(i), std::to_string(i));
   CHECK(attempt("e", right_password) == "ok");
   CHECK(attempt("e", "a guess") == "overloaded");
   CHECK(attempt("e", right_password) == "overloaded");

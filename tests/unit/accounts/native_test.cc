@@ -5,6 +5,7 @@
 #include "base/wire/batch.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
+#include "node/coordinator/scan_range.h"
 #include "node/native/native_guard.h"
 #include "tests/unit/accounts/bench.h"
 #include "tests/unit/node/shard_world.h"
@@ -75,6 +76,10 @@ TEST_CASE_FIXTURE(NativeBench, "a native client gets nothing before its log-in")
   SUBCASE("too many requests") {
     for (unsigned i = 2; i <= limits::log_in_requests; ++i) outcome(wire::RingRequest{});
   }
+  SUBCASE("too many others") {
+    for (std::uint64_t i = 0; i < limits::log_in_connections; ++i)
+      world.shard.on_open(ConnectionId{5000 + i}, {});
+  }
   SUBCASE("two passwords at once") {
     for (int i = 0; i < 2; ++i) outcome(wire::LogIn{"app", right_password});
     finish_log_in();
@@ -116,7 +121,7 @@ TEST_CASE_FIXTURE(NativeBench, "the cursor of a scan names no key of another buc
   grant({{Role::admin}});
   log_in();
   const PartitionId partition = world.scope(world.key("secret0")).partition;
-  for (std::uint64_t i = 0, written = 0; written < 3; ++i) {
+  for (std::uint64_t i = 0, written = 0; written < 8; ++i) {
     const Bytes key = "secret" + std::to_string(i);
     if (world.scope(world.key(key)).partition != partition) continue;
     REQUIRE(outcome(ShardWorld::put(key, "v", ++written)) == "served");
@@ -136,6 +141,20 @@ TEST_CASE_FIXTURE(NativeBench, "the cursor of a scan names no key of another buc
   } while (++pages < 10 && !cursor.empty());
   CHECK(pages > 1);
   CHECK(cursor.empty());
+
+  // A client can make cursors by itself. The answers must not show on which side of a key they lie.
+  const auto answer_after = [&](char last_byte) {
+    Bytes guess = world.key("secret0");
+    guess.back() = last_byte;
+    cursor = coordinator::encode_cursor(range_of(partition, world.epoch->partitions()), guess);
+    world.hear(guest, wire::Scan{.bucket = BucketId{2},
+                                 .partition = partition,
+                                 .cursor = cursor,
+                                 .limit_records = 1,
+                                 .r = {1}});
+    return world.take(guest).at(0);
+  };
+  CHECK((answer_after('/') == answer_after('1')));
 }
 
 TEST_CASE_FIXTURE(NativeBench, "a lost right ends a watch, but not an idle connection") {

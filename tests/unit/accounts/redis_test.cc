@@ -36,6 +36,13 @@ TEST_CASE_FIXTURE(RedisBench, "a Redis client gets little before its log-in") {
   SUBCASE("bytes") {
     rig("*1\r\n$100000\r\n" + Bytes(limits::log_in_bytes, 'x'));
   }
+  SUBCASE("empty lines") {
+    for (unsigned i = 0; i <= limits::log_in_requests; ++i)
+      rig(Bytes(limits::log_in_bytes, ' ') + "\n");
+  }
+  SUBCASE("too many others") {
+    for (std::uint64_t i = 0; i < limits::log_in_connections; ++i) rig.write("", 2 + i);
+  }
   SUBCASE("commands") {
     rig(redis::test::repeated("nonsense\n", limits::log_in_requests));
   }
@@ -55,6 +62,7 @@ TEST_CASE_FIXTURE(RedisBench, "each command of a pipeline is checked, for its da
 TEST_CASE_FIXTURE(RedisBench, "a user without roles reaches no command on data") {
   grant({{Role::monitor}});
   log_in();
+  CHECK(rig("SCRIPT LOAD return\n").starts_with("-NOPERM"));
   for (const auto& group : redis::all_groups()) {
     for (const auto& command : group.commands) {
       if (command.run == nullptr || command.name == "time") continue;
@@ -71,6 +79,13 @@ TEST_CASE_FIXTURE(RedisBench, "a right that is lost between MULTI and EXEC stops
   CHECK(rig("EXEC\n").empty());
   CHECK(is_closed());
   CHECK(rig.requests->sent == 0);
+}
+
+TEST_CASE_FIXTURE(RedisBench, "a connection ends if the outcome of its AUTH is lost") {
+  log_in("AUTH app other\n");
+  CHECK_FALSE(is_closed());
+  rig.timers.advance(limits::accounts_answer_time);
+  CHECK(is_closed());
 }
 
 TEST_CASE("ACL rules become grants, or are refused") {
@@ -97,8 +112,9 @@ TEST_CASE("ACL rules become grants, or are refused") {
   CHECK(after({"resetkeys", "allkeys"}) == "%R~*|");
   CHECK(after({"allkeys", "allchannels", "allcommands"}) == "%R~* ~*|&*");
   CHECK_FALSE(user.is_administrator());
+  CHECK(user.grants.front() == elsewhere);
   CHECK(after({"reset"}) == "|");
-  CHECK(user == User{.name = "app", .is_enabled = false, .grants = {elsewhere}});
+  CHECK(user == User{.name = "app", .is_enabled = false});
 }
 
 }  // namespace
