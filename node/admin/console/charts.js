@@ -10,12 +10,14 @@ const LEGEND_HEIGHT = 28;
 const requests = (...kinds) => point => sum(kinds, kind => sum(point.latency[kind]));
 const latency = share => (point, view) =>
   percentile(point.latency[byId("latency-kind").value], view.boundsUs, share);
+// A healthy cluster gets no red line.
+const errors = (point, {points}) => (points.some(each => each.errors > 0) ? point.errors : null);
 
 const CHARTS = [
   {id: "throughput", format: brief, series: [
     {label: "Reads", color: "--color0", read: requests("get", "scan", "read")},
     {label: "Writes", color: "--color1", read: requests("put", "change")},
-    {label: "Errors", color: "--bad", read: point => point.errors},
+    {label: "Errors", color: "--bad", read: errors},
   ]},
   {id: "latency", format: milliseconds, series: [
     {label: "p50", color: "--color1", read: latency(0.5)},
@@ -42,13 +44,13 @@ function makePlot({id, format, series}) {
       y: {range: (_, least, most) => [0, most * 1.15 || 1]},
     },
     axes: [
-      {...axis, size: 26, space: 85, grid: {show: false},
+      {...axis, size: 30, gap: 9, space: 85, grid: {show: false},
         values: (_, ticks) => ticks.map(seconds => timeOfDay(seconds * 1000))},
       {...axis, size: 54, grid: {stroke: themed("--line"), width: 1},
         values: (_, ticks) => ticks.map(format)},
     ],
     series: [{}, ...series.map(({label, color}) => ({
-      label, stroke: themed(color), fill: themed(color, "14"), width: 2, points: {size: 3},
+      label, stroke: themed(color), fill: themed(color, "14"), width: 2, points: {size: 2},
       // The legend shows the newest values while the pointer is outside the chart.
       value: ({data}, value, i, at) => format(at === null ? data?.[i]?.at(-1) : value),
     }))],

@@ -4,7 +4,7 @@ import {Refusal, get, post, setAccount} from "./api.js";
 import {byId, el, fill, sentence} from "./dom.js";
 
 /** Shows the log-in form in place of the panels. Resolves when the node accepts a password. */
-export function logIn(reason) {
+export function logIn({reason, isOptional}) {
   const form = byId("log-in");
   const {user, password} = form.elements;
   for (const part of document.querySelectorAll("main, #gone, #top button")) part.hidden = true;
@@ -13,6 +13,7 @@ export function logIn(reason) {
   fill(byId("source"));
   fill(byId("explanation"));
   fill(byId("log-in-error"), reason && sentence(reason));
+  form.querySelector("a").hidden = !isOptional;
   form.hidden = false;
   user.focus();
   return new Promise(resolve => {

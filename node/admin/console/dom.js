@@ -51,6 +51,9 @@ export const small = (...children) => el("small", {}, children);
 export const empty = text => el("p", {class: "empty"}, text);
 export const pill = (text, tone) => el("span", {class: `pill ${tone}`}, text);
 
+/** Says that a panel has nothing to list. Without reports, the page cannot know that. */
+export const nothing = ({reports}, text) => empty(reports.length > 0 ? text : "No figures.");
+
 export const bar = (share, label, tone) =>
   el("progress", {value: Number.isFinite(share) ? share : 0, "aria-label": label, class: tone});
 

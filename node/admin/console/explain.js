@@ -2,7 +2,7 @@
 
 import {Refusal, get, toBase64} from "./api.js";
 import {byId, el, fill, nodeName, pill, sentence, small, table} from "./dom.js";
-import {bytes, counted} from "./format.js";
+import {bytes, counted, timeOfDay} from "./format.js";
 
 const form = byId("explain");
 const fields = form.elements;
@@ -18,8 +18,8 @@ function versionOf({revision, siblings}) {
 function ownerRow(owner) {
   const start = [nodeName(currentView, owner.id), owner.zone];
   if (owner.error) return [...start, el("span", {class: "bad"}, sentence(owner.error))];
-  return [...start, pill(owner.state, owner.lacks ? "warning" : "faint"), bytes(owner.record_bytes),
-    versionOf(owner), el("code", {}, owner.digest)];
+  return [...start, pill(owner.state, owner.lacks ? "warning" : "faint"), versionOf(owner),
+    bytes(owner.record_bytes), el("code", {}, owner.digest)];
 }
 
 function explanation({text, placement, owners, equal}) {
@@ -28,8 +28,9 @@ function explanation({text, placement, owners, equal}) {
   return [
     el("h3", {class: isWell ? "good" : "warning"}, sentence(verdict)),
     details.map(line => el("p", {}, sentence(line))),
-    small(`Partition ${placement.partition} · R = ${placement.r} · W = ${placement.w}`),
-    table({Owner: "", Zone: "", Record: "", Size: "", Version: "words", Digest: "words"},
+    small(`At ${timeOfDay(Date.now())} · `,
+      `partition ${placement.partition} · R = ${placement.r} · W = ${placement.w}`),
+    table({Owner: "", Zone: "", Record: "", Version: "words", Size: "", Digest: ""},
       owners.map(ownerRow)),
   ];
 }

@@ -23,4 +23,7 @@ export const duration = orDash(seconds => {
 
 export const timeOfDay = ms => new Date(ms).toLocaleTimeString("en-GB");
 export const counted = (number, thing) => `${count(number)} ${thing}${number === 1 ? "" : "s"}`;
-export const capitalized = text => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** Begins a text with a capital letter, unless it begins with the name of a node or setting. */
+export const capitalized = text =>
+  (/^([0-9a-f]{8}|\w+[._-]\w)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1));

@@ -38,6 +38,7 @@ function ratesBetween(before, now) {
     read: rate(node => node.disk.read_bytes),
     written: rate(node => node.disk.written_bytes),
     received: rate(node => node.network.received_bytes),
+    streamed: rate(node => node.documents.transfers?.bytes),
     sent: rate(node => node.network.sent_bytes),
   };
 }

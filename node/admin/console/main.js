@@ -46,12 +46,14 @@ function nodesOf(status, activity) {
 }
 
 /** Returns a view: everything that the panels show. The ring is fetched once for each epoch. */
-async function fetchView(knownRing) {
+async function fetchView(previous) {
+  const knownRing = previous?.ring;
   const status = await get("v1/status");
   const {epoch} = status.cluster;
   const [account, activity, ring] = await Promise.all([
     get("v1/whoami"),
-    epoch ? get("v1/activity") : {nodes: []},
+    // The verdict is still worth showing if the node is too busy to collect the reports.
+    epoch ? get("v1/activity").catch(() => ({nodes: []})) : {nodes: []},
     epoch && (epoch.hash === knownRing?.cluster.epoch.hash ? knownRing : get("v1/ring")),
   ]);
   const timeMs = Date.now();
@@ -62,14 +64,14 @@ async function fetchView(knownRing) {
     self: status.nodes.find(node => node.self),
     nodes: nodesOf(status, activity),
     reports: activity.nodes.filter(node => !node.error),
-    boundsUs: activity.latency_bounds_us,
+    boundsUs: activity.latency_bounds_us ?? previous?.boundsUs,
   };
 }
 
 function showHeader({status, self, account, timeMs}) {
   fill(byId("cluster-name"), status.cluster.name);
-  fill(byId("source"), isFrozen ? "Frozen" : "Live", ` · node ${self.name} · ${timeOfDay(timeMs)}`,
-    account.user && ` · ${account.user}`);
+  fill(byId("source"), isFrozen ? "Frozen" : "Live",
+    ` · node ${self.name} · ${timeOfDay(timeMs)}`, account.user && ` · ${account.user}`);
   byId("freeze").hidden = false;
   byId("account").hidden = account.mode === "off";
   fill(byId("account"), hasAccount() ? "Log out" : "Log in");
@@ -95,6 +97,7 @@ function showGone(error) {
     .map(node => [" ", el("a", {href: `//${node.addresses.admin}/`}, node.addresses.admin)]);
   document.title = "No answer · Coterie";
   fill(byId("source"), "Not connected");
+  byId("freeze").hidden = true;
   byId("gone").hidden = false;
   fill(byId("gone"),
     el("h2", {}, `The node at ${location.host} does not answer`),
@@ -109,13 +112,13 @@ async function keepUpdating() {
   const isLoggingIn = () => !byId("log-in").hidden;
   for (;;) {
     try {
-      if (!isLoggingIn()) view = await fetchView(view?.ring);
+      if (!isLoggingIn()) view = await fetchView(view);
       byId("gone").hidden = true;
       if (!isLoggingIn()) show(isFrozen ? shownView : view);
     } catch (error) {
       history.addGap(Date.now() / 1000);
       if (error.status === 401 || error.status === 403) {
-        await logIn(hasAccount() && error.message);
+        await logIn({reason: hasAccount() && error.message});
         setFrozen(false);
         continue;
       }
@@ -136,7 +139,6 @@ byId("freeze").onclick = () => {
   showHeader(shownView);
 };
 // A reload makes the page forget the password and all data.
-byId("account").onclick = () => (hasAccount() ? location.reload() : logIn());
-byId("token-order").onchange = () => showRing(shownView);
+byId("account").onclick = () => (hasAccount() ? location.reload() : logIn({isOptional: true}));
 byId("latency-kind").onchange = () => showCharts(shownView);
 keepUpdating();

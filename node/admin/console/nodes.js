@@ -4,8 +4,8 @@ import {bar, byId, el, fill, nodeName, pill, sentence, small, table} from "./dom
 import {byteRate, bytes, count, counted, duration, milliseconds, percent} from "./format.js";
 import {percentile, sum} from "./history.js";
 
-const COLUMNS = {"Node": "", "State": "", "Requests/s": "", "p99": "", "CPU": "", "Memory": "",
-  "Disk": "", "Disk I/O": "", "Network": ""};
+const COLUMNS = {"Node": "", "State": "", "Requests/s": "", "Latency p99": "", "CPU": "",
+  "Memory": "", "Disk": "", "Disk I/O": "", "Network": ""};
 const STATE_TONES = {alive: "good", suspect: "warning"};
 
 function gauge(share, label) {
@@ -36,7 +36,8 @@ function row(view, node) {
   const state = !node.member ? pill("no member", "faint")
     : pill(node.state === "left" ? "stopped" : node.state, STATE_TONES[node.state] ?? "bad");
   if (!activity || activity.error) {
-    const why = activity?.error.message ?? "The node serves no data";
+    const why = node.state === "alive" ? activity?.error.message ?? "No figures"
+      : `Its copies of ${counted(node.partitions, "partition")} are out of reach`;
     return [name, state, el("span", {class: "faint"}, sentence(why))];
   }
   return [name, [state, small(`up ${duration(activity.uptime_ms / 1000)}`)],

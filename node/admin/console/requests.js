@@ -1,6 +1,6 @@
 // The panels about clients' requests: hot keys, hot partitions and slow requests.
 
-import {bar, byId, el, empty, fill, nodeName, pill, table} from "./dom.js";
+import {bar, byId, el, fill, nodeName, nothing, pill, table} from "./dom.js";
 import {explain} from "./explain.js";
 import {brief, duration, milliseconds} from "./format.js";
 
@@ -30,9 +30,9 @@ function hottest(entries) {
 const rateOf = (entry, busiest) =>
   [brief(entry.rate), bar(entry.rate / busiest.rate, "Compared with the busiest")];
 
-export function showHotKeys({reports}) {
-  const keys = hottest(reports.flatMap(report => report.hot_keys));
-  fill(byId("hot-keys"), keys.length === 0 ? empty("No key stands out.")
+export function showHotKeys(view) {
+  const keys = hottest(view.reports.flatMap(report => report.hot_keys));
+  fill(byId("hot-keys"), keys.length === 0 ? nothing(view, "No key stands out.")
     : table({"Key": "rest", "Bucket": "", "Requests/s": "number"},
       keys.map(entry => [keyOf(entry), entry.bucket, rateOf(entry, keys[0])])));
 }
@@ -41,7 +41,7 @@ export function showHotPartitions(view) {
   const partitions = hottest(view.reports.flatMap(report => report.hot_partitions));
   const owners = ({partition}) =>
     view.ring.partitions[partition].owners.map(id => [nodeName(view, id), " "]);
-  fill(byId("hot-partitions"), partitions.length === 0 ? empty("No partition stands out.")
+  fill(byId("hot-partitions"), partitions.length === 0 ? nothing(view, "No partition stands out.")
     : table({"Partition": "", "Owners": "words", "Requests/s": "number"},
       partitions.map(entry => [entry.partition, owners(entry), rateOf(entry, partitions[0])])));
 }
@@ -71,6 +71,6 @@ export function showSlowRequests(view) {
     "Queue": "number", "Disk": "number", "Owners": "number", "Waited for": ""};
   fill(byId("slow"), requests.length > 0
     ? table(columns, requests.map(request => slowRow(view, request)))
-    : empty(threshold ? `No request took longer than ${milliseconds(threshold)}.`
+    : nothing(view, threshold ? `No request took longer than ${milliseconds(threshold)}.`
       : "This node records no slow requests."));
 }

@@ -44,13 +44,14 @@ function pathsOf(partitions) {
   return paths;
 }
 
+// In the order of their tokens, the partitions would be too thin to see.
 const groupedByOwners = partitions => partitions
   .map(partition => ({...partition, group: [...partition.owners, newOwnerOf(partition)].join()}))
   .sort((a, b) => (a.group > b.group) - (a.group < b.group));
 
 function picture({ring, nodes}) {
   const {partitions, cluster: {epoch}} = ring;
-  const paths = pathsOf(byId("token-order").checked ? partitions : groupedByOwners(partitions));
+  const paths = pathsOf(groupedByOwners(partitions));
   return svg("svg", {viewBox: "-100 -100 200 200", role: "img", "aria-label": "The ring"},
     svg("pattern", {id: "away", width: 3, height: 3, patternUnits: "userSpaceOnUse",
       patternTransform: "rotate(45)"}, svg("rect", {width: 1, height: 3})),

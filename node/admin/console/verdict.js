@@ -26,10 +26,12 @@ export function problemsOf({status, reports, nodes, self}) {
 function figures({nodes, partitions, may_fail, cluster}) {
   const members = nodes.filter(node => node.member);
   const alive = members.filter(node => node.state === "alive");
+  const ofAll = some => `${count(some)} of ${count(partitions.total)}`;
   return el("dl", {}, Object.entries({
     "Nodes alive": `${alive.length} of ${members.length}`,
-    "Partitions complete": `${count(partitions.full)} of ${count(partitions.total)}`,
-    "Copies": cluster.replicas,
+    "Partitions served": ofAll(partitions.total - partitions.without_quorum),
+    [`With ${cluster.replicas} ${cluster.replicas === 1 ? "copy" : "copies"}`]:
+      ofAll(partitions.full),
     "May fail next": may_fail.nodes === 0 ? "no node" : counted(may_fail.nodes, "node"),
   }).map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
 }
@@ -41,6 +43,14 @@ export function showVerdict(view) {
   const lines = others.slice(0, PROBLEMS_SHOWN).map(problem => problem.text);
   if (others.length > PROBLEMS_SHOWN) {
     lines.push(`\`cluster-admin status\` lists ${others.length - PROBLEMS_SHOWN} more`);
+  }
+  const unknown = [...view.nodes.values()].filter(({self, member, state, activity}) =>
+    !self && member && state === "alive" && (!activity || activity.error));
+  if (unknown.length > 0) {
+    lines.push(`${counted(unknown.length, "live node")} sent no report, and may have problems`);
+  }
+  if (status.partitions?.changing > 0) {
+    lines.push(`The owners of ${counted(status.partitions.changing, "partition")} are changing`);
   }
   document.title = `${title} · ${status.cluster.name} · Coterie`;
   byId("verdict").className = `card ${tone}`;

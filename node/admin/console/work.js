@@ -1,7 +1,7 @@
 // The progress of changes of owners and of background work, with the orders that steer them.
 
 import {orderButton} from "./dialogs.js";
-import {bar, byId, el, empty, fill, nodeName, pill, sentence, small} from "./dom.js";
+import {bar, byId, el, fill, nodeName, nothing, pill, sentence, small} from "./dom.js";
 import {byteRate, bytes, capitalized, count, counted, duration, percent} from "./format.js";
 import {sum} from "./history.js";
 
@@ -24,13 +24,16 @@ const timeLeft = work => work.left_s && `${duration(work.left_s)} left`;
 const shareDone = work => work.partitions_done / work.partitions;
 
 function streamJobs(view, {id, documents: {transfers}}) {
-  const streams = transfers?.streams ?? [];
+  const title = ["Transfer to ", nodeName(view, id)];
+  // The node leaves out a document that is too large.
+  if (!transfers) return job(title, null, "Too many partitions to list here");
+  const {streams} = transfers;
   if (streams.length === 0) return [];
   const done = streams.filter(stream => stream.phase === "covered").length;
-  return job(["Transfer to ", nodeName(view, id)], done / streams.length,
+  return job(title, done / streams.length,
     `${count(done)} of ${counted(streams.length, "partition")}`,
     bytes(sum(streams, stream => stream.bytes)),
-    byteRate(sum(streams, stream => stream.bytes_a_second)),
+    byteRate(view.nodes.get(id)?.rates?.streamed),
     streams.find(stream => stream.phase === "held")?.why);
 }
 
@@ -99,7 +102,7 @@ export function showWork(view) {
   const jobs = [...ofAll(streamJobs), ...hintJobs(view), ...ofAll(repairJobs), ...ofAll(scrubJobs)];
   fill(byId("work"),
     el("div", {}, jobs.slice(0, JOBS_SHOWN),
-      jobs.length === 0 && empty("No transfer or repair is running."),
+      jobs.length === 0 && nothing(view, "No transfer or repair is running."),
       jobs.length > JOBS_SHOWN && small(`and ${jobs.length - JOBS_SHOWN} more`)),
     el("div", {class: "buttons"}, view.self.member && ownOrders(view)));
 }
@@ -123,8 +126,8 @@ function changeJob(view, {change, stage, paused, ready, partitions, missing}) {
     bar(ready / partitions, "Progress"),
     small(`${count(ready)} of ${counted(partitions, "partition")} ready`),
     small(sentence((missing[0] ?? "").replace(/\b([0-9a-f]{8})[0-9a-f]{24}\b/g, "$1"))),
-    el("div", {class: "buttons"}, button(paused ? "resume" : "pause"),
-      stage === "open" && button("abort")));
+    el("div", {class: "buttons"},
+      stage === "open" && [button(paused ? "resume" : "pause"), button("abort")]));
 }
 
 export function showChanges(view) {
