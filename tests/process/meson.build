@@ -39,6 +39,7 @@ test('process completions', find_program('/usr/bin/python3', 'python3'),
 # Tests in their own network namespaces need no free ports, so they run beside another test. ./check also
 # runs the suite `tsan` under the thread sanitizer. Nothing else runs beside the suite `alone`.
 foreach name, suites : {
+    'doctor': ['process'],
     'redis_port': ['process'],
     'growth': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],

@@ -58,9 +58,7 @@ std::expected<doctor::Documents, int> observe(const Options& options, const Doct
   if (out.activity_before.empty()) return out;
   say_progress("watching the cluster for " + std::to_string(own.duration_s) + " s");
   std::this_thread::sleep_for(std::chrono::seconds(own.duration_s));
-  auto second = ask(options, "/v1/activity");
-  if (!second) return std::unexpected(second.error());
-  out.activity = std::move(second->body);
+  out.activity = get("/v1/activity");
   return out;
 }
 

@@ -153,7 +153,6 @@ Timing timing_between(const std::string& node, const TwoLooks& looks) {
           .mean_ms = looks.growth("sum_us") / 1000 / std::max(1.0, requests)};
 }
 
-/// Returns how long one coordinator waited for each of the other owners.
 Comparison owners_between(const TwoLooks& looks, Comparison::Task task) {
   const char* field = task == Comparison::Task::reads ? "reads" : "writes";
   Comparison out{.task = task};
@@ -167,7 +166,6 @@ Comparison owners_between(const TwoLooks& looks, Comparison::Task task) {
 }
 
 void read_activity(const TwoLooks& nodes, Examination& out) {
-  Comparison changes{.task = Comparison::Task::changes};
   for (auto& node : out.nodes) {
     const Json* after = with_id(nodes.after, node.id);
     if (after == nullptr) continue;
@@ -188,9 +186,7 @@ void read_activity(const TwoLooks& nodes, Examination& out) {
     node.work = work_between(looks);
     out.comparisons.push_back(owners_between(looks, Comparison::Task::writes));
     out.comparisons.push_back(owners_between(looks, Comparison::Task::reads));
-    changes.timings.push_back(timing_between(node.id, looks.at("latency").at("change")));
   }
-  out.comparisons.push_back(std::move(changes));
 }
 
 }  // namespace
@@ -201,8 +197,9 @@ Result<Examination> examine(const Documents& documents) {
     out.buckets = list_in(documents.ring, "buckets").size();
     if (documents.activity.empty()) {
       out.unchecked.emplace_back(
-          "load, speed, resources and siblings, because the asked node does not report them; ask "
+          "load, speed, resources and siblings, because the asked node did not report them; ask "
           "a member that runs the newest version");
+      return out;
     }
     read_activity(
         {list_in(documents.activity_before, "nodes"), list_in(documents.activity, "nodes")}, out);

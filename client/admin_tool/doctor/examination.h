@@ -65,9 +65,9 @@ struct Timing {
   double mean_ms = 0;
 };
 
-/// The times that several nodes needed for the same task.
+/// The times that one coordinator waited for each of the other owners.
 struct Comparison {
-  enum class Task : std::uint8_t { writes, reads, changes };
+  enum class Task : std::uint8_t { writes, reads };
   Task task = Task::writes;
   std::vector<Timing> timings{};
 };

@@ -37,9 +37,7 @@ struct Speeds {
 };
 
 Finding slow_node(const std::string& id, Comparison::Task task, const Speeds& speeds) {
-  const char* what = task == Comparison::Task::writes  ? " to store a write"
-                     : task == Comparison::Task::reads ? " to answer a read"
-                                                       : " for a linearizable change";
+  const char* what = task == Comparison::Task::writes ? " to store a write" : " to answer a read";
   return {.code = "slow_node",
           .node = id,
           .text = "node " + id.substr(0, 8) + " needs " +
@@ -160,7 +158,8 @@ void check_speed(const Examination& cluster, Diagnosis& out) {
   }
   if (all.empty() && cluster.nodes.size() > 1 && !cluster.comparisons.empty()) {
     out.unchecked.emplace_back(
-        "the speed of the nodes, because too few requests could be compared");
+        "the speed of the nodes, because too few requests could be compared; try it under load, or "
+        "with --duration 1m");
   }
   std::set<std::string> reported;
   for (const auto& [which, speeds] : all) {

@@ -42,7 +42,7 @@ std::string report_text(const Diagnosis& diagnosis, bool use_color) {
   const std::size_t count = diagnosis.findings.size();
   out += count == 0 ? painted("no findings", Color::good, use_color)
                     : with_commas(count) + (count == 1 ? " finding" : " findings");
-  out += " in status, certificates, limits, clocks, versions, siblings, speed and load\n";
+  out += "\n";
   for (const auto& line : diagnosis.unchecked) {
     out += painted("not checked: " + line, Color::faint, use_color) + "\n";
   }

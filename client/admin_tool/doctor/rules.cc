@@ -152,7 +152,7 @@ void check_siblings(const Examination& cluster, Diagnosis& out) {
   Finding finding{
       .code = "siblings_grow",
       .severity = severity_of(worst),
-      .text = "recent puts left up to " + with_commas(worst.used) + " siblings in a key; beyond " +
+      .text = "a key that is in use has " + with_commas(worst.used) + " siblings; beyond " +
               with_commas(worst.most) + ", puts are refused",
       .remedy =
           "Let the application read the key, merge the siblings, and put the result with the "

@@ -142,7 +142,8 @@ TEST_CASE("doctor finds a slow node only if its peers agree and have measured en
                            {.timings = {{"a", requests, 30}, {"b", requests, 40}}}};
     return cluster;
   };
-  CHECK(only_finding(seen(100, 30, 30), "slow_node", "c").text.contains("30 ms to store a write"));
+  CHECK(
+      only_finding(seen(100, 30, 30), "slow_node", "c").text.contains("30.0 ms to store a write"));
   CHECK(is_quiet(seen(100, 30, 1)));
   CHECK(is_quiet(seen(100, 4, 4)));
   CHECK(is_quiet(seen(3, 30, 30)));
@@ -229,6 +230,12 @@ TEST_CASE("doctor computes rates only within one run of a node") {
   node["run"] = "another";
   CHECK_FALSE(examined().nodes[0].work);
   CHECK_FALSE(examine({.status = "{}"}));
+}
+
+TEST_CASE("doctor does not blame few requests if the node reports no activity") {
+  const auto cluster =
+      examine({.status = admin::status_document(admin_samples::status_of(), {}, {})});
+  CHECK(diagnose(cluster.value()).unchecked.back().contains("did not report"));
 }
 
 TEST_CASE("a bundle drops keys at any depth, and documents that it cannot read") {
