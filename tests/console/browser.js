@@ -1,0 +1,40 @@
+// usage: node browser.js CHROMIUM
+// Reads lines of JSON like ["step", argument, ...]. Answers each with a list of failures.
+
+import {createInterface} from "node:readline";
+import {chromium} from "playwright-core";
+import * as steps from "./steps.js";
+
+const browser = await chromium.launch({
+  executablePath: process.argv[2],
+  args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+    "--disable-component-update", "--disable-sync", "--no-proxy-server",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+});
+const page = await browser.newPage({viewport: {width: 1440, height: 900}});
+page.setDefaultTimeout(60000);
+
+// The page updates five times as often, so that the tests wait less.
+await page.addInitScript(() => {
+  const {setTimeout} = window;
+  window.setTimeout = (action, ms) => setTimeout(action, ms / 5);
+});
+
+const failures = [];
+page.on("pageerror", error => failures.push(error.stack));
+page.on("console", message => {
+  // Requests are expected to fail before a log-in, and after a node was killed.
+  const isExpected = message.location().url.includes("/v1/");
+  if (message.type() === "error" && !isExpected) failures.push(message.text());
+});
+
+for await (const line of createInterface({input: process.stdin})) {
+  const [step, ...values] = JSON.parse(line);
+  try {
+    await steps[step](page, ...values);
+  } catch (error) {
+    failures.push(error.stack, await page.innerText("body"));
+  }
+  console.log(JSON.stringify(failures.splice(0)));
+}
+await browser.close();

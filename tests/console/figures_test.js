@@ -1,0 +1,66 @@
+// Tests the console's arithmetic: node figures_test.js
+
+import assert from "node:assert/strict";
+import test from "node:test";
+import {bytes, capitalized, milliseconds} from "../../node/admin/console/format.js";
+import {History, KINDS, percentile} from "../../node/admin/console/history.js";
+import {problemsOf} from "../../node/admin/console/verdict.js";
+
+const report = (id, seconds, gets, more) => ({
+  id, run: "first", uptime_ms: seconds * 1000, shards: 2, shards_answering: 2, documents: {},
+  cpu: {seconds, cores: 4}, disk: {}, network: {}, requests: {failed: 0, refused: 0},
+  latency: Object.fromEntries(KINDS.map(kind => [kind, {counts: [kind === "get" ? gets : 0]}])),
+  ...more,
+});
+
+function historyOf(...answers) {
+  const history = new History();
+  answers.forEach((nodes, i) => history.add({nodes}, i));
+  return history;
+}
+
+const throughput = history => history.points.map(point => point.latency?.all[0]);
+
+test("a percentile lies within its range of the histogram", () => {
+  const boundsUs = [1000, 3000];
+  assert.equal(percentile([50, 50, 0], boundsUs, 0.75), 2);
+  assert.equal(percentile([1, 0, 99], boundsUs, 0.99), 3);
+  assert.equal(percentile([0, 0, 0], boundsUs, 0.5), null);
+});
+
+test("the rates of the nodes are added up", () => {
+  const history = historyOf([report("a", 10, 1000), report("b", 50, 0)],
+    [report("a", 12, 1200), report("b", 52, 60), {id: "c", error: {}}]);
+  assert.deepEqual(throughput(history), [undefined, 130]);
+  assert.equal(history.ratesOf("a").cpu, 0.25);
+});
+
+test("a silent shard or a restart makes a gap and no spike", () => {
+  const history = historyOf([report("a", 1, 1000)], [report("a", 2, 500, {shards_answering: 1})],
+    [report("a", 3, 1020)], [report("a", 4, 9000, {run: "second"})]);
+  assert.deepEqual(throughput(history), [undefined, undefined, 10, undefined]);
+});
+
+test("old points are dropped", () => {
+  assert.equal(historyOf(...Array(1000).fill([])).points.length, 900);
+});
+
+test("the verdict includes what only another node knows", () => {
+  const dead = {level: "degraded", node: null, text: "c is dead"};
+  const disk = {level: "critical", node: "b", text: "check the disk of this node"};
+  const problems = problemsOf({
+    self: {id: "a"}, status: {problems: [dead]}, nodes: new Map([["b", {member: true}]]),
+    reports: [{id: "b", name: "b", documents: {status: {problems: [dead, disk]}}}],
+  });
+  assert.deepEqual(problems.map(each => each.text), ["check the disk of node b", "c is dead"]);
+});
+
+test("names keep their small letters", () => {
+  assert.deepEqual(["node a", "b1e2cda5 waits", "tls.key is empty"].map(capitalized),
+    ["Node a", "b1e2cda5 waits", "tls.key is empty"]);
+});
+
+test("numbers get a fitting unit", () => {
+  assert.deepEqual([0, 999_900, null].map(bytes), ["0 B", "1 MB", "–"]);
+  assert.deepEqual([0.254, 1500].map(milliseconds), ["0.25 ms", "1.5 s"]);
+});
