@@ -153,7 +153,9 @@ bool ShardThread::post(std::move_only_function<void(ShardLifecycle&)> task) {
 void ShardThread::adopt(GreetedSocket socket) {
   const bool posted = loop_.mailbox().post([this, socket = std::move(socket)]() mutable {
     if (running_ == nullptr || running_->transport == nullptr) return;
-    if (running_->transport->connections() >= limits::connections_a_shard) {
+    // Only the peer door admits this role, so clients cannot use up the connections for nodes.
+    const bool is_peer = socket.theirs.view().role == wire::Role::peer;
+    if (running_->transport->connections() >= options_.connections * (is_peer ? 2 : 1)) {
       return refuse(std::move(socket), too_many_connections());
     }
     const auto hello = running_->life->shard()->hello(options_.shard.shard.shard);
@@ -169,7 +171,7 @@ void ShardThread::adopt(std::size_t port, GreetedSocket socket) {
   const bool posted = post([this, port,
                             socket = std::move(socket)](const ShardLifecycle& life) mutable {
     if (life.shard() == nullptr) return;
-    if (running_->streams->connections() >= limits::connections_a_shard) {
+    if (running_->streams->connections() >= options_.connections) {
       return close_with(std::move(socket), options_.ports[port].refusal(too_many_connections()));
     }
     running_->streams->adopt(std::move(socket), life.shard()->server(port));

@@ -7,6 +7,7 @@
 
 #include "base/env/uv_listener.h"
 #include "base/env/uv_loop.h"
+#include "base/limits.h"
 #include "base/log.h"
 #include "node/shard_loops.h"
 
@@ -24,6 +25,8 @@ class ShardThread {
     Ports ports = {};
     PrepareShard prepare = {};
     std::shared_ptr<Tls> tls = {};  ///< null without TLS
+    /// With this many connections, the shard refuses clients. It refuses nodes at twice as many.
+    std::size_t connections = limits::connections_a_shard;
   };
 
   ShardThread(Options options, Mesh& mesh, Log& log, ShardLoops::OnOpened opened);

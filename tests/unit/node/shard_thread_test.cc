@@ -1,8 +1,11 @@
 #include "node/shard_thread.h"
 
 #include <doctest/doctest.h>
+#include <sys/socket.h>
 
+#include <array>
 #include <future>
+#include <vector>
 
 #include "tests/unit/node/shard_world.h"
 #include "tests/unit/storage/temporary_directory.h"
@@ -28,6 +31,7 @@ struct Started {
     out.shard.partitions = 16;
     out.directory = directory + "/shard-" + std::to_string(index);
     out.map_bytes = std::uint64_t{64} << 20;
+    out.connections = 8;
     return out;
   }
 
@@ -52,6 +56,31 @@ TEST_CASE("shards that still run may name one whose thread has ended") {
   CHECK_FALSE(posted.get_future().get());
   second.thread.stop();
   second.thread.join();
+}
+
+TEST_CASE("a shard that refuses further clients still has room for nodes") {
+  const TemporaryDirectory directory;
+  const ShardWorld world(1);  // a single node makes no connections of its own
+  NoMesh mesh;
+  NoLog log;
+  Started shard(directory.path, 0, mesh, log, world.view());
+  std::vector<FileDescriptor> kept;
+  const auto count_accepted = [&](wire::Role role) {
+    int accepted = 0;
+    for (int i = 0; i < 20; ++i) {
+      std::array<int, 2> ends{};
+      REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) == 0);
+      kept.emplace_back(ends[0]);
+      shard.thread.adopt({.socket = FileDescriptor(ends[1]),
+                          .theirs = OwnedHello(wire::Hello{.role = role, .node = node_id(2)})});
+      Bytes answer(1024, '\0');
+      REQUIRE(::recv(ends[0], answer.data(), answer.size(), 0) > 0);
+      if (!answer.contains("limit of connections")) ++accepted;
+    }
+    return accepted;
+  };
+  CHECK(count_accepted(wire::Role::client) == 8);
+  CHECK(count_accepted(wire::Role::peer) == 8);
 }
 
 }  // namespace coterie::shard_thread_test
