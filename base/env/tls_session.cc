@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -38,10 +39,10 @@ struct TlsSession::Callbacks {
     auto& session = *static_cast<TlsSession*>(BIO_get_data(bio));
     *count = 0;
     BIO_clear_retry_flags(bio);
-    if (!session.has_had_data_ && session.read_bytes_ >= limits::tls_handshake_bytes) {
-      session.fail_with("the other side has sent too many bytes before its first data");
-      return 0;
+    if (session.read_bytes_ >= limits::tls_handshake_bytes) {
+      session.fail_with("the other side has sent too many bytes without data");
     }
+    if (!session.failure_.empty()) return 0;
     *count = session.input_.copy(into, most);
     session.input_.remove_prefix(*count);
     session.read_bytes_ += *count;
@@ -57,6 +58,17 @@ struct TlsSession::Callbacks {
     output.append(bytes, size);
     *count = size;
     return 1;
+  }
+
+  /// Counts each received record as one without data. decrypt() takes that back if it finds data.
+  static void count_record(int is_sent, int /*version*/, int kind, const void* /*bytes*/,
+                           std::size_t /*size*/, SSL* ssl, void* /*argument*/) {
+    if (is_sent == 1 || kind != SSL3_RT_HEADER) return;
+    auto& session = *static_cast<TlsSession*>(BIO_get_data(SSL_get_rbio(ssl)));
+    if (session.owed_bytes_ > limits::tls_empty_records * limits::tls_bytes_an_empty_record) {
+      session.fail_with("the other side has sent too many records without data");
+    }
+    session.owed_bytes_ += limits::tls_bytes_an_empty_record;
   }
 
   static const BIO_METHOD* method() {
@@ -116,6 +128,7 @@ TlsSession::TlsSession(const TlsContext& context, CertificateDemands demands, Ob
 void TlsSession::shake_hands() {
   if (const int result = SSL_do_handshake(ssl_.get()); result != 1) return note_stop(result);
   is_established_ = true;
+  SSL_set_msg_callback(ssl_.get(), Callbacks::count_record);
   if (observer_) observer_({});
   encrypt(std::exchange(held_back_, {}));
 }
@@ -135,8 +148,10 @@ std::size_t TlsSession::decrypt(BytesView received, std::span<char> plain) {
       note_stop(0);
       break;
     }
+    if (!failure_.empty()) break;
     filled += count;
-    has_had_data_ = true;
+    read_bytes_ = 0;
+    owed_bytes_ -= std::min(owed_bytes_, limits::tls_bytes_an_empty_record + count);
   }
   if (!input_.empty() || !kept_input_.empty()) Bytes(std::exchange(input_, {})).swap(kept_input_);
   return filled;

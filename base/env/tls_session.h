@@ -74,10 +74,10 @@ class TlsSession {
   Bytes output_;
   Bytes held_back_;
   std::string failure_;
-  std::size_t read_bytes_ = 0;
+  std::size_t read_bytes_ = 0;  // received since the last data
+  std::size_t owed_bytes_ = 0;  // the data that would make up for the received records without data
   std::size_t bytes_under_key_ = 0;
   bool is_established_ = false;
-  bool has_had_data_ = false;
   bool has_input_ended_ = false;
   bool wants_input_ = false;  // true if OpenSSL has stopped because input_ was empty
 };

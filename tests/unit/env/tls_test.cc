@@ -1,4 +1,5 @@
 #include <doctest/doctest.h>
+#include <openssl/ssl.h>
 
 #include "base/tls_limits.h"
 #include "tests/unit/env/tls_files.h"
@@ -145,6 +146,53 @@ TEST_CASE("TLS: a handshake may not go on without end") {
   for (int i = 0; i < 100; ++i) records += Bytes("\x16\3\1\4\0", 5) + Bytes(1024, '\0');
   CHECK(server->decrypt(records).empty());
   check_words(server->failure(), "too many bytes");
+}
+
+TEST_CASE("TLS: records without data are limited, also if a little data comes between them") {
+  TlsFiles files;
+  const auto settings = files.issue("one");
+  const auto server = loaded(settings)->accept({}, false);
+  const std::unique_ptr<SSL, void (*)(SSL*)> client(
+      SSL_new(TlsContext::read(settings).value().ssl.get()), SSL_free);
+  SSL* ssl = client.get();
+  SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+  SSL_set_connect_state(ssl);
+  const auto deliver = [&](const Bytes& data) {
+    if (SSL_do_handshake(ssl) == 1 && !data.empty()) {
+      SSL_write(ssl, data.data(), static_cast<int>(data.size()));
+    }
+    Bytes sent(BIO_ctrl_pending(SSL_get_wbio(ssl)), '\0');
+    BIO_read(SSL_get_wbio(ssl), sent.data(), static_cast<int>(sent.size()));
+    const Bytes heard = server->decrypt(sent);
+    const Bytes answer = server->take_output();
+    BIO_write(SSL_get_rbio(ssl), answer.data(), static_cast<int>(answer.size()));
+    return heard == data && server->failure().empty();
+  };
+  const auto survives_key_updates = [&](std::size_t count, const Bytes& data_after_each) {
+    for (std::size_t i = 0; i < count; ++i) {
+      REQUIRE(SSL_key_update(ssl, SSL_KEY_UPDATE_NOT_REQUESTED) == 1);
+      if (!deliver(data_after_each)) return false;
+    }
+    return true;
+  };
+  constexpr std::size_t most = limits::tls_empty_records;
+  REQUIRE(deliver(""));
+  for (std::size_t i = 0; i < 2 * most; ++i) REQUIRE(deliver("x"));
+  CHECK(survives_key_updates(2 * most, Bytes(limits::tls_bytes_an_empty_record, 'x')));
+  SUBCASE("no data") {
+    CHECK(survives_key_updates(most, ""));
+    CHECK_FALSE(survives_key_updates(2, ""));
+  }
+  SUBCASE("single bytes") {
+    CHECK_FALSE(survives_key_updates(most + 2, "x"));
+  }
+  SUBCASE("few records with much padding") {
+    REQUIRE(SSL_set_block_padding(ssl, SSL3_RT_MAX_PLAIN_LENGTH) == 1);
+    CHECK(survives_key_updates(8, "x"));
+    CHECK_FALSE(survives_key_updates(8, ""));
+  }
+  check_words(server->failure(), "without data");
+  CHECK_FALSE(deliver("more"));
 }
 
 TEST_CASE("TLS: output that nobody takes does not pile up") {
