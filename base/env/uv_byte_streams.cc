@@ -178,6 +178,10 @@ void UvByteStreams::abort(ConnectionId connection) {
   if (auto* socket = find(connection)) socket->abort();
 }
 
+Address local_address(int socket) {
+  return end_of(socket, ::getsockname);
+}
+
 Address remote_address(int socket) {
   return end_of(socket, ::getpeername);
 }

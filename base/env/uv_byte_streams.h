@@ -49,5 +49,7 @@ void close_with(FileDescriptor socket, BytesView last_words);
 void close_with(GreetedSocket socket, BytesView last_words);
 /// Returns the address of the other end of a socket, or an empty one if the connection has ended.
 [[nodiscard]] Address remote_address(int socket);
+/// Returns the address of this side of a connected socket.
+[[nodiscard]] Address local_address(int socket);
 
 }  // namespace coterie

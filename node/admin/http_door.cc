@@ -24,6 +24,8 @@
 #include "base/limits.h"
 #include "base/tls_limits.h"
 #include "node/admin/documents.h"
+#include "node/admin/host_turns.h"
+#include "node/admin/http_socket.h"
 
 namespace coterie::admin {
 namespace {
@@ -99,12 +101,12 @@ class BoundedServer final : public httplib::Server {
  public:
   explicit BoundedServer(std::shared_ptr<Tls> tls) : tls_(std::move(tls)) {}
 
- private:
-  bool process_and_close_socket(int descriptor) override {
+  /// Answers one request, and closes the socket.
+  void serve(int descriptor, const Address& from) {
     BlockingSocket socket(descriptor, limits::admin_patience);
     socket.limit_time(limits::admin_request_time);
     socket.limit_bytes(limits::admin_header_bytes);
-    if (svr_sock_ != INVALID_SOCKET && greet(socket)) {
+    if (greet(socket, from)) {
       HttpStream<httplib::Stream> stream(socket);
       bool is_closed = false;
       const auto after_headers = [&socket](httplib::Request&) {
@@ -114,14 +116,28 @@ class BoundedServer final : public httplib::Server {
       socket.end_output();
     }
     close_with(FileDescriptor(descriptor), {});
+  }
+
+ private:
+  bool process_and_close_socket(int descriptor) override {
+    const Address from = remote_address(descriptor);
+    const auto task = [this, descriptor, from] {
+      if (svr_sock_ == INVALID_SOCKET) return close_with(FileDescriptor(descriptor), {});
+      serve(descriptor, from);
+    };
+    // Programs on the node's own machine, such as a proxy, may use all threads.
+    if (from.host == local_address(descriptor).host) {
+      task();
+    } else if (!host_turns_.run(from.host, task)) {
+      close_with(FileDescriptor(descriptor), {});
+    }
     return true;
   }
 
   /// Makes the TLS handshake if the client begins one. Returns false if no request can follow.
-  bool greet(BlockingSocket& socket) {
+  bool greet(BlockingSocket& socket, const Address& from) {
     const auto first = socket.peek(limits::admin_silence);
     if (!first) return false;
-    const Address from = remote_address(socket.descriptor());
     current_visitor() = {.remote = {.from = from}};
     if (!begins_tls(*first)) {
       if (tls_ != nullptr) current_visitor().admitted = tls_->admit_plain(from, false);
@@ -135,6 +151,7 @@ class BoundedServer final : public httplib::Server {
   }
 
   std::shared_ptr<Tls> tls_;
+  HostTurns host_turns_;
   std::mutex handshake_turn_;  // lets all handshakes together use at most one core
 };
 
@@ -252,6 +269,8 @@ void add_handlers(httplib::Server& http, const HttpDoor::Handler& handler, const
       if (screen(rules, request, response) == Screened::Unhandled) get(request, response);
       return;
     }
+    // httplib would repeat the error for each range that it has parsed.
+    const_cast<Request&>(request).ranges.clear();
     refuse(response, response.status, ErrorCode::invalid_argument,
            "the admin door does not understand this request");
   });
@@ -266,6 +285,13 @@ void set_socket_options(int socket) {
 }
 
 }  // namespace
+
+std::function<void(int)> http_socket_server(const HttpDoor::Handler& handler,
+                                            const HostRules& rules) {
+  const auto server = std::make_shared<BoundedServer>(nullptr);
+  add_handlers(*server, handler, rules);
+  return [server](int socket) { server->serve(socket, {}); };
+}
 
 struct HttpDoor::Server {
   explicit Server(std::shared_ptr<Tls> tls) : http(std::move(tls)) {}

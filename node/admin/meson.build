@@ -12,6 +12,7 @@ admin_lib = static_library('coterie_admin',
   'tls_facts.cc',
   'console.cc',
   'access.cc', 'user_orders.cc', 'users_admin.cc',
+  'host_turns.cc',
   link_with: console_lib,
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   dependencies: [node, accounts, nlohmann_json, httplib, fmt, threads])

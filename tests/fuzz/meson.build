@@ -4,6 +4,9 @@
 wire_reencode = declare_dependency(
   sources: files('../unit/wire/reencode.cc'), include_directories: root,
   dependencies: [wire, wire_schema])
+# The admin room is compiled without the fuzzer's counters, so these two files are compiled again with them.
+http_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
+  sources: files('../../node/admin/host_rules.cc', '../../node/admin/http_door.cc'))
 fuzz_targets = [
   ['acceptor', [ring]],
   ['backup', [wire]],
@@ -13,6 +16,7 @@ fuzz_targets = [
   ['frame_stream', [env]],
   ['gossip_packet', [gossip]],
   ['hint', [transfer]],
+  ['http', [admin, http_counted]],
   ['key', [storage]],
   ['log_batch', [storage]],
   ['log_in', [admin, redis]],

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import select
 import signal
 import socket
 import ssl
@@ -148,6 +149,31 @@ class Required(unittest.TestCase):
         with self.cluster.connect("admin") as connection, self.assertRaises(OSError):
             connection.sendall(b"GET /healthz HTTP/1.1\r\n" + b"A: b\r\n" * 10_000_000)
         self.assertTrue(self.peer.is_ready())
+
+    def test_slow_connections_of_one_host_leave_the_admin_door_open_to_others(self):
+        def begin(host):
+            connection = self.enterContext(socket.create_connection(
+                ("127.0.0.1", self.peer.ports["admin"]), PATIENCE, (host, 0)))
+            connection.sendall(b"GET /healthz HTTP/1.1\r\n")
+            return connection
+
+        def is_answered(connection):
+            connection.sendall(b"\r\n")
+            with connection.makefile("rb") as answer:
+                return b"takes only TLS" in answer.read()
+
+        slow = []
+        for _ in range(8 + 32):
+            slow.append(begin("127.0.0.2"))
+            self.assertTrue(is_answered(begin("127.0.0.3")))
+            for connection in slow:
+                connection.sendall(b"A: b\r\n")
+        slow.append(begin("127.0.0.2"))
+        closed, _, _ = select.select(slow, [], [], PATIENCE)
+        self.assertEqual(len(closed), 1)
+        slow.remove(closed[0])
+        self.assertTrue(all(map(is_answered, slow)))
+        self.assertTrue(is_answered(begin("127.0.0.2")))
 
     def test_sighup_takes_good_files_only_and_keeps_connections(self):
         cluster, peer = self.cluster, self.peer
