@@ -23,6 +23,7 @@
 #include "base/env/uv_byte_streams.h"
 #include "base/limits.h"
 #include "base/tls_limits.h"
+#include "node/accounts/password_checks.h"
 #include "node/admin/documents.h"
 #include "node/admin/host_turns.h"
 #include "node/admin/http_socket.h"
@@ -128,7 +129,7 @@ class BoundedServer final : public httplib::Server {
     // Programs on the node's own machine, such as a proxy, may use all threads.
     if (from.host == local_address(descriptor).host) {
       task();
-    } else if (!host_turns_.run(from.host, task)) {
+    } else if (!host_turns_.run(accounts::counted_host(from.host), task)) {
       close_with(FileDescriptor(descriptor), {});
     }
     return true;
@@ -220,6 +221,12 @@ void avoid_brotli(httplib::Request& request) {
   if (takes_gzip) request.set_header("Accept-Encoding", "gzip");
 }
 
+/// Returns the first header with this name. httplib's own function would cut it at a zero byte.
+std::string_view whole_header(const httplib::Request& request, const std::string& name) {
+  const auto [first, end] = request.headers.equal_range(name);
+  return first == end ? std::string_view() : std::string_view(first->second);
+}
+
 /// Refuses requests that must not reach a handler, before their body is read. Also removes the
 /// Range header, which would make httplib send only a part of the answer. The const_cast for this
 /// is safe, because httplib's own request object is not const.
@@ -227,8 +234,7 @@ httplib::Server::HandlerResponse screen(const HostRules& rules, const httplib::R
                                         httplib::Response& response) {
   const_cast<httplib::Request&>(request).ranges.clear();
   avoid_brotli(const_cast<httplib::Request&>(request));
-  const auto fine =
-      rules.check(request.get_header_value("Host"), request.get_header_value("Origin"));
+  const auto fine = rules.check(whole_header(request, "Host"), whole_header(request, "Origin"));
   if (const auto& admitted = current_visitor().admitted; !admitted) {
     refuse(response, 400, admitted.error().code, admitted.error().message);
   } else if (!fine) {
