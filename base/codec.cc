@@ -22,13 +22,4 @@ std::uint64_t ByteReader::long_varint(std::uint8_t first) {
   return 0;
 }
 
-BytesView ByteReader::sized() {
-  const std::uint64_t size = varint();
-  if (!ok_ || size > in_.size()) {
-    ok_ = false;
-    return {};
-  }
-  return raw(static_cast<std::size_t>(size));
-}
-
 }  // namespace coterie

@@ -112,7 +112,11 @@ class ByteReader {
     in_ = BytesView(in_.data() + size, in_.size() - size);
     return out;
   }
-  BytesView sized();
+  BytesView sized() {
+    const std::uint64_t size = varint();
+    if (size > in_.size()) ok_ = false;
+    return raw(static_cast<std::size_t>(size));
+  }
 
   [[nodiscard]] bool ok() const { return ok_; }
   [[nodiscard]] std::size_t left() const { return in_.size(); }

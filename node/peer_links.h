@@ -74,6 +74,7 @@ class PeerLinks {
   /// Call this when the transport has lost a connection. If it was a link of this object,
   /// take_lost() returns it.
   void on_closed(ConnectionId connection);
+  [[nodiscard]] bool has_lost() const { return !lost_.empty(); }
   /// Returns the links that have ended since the last call. Requests that were sent over them will
   /// not be answered.
   [[nodiscard]] std::vector<Target> take_lost() { return std::exchange(lost_, {}); }

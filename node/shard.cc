@@ -252,7 +252,7 @@ void Shard::on_store_progress() {
 }
 
 void Shard::settle() {
-  report_lost_links();
+  if (links_.has_lost()) report_lost_links();
   if (const auto next = coordinator_.next_wakeup()) wakeup_.set(*next);
 }
 

@@ -242,7 +242,7 @@ Bytes encode_record(BytesView key, const Record& record) {
   return out;
 }
 
-Result<Record> decode_record(BytesView key, BytesView bytes) {
+[[gnu::flatten]] Result<Record> decode_record(BytesView key, BytesView bytes) {
   const Result<BytesView> rest = open(key, bytes);
   if (!rest) return std::unexpected(rest.error());
   ByteReader reader(*rest);

@@ -51,7 +51,8 @@ PutReply read_put_reply(const fb::PutReply& table, Fields& fields) {
 
 /// Encodes a reply with exactly one value, faster than the general code. Nearly all replies have
 /// one value.
-Bytes encode_slim(const GetReply& message, const SiblingView& only, const Envelope& envelope) {
+[[gnu::flatten]] Bytes encode_slim(const GetReply& message, const SiblingView& only,
+                                   const Envelope& envelope) {
   SlimFrame frame(only.value);
   frame.begin_table();
   frame.add(fb::Sibling::VT_EXPIRES_MS, only.expires_ms);
@@ -68,7 +69,7 @@ Bytes encode_slim(const GetReply& message, const SiblingView& only, const Envelo
   return frame.finish(Kind::get_reply, envelope, frame.end_table());
 }
 
-Bytes encode_slim(const Put& message, const Envelope& envelope) {
+[[gnu::flatten]] Bytes encode_slim(const Put& message, const Envelope& envelope) {
   using Table = fb::Put;
   SlimFrame frame(message.value);
   const auto partition_key = frame.required(message.key.partition_key);
@@ -93,7 +94,7 @@ Bytes encode_slim(const Put& message, const Envelope& envelope) {
 
 }  // namespace
 
-Bytes encode(const Get& message, const Envelope& envelope) {
+[[gnu::flatten]] Bytes encode(const Get& message, const Envelope& envelope) {
   if (SlimFrame::fits(message.key.partition_key.size() + message.key.sort_key.size())) {
     using Table = fb::Get;
     SlimFrame frame;
@@ -151,7 +152,7 @@ Bytes encode(const Put& message, const Envelope& envelope) {
                                     message.forwarded, static_cast<std::uint8_t>(message.sloppy)));
 }
 
-Bytes encode(const PutReply& message, const Envelope& envelope) {
+[[gnu::flatten]] Bytes encode(const PutReply& message, const Envelope& envelope) {
   if (says_nothing(message.evidence) && SlimFrame::fits(message.context.size())) {
     using Table = fb::PutReply;
     SlimFrame frame;

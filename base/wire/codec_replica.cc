@@ -91,7 +91,7 @@ ReplicaInspectReply read_inspect_reply(const fb::ReplicaInspectReply& table, Fie
 
 }  // namespace
 
-Bytes encode(const ReplicaWrite& message, const Envelope& envelope) {
+[[gnu::flatten]] Bytes encode(const ReplicaWrite& message, const Envelope& envelope) {
   if (SlimFrame::fits(message.key.size())) {
     using Table = fb::ReplicaWrite;
     SlimFrame frame(message.record);
@@ -119,7 +119,7 @@ Bytes encode(const ReplicaWrite& message, const Envelope& envelope) {
                              message.intended.is_zero() ? nullptr : &intended, message.owners));
 }
 
-Bytes encode(const ReplicaWriteReply& message, const Envelope& envelope) {
+[[gnu::flatten]] Bytes encode(const ReplicaWriteReply& message, const Envelope& envelope) {
   using Table = fb::ReplicaWriteReply;
   SlimFrame frame;
   frame.begin_table();
@@ -129,7 +129,7 @@ Bytes encode(const ReplicaWriteReply& message, const Envelope& envelope) {
   return frame.finish(Kind::replica_write_reply, envelope, frame.end_table());
 }
 
-Bytes encode(const ReplicaRead& message, const Envelope& envelope) {
+[[gnu::flatten]] Bytes encode(const ReplicaRead& message, const Envelope& envelope) {
   if (SlimFrame::fits(message.key.size())) {
     using Table = fb::ReplicaRead;
     SlimFrame frame;
@@ -149,7 +149,7 @@ Bytes encode(const ReplicaRead& message, const Envelope& envelope) {
       fb::CreateReplicaRead(*frame, &scope, key, message.digest_only, message.stands_in));
 }
 
-Bytes encode(const ReplicaReadReply& message, const Envelope& envelope) {
+[[gnu::flatten]] Bytes encode(const ReplicaReadReply& message, const Envelope& envelope) {
   using Table = fb::ReplicaReadReply;
   SlimFrame frame(message.record);
   frame.begin_table();

@@ -13,7 +13,7 @@ namespace coterie::wire {
 /// A fast FrameBuilder for the messages of every get and put. It writes the same bytes as
 /// FlatBufferBuilder, but only into a small buffer on the stack. Callers must check fits() first,
 /// and must add a table's fields in the order of the generated Create functions. Only the codecs
-/// use it.
+/// use it. Their functions are marked gnu::flatten, so that the compiler computes most offsets.
 class SlimFrame {
  public:
   /// A place in the frame: its distance from the end of the built bytes, as in FlatBufferBuilder. 0
