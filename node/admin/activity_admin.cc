@@ -152,7 +152,10 @@ void add_top_lists(Json& out, const NodeStatus& status, const activity::Report& 
 
 Json embedded_documents(const NodeStatus& status, WallTime now) {
   const auto parse = [](const std::string& text) {
-    return text.size() > limits::activity_document_bytes ? Json() : Json::parse(text);
+    Json document = Json::parse(text);
+    // The text is indented, but the document is sent without blanks.
+    if (document.dump().size() > limits::activity_document_bytes) return Json();
+    return document;
   };
   // The status lists only this node. Otherwise the reports of N nodes would have N * N entries.
   NodeStatus alone = status;
