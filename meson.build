@@ -74,7 +74,6 @@ lmdb = dependency('lmdb', include_type: 'system')
 jemalloc = dependency('jemalloc',
   required: get_option('jemalloc').disable_auto_if(get_option('b_sanitize') != 'none'))
 sodium = dependency('libsodium', include_type: 'system')
-libcrypto = dependency('libcrypto', version: '>=3', include_type: 'system')
 spdlog = dependency('spdlog', include_type: 'system')
 # Debian's doctest is one header without a pkg-config file.
 cpp.has_header('doctest/doctest.h', required: true)

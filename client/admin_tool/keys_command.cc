@@ -22,7 +22,7 @@ struct KeysOptions {
 Result<Rendered> keys_view(const std::string& text, bool use_color) {
   const auto document = nlohmann::ordered_json::parse(text);
   const bool encrypts = document.at("encrypts").get<bool>();
-  Table table({{.heading = "KEY"}, {.heading = "STATE"}});
+  Table table({{.heading = "key"}, {.heading = "state"}});
   for (const auto& key : document.at("keys")) {
     const bool is_used = encrypts && key.at("in_use").get<bool>();
     table.add({{.text = key.at("id").get<std::string>()},

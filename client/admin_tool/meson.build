@@ -13,6 +13,6 @@ admin_tool_lib = static_library('coterie_admin_tool',
   'user_command.cc', 'user_views.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: unhurried,
-  dependencies: [backup, base, client, cli11, command_line, nlohmann_json, httplib, libcrypto, threads, tomlplusplus])
+  dependencies: [backup, base, client, cli11, command_line, nlohmann_json, httplib, openssl, threads, tomlplusplus])
 admin_tool = declare_dependency(link_with: admin_tool_lib, include_directories: root,
   dependencies: [base, client, httplib])

@@ -30,16 +30,16 @@ using Json = nlohmann::ordered_json;
 
 /// The role `monitor` may GET these paths. They show a key only if HttpRequest::may_read allows it.
 constexpr std::string_view monitor_paths[] = {
-    "/metrics",   "/v1/activity", "/v1/changes", "/v1/config", "/v1/handoff",  "/v1/members",
-    "/v1/repair", "/v1/ring",     "/v1/scrub",   "/v1/status", "/v1/transfers"};
+    "/metrics",    "/v1/activity", "/v1/changes", "/v1/config", "/v1/handoff", "/v1/keys",
+    "/v1/members", "/v1/repair",   "/v1/ring",    "/v1/scrub",  "/v1/status",  "/v1/transfers"};
 /// The administrator of a bucket may POST these actions to /v1/changes.
 constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
 /// The audit log shows the texts in these fields of an order. Any other text may be a secret.
 constexpr std::string_view shown_fields[] = {
-    "action",         "address", "bucket",   "by",       "change", "durability", "hash",
-    "kind",           "lost",    "member",   "name",     "names",  "node",       "partition",
-    "prefix",         "r",       "replicas", "resolver", "role",   "sloppy",     "target",
-    "time_to_live_s", "w",       "weight",   "what",     "zone"};
+    "action",    "address",        "bucket", "by",       "change",   "durability", "hash",
+    "id",        "kind",           "lost",   "member",   "name",     "names",      "node",
+    "partition", "prefix",         "r",      "replicas", "resolver", "role",       "sloppy",
+    "target",    "time_to_live_s", "w",      "weight",   "what",     "zone"};
 
 bool is_public(const HttpRequest& request) {
   return !request.is_post && (request.path == "/healthz" || request.path == "/" ||
