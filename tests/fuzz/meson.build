@@ -14,6 +14,7 @@ fuzz_targets = [
   ['context', [storage]],
   ['epoch', [ring]],
   ['frame_stream', [env]],
+  ['gossip_cipher', [gossip]],
   ['gossip_packet', [gossip]],
   ['hint', [transfer]],
   ['http', [admin, http_counted]],

@@ -18,6 +18,7 @@ const char* const usage = R"(usage: tests/sim/run [options]
   --nodes N        nodes of the cluster (default: drawn)
   --calm           in two of three runs clients are not in a hurry
   --registers      with a linearizable bucket in each run (default: in some)
+  --encrypted      with encrypted gossip in each run (default: in some)
   --only 3,17      of the faults only those with these numbers
   --without KIND   no faults of this kind, for example "power loss"; may be repeated
   --minimise S     find the fewest faults with which seed S still fails
@@ -57,6 +58,7 @@ bool* flag(Arguments& out, std::string_view option) {
                                                    {"--until-failure", &out.stops_at_failure},
                                                    {"--floors", &out.has_floors},
                                                    {"--calm", &out.run.is_calm},
+                                                   {"--encrypted", &out.run.encrypts_gossip},
                                                    {"--registers", &out.run.has_registers}};
   const auto found = flags.find(option);
   return found == flags.end() ? nullptr : found->second;
@@ -138,6 +140,7 @@ std::string replay_options(const RunOptions& options) {
   if (options.nodes != 0) out += " --nodes " + std::to_string(options.nodes);
   if (options.is_calm) out += " --calm";
   if (options.has_registers) out += " --registers";
+  if (options.encrypts_gossip) out += " --encrypted";
   if (options.strikes.only) out += " --only '" + list_text(*options.strikes.only) + "'";
   for (const auto kind : options.strikes.without) {
     out += " --without '" + std::string(name(kind)) + "'";

@@ -72,6 +72,7 @@ void Cluster::make_node(NodeIndex index) {
   node.config.buckets = buckets(settings_);
   node.config.anti_entropy = settings_.anti_entropy;
   node.config.scrub = settings_.scrub;
+  if (settings_.encrypts_gossip) node.config.tls.certificate = "simulated";
   node.hints = settings_.hints;
   node.shards = settings_.shards[nodes_.size() % settings_.shards.size()];
   node.store = settings_.store;

@@ -43,6 +43,7 @@ class Cluster {
     LogStoreOptions store;
     bool has_registers = false;   // whether there is a linearizable bucket
     bool has_cold_reads = false;  // sometimes a read must wait for the disk
+    bool encrypts_gossip = false;
   };
 
   Cluster(std::uint64_t seed, const Settings& settings);

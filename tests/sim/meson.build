@@ -4,6 +4,7 @@ sim_cluster_lib = static_library('coterie_sim_cluster',
   'linearizability.cc', 'minimise.cc', 'nemesis.cc', 'node.cc', 'node_copies.cc', 'node_disk.cc',
   'older.cc', 'oracles.cc', 'register_clients.cc', 'register_model.cc', 'seed_runs.cc',
   'shards.cc', 'simulation.cc', 'story.cc', 'strikes.cc', 'table.cc', 'totals.cc', 'workload.cc', 'workload_scan.cc',
+  'key_rotations.cc',
   cpp_args: test_args, include_directories: root, implicit_include_directories: false,
   dependencies: [client, node, sim_env, threads])
 test('unit sim', executable('unit_sim', '../unit/sim/linearizability_test.cc',

@@ -53,9 +53,12 @@ struct SimNode::Running {
                    .build = build,
                    .gossip = {},
                    .has_data = node.has_data(),
-                   .witnesses = node.settings_.witnesses},
+                   .witnesses = node.settings_.witnesses,
+                   .secret_bits = [&node] { return node.random_.next(); }},
                   random),
-        gossip_transport(node.network_, node.index_, lifecycle.control()) {}
+        gossip_transport(node.network_, node.index_, lifecycle.control()) {
+    gossip_transport.pretend_tls(!node.settings_.config.tls.certificate.empty());
+  }
   /// The shards call the lifecycle, so they must end before it is destroyed.
   ~Running() { shards.drop(); }
 
@@ -215,6 +218,10 @@ bool SimNode::is_broken() const {
     if (store != nullptr && store->status().state == StoreState::stopped) return true;
   }
   return false;
+}
+
+void SimNode::order_keys(const KeyOrder& order, KeysAnswered done) {
+  running_->lifecycle.control().order_keys(order, std::move(done));
 }
 
 void SimNode::propose(std::shared_ptr<const Epoch> next, Control::Decided done) {

@@ -93,6 +93,8 @@ class SimNode final {
   [[nodiscard]] std::shared_ptr<const RingView> view() const;
   /// Calls Control::propose. The node must be up.
   void propose(std::shared_ptr<const Epoch> next, Control::Decided done);
+  /// Calls Control::order_keys. The node must be up.
+  void order_keys(const KeyOrder& order, KeysAnswered done);
   /// Returns the store that holds this partition. The node must be ready.
   [[nodiscard]] const Store& store(PartitionId partition) const;
   /// Stops purges, or allows them again. The node must be ready.

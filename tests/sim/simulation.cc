@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "tests/sim/key_rotations.h"
 #include "tests/sim/register_clients.h"
 #include "tests/sim/workload.h"
 
@@ -98,6 +99,7 @@ class Simulation {
     store.overlay_age = draw(random_, 100ms, 5s);
     settings.sloppy = random_.chance(0.3);
     settings.has_registers = has_registers(options_);
+    settings.encrypts_gossip = options_.encrypts_gossip || encrypts_gossip(options_.seed);
     const auto more = static_cast<std::size_t>(random_.below(3));
     const auto age = draw(random_, 1s, 8s);
     if (settings.sloppy) {
@@ -146,9 +148,11 @@ class Simulation {
     nemesis_->start();
     workload_->start();
     if (registers_) registers_->start();
+    rotations_.start();
     world.run_for(options_.faults_time.value_or(draw(random_, 15s, 45s)));
     workload_->stop();
     if (registers_) registers_->stop();
+    rotations_.stop();
     nemesis_->heal();
     healed_at_ = world.now();
     if (!world.run_until([this] { return cluster_.is_whole() && is_idle(); }, whole_bound)) {
@@ -161,6 +165,7 @@ class Simulation {
                        "#" + std::to_string(index) + " got no answer from a healthy node"};
     }
     if (auto bad = after_healing()) return bad;
+    if (auto bad = rotations_.judge()) return bad;
     if (registers_ && may_registers_lose()) registers_->clear_all();
     return registers_ ? registers_->use_all() : std::nullopt;
   }
@@ -476,6 +481,7 @@ class Simulation {
   Random switches_;
   bool heals_alone_ = false;
   Cluster cluster_;
+  KeyRotations rotations_{cluster_, Random(options_.seed ^ 0x6b657973)};
   History history_;
   Instant healed_at_ = Instant::max();
   std::unique_ptr<Nemesis> nemesis_;

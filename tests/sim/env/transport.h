@@ -105,6 +105,11 @@ class SimTransport final : public Transport, private WireUser {
   void close(ConnectionId connection) override;
   [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const override;
   void pause_reading(ConnectionId connection, bool paused) override;
+  [[nodiscard]] Remote remote(ConnectionId) const override {
+    return {.is_encrypted = has_tls_, .is_node = has_tls_};
+  }
+  /// TLS is not simulated. With `true`, each connection seems to have a node's certificate.
+  void pretend_tls(bool has_tls) { has_tls_ = has_tls; }
 
   [[nodiscard]] const TransportCounters& counters() const { return counters_; }
   [[nodiscard]] std::size_t connections() const { return connections_.size(); }
@@ -150,6 +155,7 @@ class SimTransport final : public Transport, private WireUser {
   // For each side, the connections by the numbers that the network gives them.
   std::map<std::uint64_t, ConnectionId> by_wire_[2];
   std::uint64_t last_id_ = 0;
+  bool has_tls_ = false;
 };
 
 }  // namespace coterie::sim

@@ -11,6 +11,7 @@
 
 #include "base/limits.h"
 #include "base/random.h"
+#include "gossip/encrypted_packet.h"
 
 namespace coterie::packet_test {
 
@@ -247,7 +248,8 @@ TEST_CASE("the largest messages of a packet fit into it") {
                          .incarnation = 1,
                          .address = request.address,
                          .meta = Bytes(limits::gossip_meta_bytes, 'm')};
-  CHECK(sealed(body_of({notice, request, claim})).size() <= limits::gossip_packet_bytes);
+  CHECK(sealed(body_of({notice, request, claim})).size() + encryption_bytes <=
+        limits::gossip_packet_bytes);
 }
 
 TEST_CASE("a writer takes what fits and no more") {

@@ -27,6 +27,7 @@ test('unit node', executable('unit_node',
   'signals_test.cc', 'vote_pauses_test.cc',
   'waiting_requests_test.cc',
   'activity_test.cc',
+  'control/gossip_keys_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, node, sim_env]), suite: 'unit')
 

@@ -41,9 +41,11 @@ class RingWorld {
                            .run = RunId{++runs},
                            .build = "test",
                            .gossip = {},
-                           .has_data = has_data},
+                           .has_data = has_data,
+                           .secret_bits = [this] { return secrets.next(); }},
           Random(identity.incarnation + identity.node.low), [](const auto&) {});
       run->transport = std::make_unique<sim::SimTransport>(network, index, *run->control);
+      run->transport->pretend_tls(!config.tls.certificate.empty());
       REQUIRE(run->control->open());
       run->datagrams = *sim::SimDatagrams::open(network, index, config.doors.gossip, *run->control);
       run->door = *sim::SimListener::listen(
@@ -86,6 +88,7 @@ class RingWorld {
     sim::NodeIndex index;
     Config config;
     Identity identity;
+    Random secrets{identity.node.low};
     std::uint64_t runs = 0;
     bool has_data = false;
     bool is_old = false;  ///< true if the node says that it knows no newer features
