@@ -45,6 +45,8 @@ class Peer:
         self.config = os.path.join(directory, name + ".toml")
         self.data = os.path.join(directory, name)
         self.log = os.path.join(directory, name + ".log")
+        self.program = NODE
+        self.tls = None  # an ssl.SSLContext, if the admin door is asked over TLS
         self.process = None
 
     def address(self, door):
@@ -55,7 +57,7 @@ class Peer:
         if preload:
             env["LD_PRELOAD"] = preload
         with open(self.log, "ab") as log:
-            command = [*self.before, NODE, "--config", self.config, *arguments]
+            command = [*self.before, self.program, "--config", self.config, *arguments]
             self.process = subprocess.Popen(command, env=env, stdout=log, stderr=log,
                                             stdin=subprocess.DEVNULL)
 
@@ -75,11 +77,14 @@ class Peer:
     def is_running(self):
         return self.process is not None and self.process.poll() is None
 
+    def open_admin(self, path):
+        url = f"{'https' if self.tls else 'http'}://{self.address('admin')}{path}"
+        return urllib.request.urlopen(url, timeout=5, context=self.tls)
+
     def get(self, path):
         """Returns the admin door's answer as JSON, or None while there is none."""
         try:
-            with urllib.request.urlopen(f"http://{self.address('admin')}{path}",
-                                        timeout=5) as answer:
+            with self.open_admin(path) as answer:
                 return json.load(answer)
         except urllib.error.HTTPError:
             return None
@@ -89,8 +94,7 @@ class Peer:
     def metric(self, name):
         """Returns a metric, summed over all its labels, or None while the node does not answer."""
         try:
-            with urllib.request.urlopen(f"http://{self.address('admin')}/metrics",
-                                        timeout=5) as answer:
+            with self.open_admin("/metrics") as answer:
                 lines = answer.read().decode().splitlines()
         except OSError:
             return None

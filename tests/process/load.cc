@@ -2,6 +2,7 @@
 // were acknowledged. `verify` reads all of these back.
 //   load write  --acknowledged FILE --seed A...   until standard input ends
 //   load verify --acknowledged FILE --seed A...
+// It reads the same environment variables for TLS and accounts as the tools.
 
 #include <poll.h>
 
@@ -16,6 +17,7 @@
 #include <CLI/CLI.hpp>
 
 #include "client/client.h"
+#include "client/tool/access.h"
 
 namespace {
 
@@ -158,7 +160,14 @@ int main(int argc, char** argv) {
     command->add_option("--a-second", settings.a_second);
   }
   CLI11_PARSE(app, argc, argv);
+  coterie::tool::Access access;
+  if (const auto read = coterie::tool::complete_access(access); !read) {
+    std::fprintf(stderr, "%s\n", read.error().message.c_str());
+    return 1;
+  }
   coterie::client::Options options;
+  options.tls = access.tls;
+  options.account = access.account;
   options.seeds = settings.seeds;
   auto client = Client::connect(options);
   if (!client) {

@@ -8,13 +8,13 @@ from cluster import LOAD, run, wait_until
 class Load:
     """A writer that records all acknowledged writes in a file."""
 
-    def __init__(self, cluster, bucket="default", in_flight=64, a_second=0):
-        self.cluster, self.bucket = cluster, bucket
+    def __init__(self, cluster, bucket="default", in_flight=64, a_second=0, env=None):
+        self.cluster, self.bucket, self.env = cluster, bucket, env
         self.file = cluster.path("acknowledged")
         self.process = subprocess.Popen(
             [LOAD, "write", "--bucket", bucket, "--in-flight", str(in_flight),
              "--a-second", str(a_second), "--acknowledged", self.file, *cluster.seeds()],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env)
 
     def acknowledged(self):
         try:
@@ -37,5 +37,5 @@ class Load:
 
     def verify(self, test):
         code, out, errors = run([LOAD, "verify", "--bucket", self.bucket, "--acknowledged",
-                                 self.file, *self.cluster.seeds()])
+                                 self.file, *self.cluster.seeds()], env=self.env)
         test.assertEqual(code, 0, out + errors)

@@ -6,7 +6,7 @@ power_loss = shared_library('power_loss', 'power_loss.cc', dependencies: depende
 wrong_clock = shared_library('wrong_clock', 'wrong_clock.cc', dependencies: dependency('dl'),
   override_options: ['b_sanitize=none'])
 load = executable('load', 'load.cc', implicit_include_directories: false,
-  dependencies: [client, cli11])
+  dependencies: [client, command_line, cli11])
 
 test('process install', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'install_test.py'],
@@ -49,7 +49,7 @@ foreach name, suites : {
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],
     'accounts': ['process', 'tsan'],
     'election_faults': ['process'],
-    'certificates': ['process'],
+    'certificates': ['process'], 'gossip_keys': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}
   test('process ' + name, find_program('/usr/bin/python3', 'python3'),
     args: ['-B', meson.current_source_dir() / name + '_test.py'],
@@ -79,3 +79,9 @@ test('process bench', find_program('/usr/bin/python3', 'python3'),
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: [coterie_node, coterie_bench],
   suite: ['process', 'alone'], timeout: 300, is_parallel: false)
+# The first run of this test builds an earlier release, so it begins early.
+test('process upgrade', find_program('/usr/bin/python3', 'python3'),
+  args: ['-B', meson.current_source_dir() / 'upgrade_test.py'],
+  env: {'COTERIE_BUILD': meson.project_build_root()},
+  depends: [coterie_node, coterie_tool, cluster_admin, load],
+  suite: 'process', timeout: 900, priority: 70)

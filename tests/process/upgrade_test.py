@@ -1,0 +1,151 @@
+"""The steps of docs/upgrade.md, beginning with nodes of an earlier release.
+
+COTERIE_RELEASE names the commit of that release. COTERIE_RELEASE_BUILD names a directory that has
+its coterie-node already.
+"""
+
+import os
+import pathlib
+import sys
+import unittest
+
+from cluster import COTERIE, NODE, run, wait_until
+from load import Load
+from safe_cluster import SafeCluster
+
+OLDEST_RELEASE = "54e9ad5"
+SKIPPED = 77
+GOSSIP_KEY = 'gossip_key = "000102030405060708090a0b0c0d0e0f"\n'
+
+
+def released_node():
+    directory = os.environ.get("COTERIE_RELEASE_BUILD")
+    if not directory:
+        script = pathlib.Path(__file__).resolve().with_name("build_release")
+        code, directory, errors = run([script, os.environ.get("COTERIE_RELEASE", OLDEST_RELEASE)])
+        if code != 0:
+            print(("SKIP: " if code == SKIPPED else "") + errors)
+            sys.exit(code)
+    return os.path.join(directory.strip(), "coterie-node")
+
+
+class ReleasedCluster(SafeCluster):
+    """Three nodes of the earlier release, with a gossip key of their operator."""
+
+    def __init__(self):
+        super().__init__(shards=2, partitions=16)
+        self.buckets = ["relaxed"]
+
+    def configure(self, peer, zone, cluster):
+        super().configure(peer, zone, GOSSIP_KEY + cluster)
+        peer.program = RELEASED_NODE
+
+    def coterie(self, *words):
+        code, out, errors = run([COTERIE, *words, *self.seeds()], env=self.environment)
+        if code != 0:
+            raise AssertionError(f"coterie {words} ended with {code}: {out}{errors}")
+        return out
+
+    def start_with_data(self):
+        self.start()
+        self.wait_well()
+        # The oldest release has no linearizable buckets.
+        if self.try_admin("bucket", "create", "locks", "--kind", "linearizable")[0] == 0:
+            self.buckets.append("locks")
+        self.write("old")
+
+    def write(self, prefix):
+        """Writes values, a value that expires, and a tombstone into each bucket."""
+        file = pathlib.Path(self.path("records.tsv"))
+        file.write_text("".join(f"{prefix}{i}\t{'v' * (1 + i * 30)}\n" for i in range(200)))
+        for bucket in self.buckets:
+            self.coterie("import", "--bucket", bucket, file)
+            self.coterie("put", "--bucket", bucket, prefix, "value", "--time-to-live", "1h")
+            self.coterie("delete", "--bucket", bucket, prefix + "7")
+
+    def records(self):
+        return [sorted(self.coterie("export", "--bucket", bucket).splitlines())
+                for bucket in self.buckets]
+
+
+class Upgrade(unittest.TestCase):
+    def test_tables_and_logs_of_the_release_are_opened(self):
+        """All nodes change at once, so that no old node can refill a new one."""
+        with ReleasedCluster() as cluster:
+            cluster.start_with_data()
+            for peer in cluster.peers:
+                self.assertEqual(peer.terminate(), 0)
+            cluster.start()
+            cluster.wait_well()
+            cluster.write("only in the log")
+            before = cluster.records()
+            self.assertEqual({len(records) for records in before}, {400})
+            for peer in cluster.peers:
+                peer.kill()
+                peer.program = NODE
+            cluster.start()
+            cluster.wait_well()
+            self.assertEqual(cluster.records(), before)
+
+    def test_node_by_node_to_this_build_to_tls_and_to_accounts(self):
+        with ReleasedCluster() as cluster:
+            cluster.start_with_data()
+            self.old_records = cluster.records()
+            self.start_load(cluster)
+            self.restart_each(cluster)
+            self.restart_each(cluster, "accept", "optional")
+            self.restart_each(cluster, "send", "optional")
+
+            plain = dict(cluster.environment)
+            cluster.use_tls_in_clients()
+            anonymous = dict(cluster.environment)
+            self.make_administrator(cluster)
+            self.assertEqual(self.load.stop()["failed"], 0)
+            self.start_load(cluster)
+            self.restart_each(cluster, "require", "required")
+            key = cluster.admin("keys", "rotate")["id"]
+            self.assertEqual(cluster.gossip_keys(), [[key]] * 3)
+            self.assertEqual(self.load.stop()["failed"], 0)
+            self.load.verify(self)
+
+            for environment, why in ((plain, "TLS"), (anonymous, "log")):
+                code, out, errors = run([COTERIE, "get", "--bucket", "relaxed", "old",
+                                         *cluster.seeds()], env=environment)
+                self.assertEqual((code == 0, out), (False, ""))
+                self.assertIn(why, errors)
+
+    def start_load(self, cluster):
+        self.load = Load(cluster, in_flight=8, a_second=100, env=cluster.environment)
+        self.addCleanup(self.load.process.kill)
+        self.load.wait_for(10)
+
+    def restart_each(self, cluster, *modes):
+        """While one node is down, each request needs both others, which may differ."""
+        for peer in cluster.peers:
+            self.assertEqual(peer.terminate(), 0)
+            self.load.wait_for(10)
+            self.assertEqual(cluster.records(), self.old_records)
+            peer.program = NODE
+            if modes:
+                cluster.set_modes(peer, *modes)
+            peer.start()
+            cluster.wait_well()
+            if cluster.peers[-1].program != NODE:
+                # An old node could not read the epoch that this command would make.
+                _, _, errors = cluster.try_admin("bucket", "delete", "relaxed", "--yes")
+                self.assertIn("install a newer version", errors)
+
+    def make_administrator(self, cluster):
+        password = pathlib.Path(cluster.path("password"))
+        password.touch(0o600)
+        password.write_text(os.urandom(16).hex())
+        cluster.admin("user", "create", "root", "admin", "--new-password-file", password,
+                      "--data-directory", cluster.peers[0].data)
+        cluster.environment |= {"COTERIE_USER": "root", "COTERIE_PASSWORD_FILE": str(password)}
+        wait_until(lambda: all(cluster.try_admin("user", "list", at=at)[0] == 0 for at in range(3)),
+                   "all nodes know the administrator")
+
+
+if __name__ == "__main__":
+    RELEASED_NODE = released_node()
+    unittest.main()
