@@ -44,7 +44,7 @@ std::expected<nlohmann::ordered_json, int> rotation_step(const Options& options,
                                                          const char* what) {
   const auto answer = tell_one(options, *Address::parse(options.node), "/v1/keys", order.dump());
   if (!answer) {
-    std::fprintf(stderr, "The rotation did not finish. That does no harm: run it again later.\n");
+    std::fprintf(stderr, "The rotation did not finish. It is safe to run it again.\n");
     return std::unexpected(answer.error());
   }
   auto document = nlohmann::ordered_json::parse(*answer);

@@ -25,7 +25,13 @@ Result<std::uint32_t> change_keys(const KeyOrder& order, GossipKeys& keys) {
                 "this node does not encrypt gossip; it needs tls.certificate, and tls.mode "
                 "\"send\" or \"require\"");
   }
-  if (order.action == KeyOrder::Action::add) return keys.add();
+  if (order.action == KeyOrder::Action::add) {
+    const auto& known = keys.set().all();
+    if (known.empty() || known.back().number < UINT64_MAX) return keys.add();
+    return fail(ErrorCode::refused,
+                "a forged key has the highest possible number, so no key can replace it; stop all "
+                "nodes, delete the file gossip-keys in each data directory, and start them again");
+  }
   const bool is_use = order.action == KeyOrder::Action::use;
   if (keys.advance(order.key, is_use ? gossip::KeyStage::used : gossip::KeyStage::sole)) {
     return order.key;

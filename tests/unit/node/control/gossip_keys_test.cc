@@ -4,6 +4,8 @@
 
 #include <optional>
 
+#include "base/codec.h"
+#include "base/hash.h"
 #include "node/identity.h"
 #include "tests/unit/node/control/ring_world.h"
 
@@ -123,6 +125,29 @@ TEST_CASE_FIXTURE(KeysWorld,
   world.reset_links();
   run_for(6s);
   check_all_have(key);
+}
+
+TEST_CASE_FIXTURE(KeysWorld, "gossip keys: if no number is left, a rotation says what to do") {
+  encrypt_all();
+  Bytes file;
+  ByteWriter writer(file);
+  writer.u16(1);
+  writer.u8(1);
+  writer.u64(UINT64_MAX);
+  writer.u8(static_cast<std::uint8_t>(gossip::KeyStage::sole));
+  writer.raw(Bytes(sizeof(gossip::Key::Secret), 'k'));
+  writer.u64(hash64(file));
+  REQUIRE(replace_file(at(3).disk, "gossip-keys", file));
+  restart(at(3), TlsMode::require);
+  const auto added = tell(at(1), Action::add);
+  REQUIRE((!added && added.error().message.contains("delete the file gossip-keys")));
+  for (const auto& node : nodes) {
+    REQUIRE(node->disk.remove("gossip-keys"));
+    node->crash();
+  }
+  for (const auto& node : nodes) node->start();
+  run_for(5s);
+  check_all_have(rotate(at(1)).key);
 }
 
 TEST_CASE_FIXTURE(KeysWorld, "gossip keys: a node that joins gets the key and brings none") {
