@@ -7,15 +7,16 @@ namespace {
 
 using namespace std::string_view_literals;
 
-WallTime at(std::int64_t ms) {
+WallTime wall_at_ms(std::int64_t ms) {
   return WallTime{std::chrono::milliseconds(ms)};
 }
 
 const ScrubState sample{
     .walk =
-        ScrubState::Walk{.began = at(0x0201), .next = 0x0403, .stops = 2, .found = {.records = 1}},
-    .last = ScrubPass{.began = at(5),
-                      .ended = at(6),
+        ScrubState::Walk{
+            .began = wall_at_ms(0x0201), .next = 0x0403, .stops = 2, .found = {.records = 1}},
+    .last = ScrubPass{.began = wall_at_ms(5),
+                      .ended = wall_at_ms(6),
                       .found = {.records = 7,
                                 .bytes = 8,
                                 .damaged = 9,
