@@ -59,11 +59,13 @@ class Peer:
                                             env={**os.environ, **(environment or {})})
         self.was_started = True
 
+    def log_end(self) -> str:
+        with open(self.log, encoding="utf-8", errors="replace") as log:
+            return log.read()[-2000:]
+
     def is_ready(self) -> bool:
         if self.process.poll() is not None:
-            with open(self.log, encoding="utf-8", errors="replace") as log:
-                raise Failed(f"{self.name} ended by itself; the end of its log:\n"
-                             f"{log.read()[-2000:]}")
+            raise Failed(f"{self.name} ended by itself; the end of its log:\n{self.log_end()}")
         try:
             with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['admin']}/healthz",
                                         timeout=2):
@@ -149,9 +151,11 @@ class Cluster:
                                    min(3, self.count), self.extra(name)))
             self.peers[-1].start(self.options.node, self.before, self.environment(name))
         deadline = time.monotonic() + PATIENCE
-        while not all(peer.is_ready() for peer in self.peers):
+        # Ask every peer, so that one that has ended is reported at once.
+        while not all([peer.is_ready() for peer in self.peers]):
             if time.monotonic() > deadline:
-                raise Failed(f"the peers were not ready within {PATIENCE} s")
+                raise Failed(f"the peers were not ready within {PATIENCE} s; their logs:\n"
+                             + "\n".join(peer.log_end() for peer in self.peers))
             time.sleep(0.1)
 
     def __exit__(self, *_: object) -> None:
