@@ -110,6 +110,8 @@ class Growth(unittest.TestCase):
             first.start()
             cluster.wait_ready()
             wait_until(lambda: cluster.states(1) == ["alive"] * 3, "all are alive")
+            wait_until(lambda: run([ADMIN, "plan", "--node", second.address("admin")])[0] == 0,
+                       "the plan counts the copies of the restarted node")
             self.commit(second)
             self.wait_for_copies(cluster.peers, 2)
             load.wait_for(50)
