@@ -31,9 +31,6 @@ add_project_arguments(cpp.get_supported_arguments(get_option('unity') == 'off' ?
 if cpp.get_id() == 'clang'
   # clang 19 warns at each call of std::stable_sort, because libstdc++ 12 uses a deprecated function in it.
   add_project_arguments('-Wno-deprecated-declarations', language: 'cpp')
-else
-  # Without this, g++ inlines no function of a library that other files can call. clang always does.
-  add_project_arguments('-fno-semantic-interposition', language: 'cpp')
 endif
 if meson.is_subproject()
   # Our warnings must neither fill nor stop the build of another project.
