@@ -75,8 +75,8 @@ void CheckpointParts::add_partition(Part& part) {
   }
 }
 
-/// Adds hints, votes and meta entries. They do not depend on each other, so a part may end after
-/// any of them.
+/// Adds hints, votes and meta entries. They do not depend on each other, so they may be split over
+/// several commits at any point.
 void CheckpointParts::add_others(Part& part) {
   while (other_space_ < other_spaces.size()) {
     const auto space = other_spaces[other_space_];

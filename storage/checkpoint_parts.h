@@ -22,9 +22,9 @@ struct Frozen {
   LogPosition position;
 };
 
-/// Commits a frozen overlay to the table in parts, in key order. A small part needs little memory,
-/// lets the table's file grow only a little, and syncs quickly. The records of a partition and the
-/// leaves of its tree go into the same part.
+/// Commits a checkpoint's overlay to the table in key order, in several transactions called parts.
+/// A small part needs little memory, lets the table's file grow only a little, and syncs quickly.
+/// The records of a partition and the leaves of its tree go into the same part.
 ///
 /// Only the last part stores the new log position. If a crash comes between two parts, the next
 /// start replays the log from the old position over the table. The result is right, because the log
@@ -36,22 +36,22 @@ class CheckpointParts {
  public:
   struct Options {
     std::uint32_t partitions = 0;
-    /// A part ends once it has this many entries.
+    /// One transaction of a checkpoint ends once it has this many entries.
     ///
     /// The limit is halved if the overlay has fewer than two records for each LMDB page. This saves
     /// memory: nearly every record then changes a different page, and a commit holds all changed
     /// pages in memory.
     std::size_t part_entries = 0;
-    /// A part also ends once its entries have this many bytes.
+    /// One transaction of a checkpoint also ends once its entries have this many bytes.
     std::size_t part_bytes = limits::checkpoint_part_bytes;
   };
   CheckpointParts(std::shared_ptr<const Frozen> frozen, const Options& options)
       : frozen_(std::move(frozen)), options_(options) {}
 
-  /// Commits the next part. Errors: those of the table.
+  /// Commits the next part of the checkpoint's data. Errors: those of the table.
   [[nodiscard]] Result<void> commit_next(Table& table);
   [[nodiscard]] bool is_done() const { return is_done_; }
-  /// Returns how much of the frozen data is in the table already, from 0 to 1.
+  /// Returns how much of the checkpoint's data is in the table already, from 0 to 1.
   [[nodiscard]] double progress() const;
 
  private:
@@ -78,7 +78,7 @@ class CheckpointParts {
   Options options_;
   bool has_begun_ = false;
   bool is_done_ = false;
-  std::size_t moved_ = 0;  // number of records that went into parts already
+  std::size_t moved_ = 0;  // number of records that were added to commits so far
   EntryTree::Cursor record_;
   std::vector<StoredLeaf> leaves_;  // the leaves in frozen_, sorted by key, without duplicates
   std::size_t leaf_ = 0;

@@ -38,13 +38,14 @@ class CheckpointSchedule {
   void on_freeze();
   [[nodiscard]] bool is_full() const { return filled() >= 1; }
   [[nodiscard]] bool is_due() const { return is_overdue_ || is_full(); }
-  /// Makes a checkpoint due now, if there is anything to move.
+  /// Makes a checkpoint due now, unless the overlay is empty.
   void make_due() { is_overdue_ = !data_.active().is_empty(); }
 
   [[nodiscard]] Backlog backlog() const;
-  /// Returns true if the active overlay is over half full, and fills faster than the running
-  /// checkpoint empties the frozen one. The store then pauses its writes to the log. These short
-  /// pauses keep the overlay from filling up, which would block writers until the checkpoint ends.
+  /// Returns true if the overlay that takes new writes is over half full, and fills faster than the
+  /// running checkpoint empties the previous one. The store then pauses its writes to the log.
+  /// These short pauses keep the overlay from filling up, which would block writers until the
+  /// checkpoint ends.
   [[nodiscard]] bool holds_writers() const;
   /// Call this at the end of each turn of the loop. It notes for has_released_writers() whether
   /// writers must wait now.

@@ -38,8 +38,8 @@ bool Checkpointer::may_begin() const {
 
 void Checkpointer::log_synced(LogPosition synced) {
   synced_ = synced;
-  // If the last commit found no room, commit everything as one part. Erasures in the remaining data
-  // may then make enough room.
+  // If the table was too full for the last commit, commit all remaining data in one transaction.
+  // The erasures in that data may free enough room for the rest.
   if (may_begin() && frozen_->position <= synced_) begin(full_.has_value());
 }
 

@@ -13,12 +13,12 @@
 
 namespace coterie {
 
-/// Commits frozen overlays to the table on the checkpoint thread. All methods are called on the
-/// loop.
+/// Makes checkpoints: commits overlays that take no more writes to the table, on the checkpoint
+/// thread. All methods are called on the loop.
 class Checkpointer {
  public:
-  /// Called on the loop when a part of a commit has succeeded or failed, but never from within a
-  /// method of this class.
+  /// Called on the loop when one of a checkpoint's commits has succeeded or failed, but never from
+  /// within a method of this class.
   using Handler = std::function<void()>;
 
   struct Options {
@@ -34,24 +34,26 @@ class Checkpointer {
   /// Takes over the data for the next checkpoint. Until the data is in the table, reads find it in
   /// frozen().
   ///
-  /// Call this only if frozen() is null or can_join() is true. In the second case the previous data
-  /// found no room. The new data is merged with it, because new erasures may make room.
+  /// Call this only if frozen() is null or can_join() is true. In the second case the table was too
+  /// full for the previous checkpoint's data. The new data is merged with it, because new erasures
+  /// may make room.
   void freeze(Frozen frozen);
-  /// Call this when the log has been synced through `synced`. The commit begins once all frozen
-  /// data is synced.
+  /// Call this when the log has been synced through `synced`. The commit begins once all of the
+  /// checkpoint's data is synced.
   void log_synced(LogPosition synced);
   /// Call this when the log is synced through `synced` and has no room for its next batch. The
   /// commit then begins at once, because it may free log segments.
   ///
-  /// Some frozen data is not in the log yet, so everything is committed in one part. Otherwise a
-  /// crash between two parts could leave half of an append in the table.
+  /// Some of the checkpoint's data is not in the log yet, so everything is committed in one
+  /// transaction. Otherwise a crash between two transactions could leave half of an append in the
+  /// table.
   ///
   /// The table stores `synced` as its position. So a replay may apply the appends after `synced` a
   /// second time, which changes nothing.
   void log_waits_for_room(LogPosition synced);
 
   [[nodiscard]] const Overlay* frozen() const { return frozen_ ? &frozen_->overlay : nullptr; }
-  /// Returns how much of the frozen data is in the table already, from 0 to 1.
+  /// Returns how much of the checkpoint's data is in the table already, from 0 to 1.
   [[nodiscard]] double progress() const { return progress_; }
   /// True if the last commit failed because the disk or the table was full. The checkpointer then
   /// waits before it tries again.

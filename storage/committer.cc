@@ -26,8 +26,8 @@ struct Committer::Job {
   }
 
   void sync(LogWriter& writer) {
-    // While written() runs, the loop may write new data that this sync does not include. So
-    // `covers` is 0 meanwhile, and the loop does not rely on this sync.
+    // Set `covers` to 0 until the real position is known. Otherwise the loop could write more data
+    // just after written() returns, and wrongly assume that this sync includes it.
     covers = LogPosition{};
     covers = writer.written();
     synced = writer.sync();
@@ -90,8 +90,8 @@ void Committer::flush() {
   if (may_write()) {
     write_there();
   } else if (wants_sync() && written_ > synced_) {
-    // Sync even while no batch may be written. Checkpoints wait for the sync, and they free the
-    // room that writes need.
+    // Sync even while writing to the log is paused. A checkpoint must wait for this sync before it
+    // can free the room that the writes need.
     sync_there();
   }
 }
@@ -132,7 +132,7 @@ void Committer::start_sync_timer() {
 void Committer::note_sync() {
   if (batches_.noted() == synced_ || failure_) return;
   if (is_busy()) return start_sync_timer();  // a running sync may not include the new batch
-  // If this batch would need a new segment, leave it out. It is not important enough for that.
+  // This batch only records how far the log is synced. That is not worth beginning a new segment.
   if (!writer_->fits(batches_.open())) return batches_.drop_newest();
   flush();
   sync_there();
@@ -210,7 +210,8 @@ void Committer::finish_written(Job& job) {
     syncs_ += 1;
   }
   segments_.on_written();
-  // A new spare segment is made in a separate job, so that this batch is acknowledged first.
+  // The commit thread makes a new spare segment in a separate job, so that the acknowledgement of
+  // this batch need not wait for it.
   segments_.replenish();
 }
 

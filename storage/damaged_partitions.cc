@@ -12,7 +12,7 @@ constexpr BytesView damage_prefix = "store/damaged/";
 // The end of the range: in ASCII, '0' follows '/'.
 constexpr BytesView damage_end = "store/damaged0";
 
-/// All damage keys of a partition begin with these bytes.
+/// Returns the prefix of all meta keys that record damage to this partition.
 Bytes damage_key(PartitionId partition) {
   Bytes key(damage_prefix);
   ByteWriter(key).u32_sorted(partition.value);

@@ -12,13 +12,13 @@
 
 namespace coterie {
 
-/// The partitions of a shard that have lost synced appends and were not refilled yet. Keys in
-/// Space::meta record them (docs/storage-formats.md, The store's own meta keys).
+/// The partitions of a shard that have lost synced appends and were not yet repaired from other
+/// owners. Keys in Space::meta record them (docs/storage-formats.md, The store's own meta keys).
 class DamagedPartitions {
  public:
-  /// Returns the key under which a partition is recorded as damaged. `run` is the run of the log
-  /// that found the damage. The key contains the run, because a replay of the log may repeat the
-  /// erasure of an older key. That must not erase the record of new damage.
+  /// Returns the key under which a partition is recorded as damaged. `run` is the number of the run
+  /// that found the damage, so new damage gets a new key. Otherwise a replay of the log could
+  /// repeat the erasure for earlier, repaired damage, and so hide the new damage.
   [[nodiscard]] static Bytes key(PartitionId partition, std::uint64_t run);
 
   /// Reads from the store which partitions are damaged. Errors: those of the table.

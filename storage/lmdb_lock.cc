@@ -27,7 +27,7 @@ int make_file_in_memory() {
 
 LmdbLockInMemory::LmdbLockInMemory(const std::string& directory)
     : path_(directory + "/lock.mdb"), file_(make_file_in_memory()) {
-  // The link contains the id of this process. If the process dies now, the link leads nowhere.
+  // The link contains the id of this process, so its target disappears when the process dies.
   const auto target = "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(file_);
   const auto fresh = path_ + ".new";
   ::unlink(fresh.c_str());

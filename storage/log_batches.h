@@ -12,7 +12,7 @@
 
 namespace coterie {
 
-/// Gives each append its position, and collects appends in batches for the log.
+/// Gives each append (an atomic group of writes) its log position, and collects appends in batches.
 class LogBatches {
  public:
   struct Options {
@@ -54,8 +54,8 @@ class LogBatches {
 
   /// The position of the last append.
   [[nodiscard]] LogPosition last() const { return last_; }
-  /// Returns the highest synced position that the header of a written batch states. After a crash,
-  /// the next start reads this position from the log.
+  /// Each batch's header records how far the log was synced. Returns the highest such position that
+  /// was written. After a crash, the next start reads it from the log.
   [[nodiscard]] LogPosition noted() const { return noted_; }
 
  private:

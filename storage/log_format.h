@@ -13,7 +13,7 @@
 /// The bytes of the log (docs/storage-formats.md). A batch:
 ///   header, 96 bytes | payload: appends | partition list | zeros up to a multiple of 8
 /// The header contains the checksums of the payload and of the partition list, and a checksum of
-/// the header itself. So the chain of batches can be followed even if a payload is damaged.
+/// the header itself. So a reader can find the next batch even if a payload is damaged.
 namespace coterie::log_format {
 
 inline constexpr std::uint32_t magic = 0x474c5443;  // "CTLG"
@@ -40,7 +40,8 @@ struct Header {
   std::uint64_t payload_bytes = 0;
   /// How far the log was known to be synced when this batch was written.
   LogPosition synced;
-  /// The checksum of the batch before this one. It links the batches to a chain.
+  /// The checksum of the batch before this one. With it, a reader checks that no batch is missing
+  /// in between.
   std::uint64_t previous = 0;
   std::uint64_t payload_checksum = 0;
   std::uint64_t partitions_checksum = 0;

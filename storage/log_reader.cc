@@ -23,11 +23,11 @@ struct FoundSegment {
   bool is_live = false;
 };
 
-/// A batch that was found after the place where the chain of batches ends.
+/// A batch that lies beyond the point where the replay stopped at a missing or invalid batch.
 struct LaterBatch {
   Header header;
   std::vector<std::uint32_t> partitions;
-  /// True if partitions that are not in `partitions` may have lost writes of this batch, too.
+  /// True if the loss of this batch may affect any partition, and not only those in `partitions`.
   bool concerns_all = false;
 };
 
@@ -154,8 +154,8 @@ class Replayer {
     return {};
   }
 
-  /// Looks for batches after the end of the chain. An intact header is enough to prove that the log
-  /// continued, so the rest of a batch may be damaged.
+  /// Looks for batches beyond the point where the replay stopped. An intact header is enough to
+  /// prove that the log continued, so the rest of a batch may be damaged.
   Result<void> find_later() {
     for (const auto& found : found_) {
       const auto from = std::min(found.replayed_bytes, found.segment.size_bytes);
@@ -191,7 +191,7 @@ class Replayer {
   }
 
   /// Decides whether the log is damaged, or only ends with a batch that a crash cut off. It is
-  /// damaged if something after the end of the chain had been synced.
+  /// damaged if something beyond the last replayed batch had been synced.
   void judge(LogReplay& replay) {
     const bool is_short = !has_chain_ || last_ < options_.table;
     const auto covered = is_short ? options_.table : last_;
@@ -200,7 +200,8 @@ class Replayer {
       if (batch.header.synced <= covered) continue;
       replay.is_damaged = true;
     }
-    // An intact log always has a batch that ends at the table's position or beyond it.
+    // The table stores the log position of its last checkpoint. An intact log always has a batch
+    // that ends there or later.
     const bool is_older = is_short && (!last_found_ || *last_found_ < options_.table);
     if (is_older || (is_short && *last_found_ > options_.table)) replay.is_damaged = true;
     if (replay.is_damaged) {
@@ -217,8 +218,8 @@ class Replayer {
     replay.end.run = last_run_ + 1;
   }
 
-  /// Returns the partitions that lost appends. The batches after the end of the chain name them.
-  /// Returns nullopt if other partitions may have lost appends, too.
+  /// Returns the partitions that lost appends. The batches that were found but could not be
+  /// replayed list them. Returns nullopt if other partitions may have lost appends, too.
   [[nodiscard]] std::optional<std::vector<std::uint32_t>> damaged_partitions() const {
     std::vector<std::uint32_t> all;
     auto next = last_.value + 1;

@@ -33,9 +33,9 @@ struct LogReplay {
 };
 
 using ReplayVisitor = std::function<Result<void>(LogPosition, std::vector<Write>)>;
-/// Passes every append that the table lacks to `apply`, in order, up to the end of the chain of
-/// batches. Drops an incomplete batch at the end, which was never synced. Syncs what it has read,
-/// so that a later loss of power cannot take it. Errors: unsupported_version, io.
+/// Passes every append that the table lacks to `apply`, in order, until a batch is missing or
+/// invalid. Drops an incomplete batch at the end, which was never synced. Syncs what it has read,
+/// so that a later loss of power cannot erase it. Errors: unsupported_version, io.
 [[nodiscard]] Result<LogReplay> replay_log(FileSystem& files, const LogReaderOptions& options,
                                            const ReplayVisitor& apply);
 

@@ -95,8 +95,8 @@ Result<Store::Stored> LogStore::read(Space space, BytesView key) const {
   auto stored = data_.read(space, key);
   const bool is_from_overlay = stored && stored->rests_on != LogPosition{};
   if (is_from_overlay) return stored;
-  // Let the page pool check whether this read waited for the disk. If so, the remaining reads of
-  // this turn can go to the pool's threads.
+  // Check whether this read waited for the disk. If so, worker threads can load the data for the
+  // remaining reads of this turn.
   if (parts_.pages != nullptr) parts_.pages->look();
   arm_turn_end();
   return stored;
@@ -262,8 +262,9 @@ void LogStore::recycle_log() {
 
 void LogStore::update_health() {
   const bool waits_for_table = health_.update(*committer_, checkpointer_);
-  // Look for room again after `full_retry`. The timer also begins a checkpoint, because log
-  // segments can be used again once the overlay's data is in the table.
+  // The disk or the table is full, so check for free space again after `full_retry`. The timer also
+  // begins a checkpoint, because log segments can be used again once the overlay's data is in the
+  // table.
   if ((waits_for_table || committer_->waits_for_room()) && !is_closing_) {
     room_timer_.start(options_.full_retry);
   }
@@ -297,7 +298,8 @@ void LogStore::continue_close() {
     if (checkpointer_.frozen() != nullptr) return;
   }
   health_.stop("closed");
-  told_ = news();  // The caller of close() knows of this change, so the handler is not called.
+  // Do not call the progress handler for the stop: the caller of close() expects it.
+  told_ = news();
   // This must come last, because the callback may destroy this store.
   std::exchange(close_done_, nullptr)();
 }

@@ -58,9 +58,9 @@ class LogStore final : public Store {
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   void close(std::move_only_function<void()> done) override;
 
-  /// Ends a loop turn. Writes the turn's appends or has the commit thread write them, and releases
-  /// the table's reader. May call the progress handler. If the code that runs the loop does not
-  /// call this, a timer does so right after the turn.
+  /// Ends a loop turn. Writes the turn's appends or has the commit thread write them, and ends the
+  /// table's read transaction. May call the progress handler. If the code that runs the loop does
+  /// not call this, a timer does so right after the turn.
   void flush();
 
   /// A random number, chosen when the log was created.
@@ -104,7 +104,7 @@ class LogStore final : public Store {
   std::unique_ptr<Committer> committer_;  // null until open() has recovered the log
   std::string recovery_note_;
   std::function<void()> handler_;
-  News told_;             // the values at the last call of the handler
+  News told_;             // the values when the progress handler was last called
   LogPosition recycled_;  // log segments were freed up to this position
   mutable SingleTimer turn_end_;
   SingleTimer room_timer_;

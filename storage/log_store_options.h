@@ -31,8 +31,8 @@ struct LogStoreParts {
 };
 
 struct LogStoreOptions {
-  /// The number of partitions in the cluster (Q), and this shard's place among the node's shards.
-  /// They are fixed when the log is created; open() refuses others.
+  /// The number of partitions in the cluster (Q), and this shard's index among the node's shards.
+  /// They are fixed when the log is created; open() refuses other values.
   std::uint32_t partitions = limits::partitions_default;
   ShardIndex shard;
   std::uint16_t shards = 1;

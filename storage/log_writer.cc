@@ -11,8 +11,8 @@ namespace coterie {
 
 namespace {
 
-/// If the disk has no room for a whole segment when a run begins, the segment is this many times
-/// smaller.
+/// If the disk has no room for a whole segment when a run begins, the log makes a small one. Its
+/// size is the usual size divided by this number.
 constexpr std::uint64_t small_part = 64;
 
 /// The most bytes that a partition's number takes as a varint.
@@ -72,13 +72,15 @@ Result<void> LogWriter::begin() {
 
 /// Returns the segment in which the new run begins. If there is room, keeps the previous run's last
 /// segment until the new one is written. Without that segment, a crash during the first write would
-/// leave a log that ends before the table's position. That would look like a restored old log.
+/// leave a log that ends before the last checkpoint. The next start would wrongly conclude that an
+/// old log was restored.
 Result<LogSegment> LogWriter::take_first_segment() {
   if (auto done = recycle_full(1); !done) return std::unexpected(std::move(done).error());
   if (auto done = drop_odd_spares(); !done) return std::unexpected(std::move(done).error());
   auto segment = take_segment(options_.segment_bytes);
   if (segment || segment.error().code != ErrorCode::read_only) return segment;
-  // The disk has no room for a new segment beside the old one, so give up the old one.
+  // The disk has no room for a new segment. So also recycle the previous run's last segment, if its
+  // data is in the table.
   if (auto done = recycle_full(0); !done) return std::unexpected(std::move(done).error());
   segment = take_segment(options_.segment_bytes);
   if (segment || segment.error().code != ErrorCode::read_only) return segment;
@@ -131,7 +133,8 @@ Result<void> LogWriter::write_at_end(LogBatch& batch, bool is_opening) {
   // Write whole pages. If only a part of a page is written, the kernel may first read the rest from
   // the disk.
   if (end > page_end(offset_)) {
-// The planted bug needs the old batches, which the padding overwrites.
+// A build with this deliberate bug omits the padding. The bug replays old batches of a reused
+// segment, and the padding would overwrite them.
 #ifndef COTERIE_PLANT_OLD_BATCH
     batch.bytes.resize(std::min(page_end(end), current_.size_bytes) - offset_);
 #endif
@@ -169,7 +172,7 @@ Result<void> LogWriter::rotate(std::uint64_t room_bytes) {
   auto next = take_segment(std::max<std::uint64_t>(options_.segment_bytes, room_bytes));
   if (!next) return std::unexpected(std::move(next).error());
   // Sync the old segment first. If a power loss kept the next segment but not the end of this one,
-  // the chain would have a gap.
+  // the log would have a gap.
   auto synced = sync();
   if (!synced) return std::unexpected(std::move(synced).error());
   synced_ = *synced;
@@ -210,14 +213,14 @@ Result<LogSegment> LogWriter::create_segment(std::uint64_t size_bytes) {
   return segment;
 }
 
-/// Recycles full segments that the table does not need any more. At least `kept` full segments
-/// stay.
+/// Recycles full segments whose appends are all in the table. At least `kept` full segments stay.
 Result<void> LogWriter::recycle_full(std::size_t kept) {
   while (full_.size() > kept && full_.front().last <= table_) {
     auto segment = std::move(full_.front());
     full_.pop_front();
     if (segment.size_bytes == options_.segment_bytes) {
-      // Use this segment before spares that were never filled, because writing to those is slower.
+      // Use this segment before new spare ones, because the first write to a file's blocks is
+      // slower.
       spares_.push_front(std::move(segment));
     } else if (auto done = remove(segment); !done) {
       return done;

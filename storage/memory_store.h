@@ -33,8 +33,9 @@ class MemoryStore final : public Store {
   void set_state(StoreState state, std::string reason);
   void set_backlog(Backlog backlog) { backlog_ = backlog; }
   void set_damaged(std::vector<PartitionId> damaged) { damaged_ = std::move(damaged); }
-  /// While the store is cold, is_at_hand() is false for every key, and fetches wait for
-  /// end_fetches(). At most `room` fetches can wait; more are refused.
+  /// Simulates data that must be read from disk. While `is_cold` is set, is_at_hand() is false for
+  /// every key, and fetches wait for end_fetches(). At most `room` fetches can wait; more are
+  /// refused.
   void set_cold(bool is_cold, std::size_t room = SIZE_MAX) {
     is_cold_ = is_cold;
     fetch_room_ = room;

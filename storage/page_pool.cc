@@ -17,8 +17,8 @@ void PagePool::look() {
     known_faults_ = faults;
     note_faults();
   }
-  // The pool stops being cold at cold_until_, even if a fetch still waits for the disk. When that
-  // fetch ends, is_cold_ becomes true again.
+  // If no read has waited for the disk for a while, assume that the data is in memory again. A
+  // fetch may still be waiting for the disk; it sets is_cold_ again when it ends.
   if (is_cold_ && now >= cold_until_) is_cold_ = false;
 }
 
@@ -35,7 +35,8 @@ bool PagePool::fetch(std::vector<Wanted> wanted, Instant until,
   if (until <= now || fetching() >= limits::fetches_a_shard) return false;
   const bool is_range = wanted.size() != 1 || wanted[0].records > 0;
   const std::size_t ahead = singles_.size() + reading_ + (is_range ? ranges_.size() : 0);
-  // The factor 2 leaves half of the time until the deadline for the work after the read.
+  // Double the estimated wait, so that half of the time until the deadline remains for the work
+  // after the read.
   const auto wait = 2 * static_cast<std::int64_t>(ahead) * time_a_read(now);
   if (until - now < wait) return false;
   ++fetches_;
@@ -74,8 +75,8 @@ void PagePool::begin(Instant now) {
   }
 }
 
-/// Returns the queue of the next job, or null. Single keys go first, but one range may always be
-/// read beside them, so that reads of ranges never stop completely.
+/// Returns the queue from which to take the next read, or null. Reads of single keys go first. But
+/// one read of a range may always run, so that ranges do not wait for ever.
 PagePool::Queue* PagePool::next_queue() {
   const std::size_t ranges = singles_.empty() ? limits::fetch_ranges_begun : 1;
   if (!ranges_.empty() && reading_ranges_ < ranges) return &ranges_;
@@ -132,8 +133,8 @@ void PagePool::measure(Instant now) {
     window_since_ = now;
     window_reads_ = 0;
   } else if (reading_ == 0) {
-    // Some threads had nothing to read, so the mean may be too high. Use it only if it is lower
-    // than the time that was known before.
+    // Some threads were idle, so the measured time for a read may be too high. Use it only if it is
+    // lower than the previous estimate.
     known_time_a_read_ = std::min(known_time_a_read_, mean);
   }
 }
@@ -141,8 +142,8 @@ void PagePool::measure(Instant now) {
 Duration PagePool::time_a_read(Instant now) const {
   const Duration passed = now - window_since_;
   if (reading_ == 0 || passed < limits::fetch_rate_window) return known_time_a_read_;
-  // No read has ended for a while, so the disk may hang. The longer this lasts, the higher is the
-  // estimate.
+  // No read has ended for a while, so the disk may hang. The longer this lasts, the higher the
+  // estimated time for a read becomes.
   return std::clamp<Duration>(
       passed / (window_reads_ + 1), known_time_a_read_,
       std::max<Duration>(known_time_a_read_, limits::request_deadline_most));

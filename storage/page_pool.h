@@ -42,7 +42,7 @@ class PagePool {
   /// True if the loop or a worker thread has lately waited for a page that was not in memory.
   [[nodiscard]] bool is_cold() const { return is_cold_; }
   /// Call this after reads on the loop. It updates is_cold() if the loop had to wait for a page.
-  /// Most calls return at once: it looks only once in limits::cold_look.
+  /// Most calls return at once: the check runs at most once in each period of limits::cold_look.
   void look();
   /// Reads the wanted data into memory. The arguments and the result are those of Store::fetch().
   [[nodiscard]] bool fetch(std::vector<Wanted> wanted, Instant until,
@@ -92,7 +92,7 @@ class PagePool {
   std::size_t reading_ = 0;  // number of jobs that the worker has now
   std::size_t reading_ranges_ = 0;
   Duration known_time_a_read_{0};
-  Instant window_since_;  // beginning of the period for which measure() computes the mean
+  Instant window_since_;  // beginning of the period over which read times are averaged
   std::int64_t window_reads_ = 0;
   Instant drop_at_;
 };

@@ -178,11 +178,12 @@ bool read_content(ByteReader& reader, Sibling& sibling) {
     sibling.request.low = reader.u64();
   }
   sibling.value = reader.sized();
-  // Refuse a flag whose field is empty, because each record has exactly one encoding.
+  // The flags say which optional fields follow. Refuse a flag that is set for an empty field,
+  // because each record must have exactly one encoding.
   return reader.ok() && flags_of(sibling) == flags;
 }
 
-/// Returns the bytes after format and kind.
+/// Checks a stored record, and returns the bytes between its kind and its checksum.
 Result<BytesView> open(BytesView key, BytesView bytes) {
   const auto opened = open_record(key, bytes);
   if (!opened) return std::unexpected(opened.error());

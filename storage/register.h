@@ -49,18 +49,20 @@ struct PageName {
   constexpr auto operator<=>(const PageName&) const = default;
 };
 
-/// Leads to a page one level below, and sums up the records that lie under that page.
+/// A reference to a child page in a large register's B-tree, with a summary of the records below
+/// it.
 struct PageLink {
   /// No record under this link has a lower sort key. The first link of a page has no such bound.
   BytesView from;
   PageName page;
   std::uint64_t records = 0;
-  std::uint64_t expires_ms = 0;  ///< when the first of the records expires; 0 if none does
+  std::uint64_t expires_ms = 0;  ///< the earliest expiry among the records below; 0 if none expires
 
   bool operator==(const PageLink&) const = default;
 };
 
-/// A changed page that the register holds until most owners have stored it as a record of its own.
+/// A changed B-tree page. It stays inside the register's own record until a majority of the owners
+/// have stored it as a separate record.
 struct HeldPage {
   PageName page;
   BytesView record;  ///< the page as it will be stored
@@ -89,7 +91,7 @@ struct RegisterOutcome {
 /// What a register remembers of a client that has changed it lately.
 struct RegisterClient {
   std::uint64_t id = 0;
-  /// The client has the answers of all its changes through this number. A late copy of such a
+  /// The client has the answers of all its changes through this number. A late duplicate of such a
   /// change must not be executed any more.
   std::uint64_t answered_through = 0;
   /// The time of the client's last change, by the coordinator's wall clock.
@@ -114,7 +116,8 @@ struct Register {
   std::uint64_t revision = 0;           ///< grows with each change
   std::vector<RegisterEntry> entries;   ///< ascending by sort key
   std::vector<RegisterClient> clients;  ///< ascending by id
-  /// The number of levels of pages below. Above 0, `links` takes the place of `entries`.
+  /// The number of B-tree levels below this page. If it is not 0, `links` is used instead of
+  /// `entries`.
   std::uint8_t height = 0;
   std::vector<PageLink> links;
   std::uint64_t page_counter = 0;  ///< the highest number or version that was given to a page
@@ -126,8 +129,9 @@ struct Register {
 
 /// Returns the stored key for page `number`. `key` is the register's own stored key.
 [[nodiscard]] Bytes page_key(BytesView key, std::uint64_t number);
-/// Returns the value that a page has in `accepted`. Its configuration is 0, which no real ballot
-/// has. Owners do not vote on such a record: they keep its highest version.
+/// Returns the ballot that a B-tree page stores in `accepted`, which only carries the page's
+/// version. Its configuration is 0, which no real ballot has. Owners do not vote on pages: they
+/// keep the highest version.
 [[nodiscard]] constexpr Ballot page_ballot(std::uint64_t version) {
   return {.configuration = {}, .counter = version, .coordinator = {}};
 }

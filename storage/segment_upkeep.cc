@@ -99,7 +99,7 @@ void SegmentUpkeep::learn_room(const Result<void>& room, bool is_low) {
     retry_later();
     return;
   }
-  // If a batch found no room, the log counts as full until that batch has been written.
+  // If the disk was too full for a batch, the log counts as full until that batch has been written.
   if (!std::exchange(waits_for_room_, false)) full_.reset();
   if (retry_timer_) timers_.cancel(*retry_timer_);
   retry_timer_.reset();

@@ -16,8 +16,8 @@
 namespace coterie {
 
 /// Keeps segments ready for the log, and knows whether the disk has room for more. The commit
-/// thread does the work: it recycles segments that the table does not need any more, makes spare
-/// ones, and fills them with zeros. All methods are called on the loop.
+/// thread does the work: it recycles segments whose appends are all in the table, makes spare ones,
+/// and fills them with zeros. All methods are called on the loop.
 class SegmentUpkeep {
  public:
   struct Options {
@@ -30,7 +30,7 @@ class SegmentUpkeep {
   };
 
   /// `on_change` is called on the loop, never from within a method of this class. It is called when
-  /// some work has ended, and when a batch that found no room should be written again.
+  /// some work has ended, and when a batch for which the disk was too full should be written again.
   SegmentUpkeep(std::shared_ptr<LogWriter> writer, Worker& worker, Timers& timers,
                 const Options& options, std::function<void()> on_change);
   ~SegmentUpkeep() { stop(); }
@@ -73,7 +73,7 @@ class SegmentUpkeep {
   Timers& timers_;
   const Options options_;
   const std::function<void()> on_change_;
-  SegmentState state_;  // as it was after the last job of the commit thread
+  SegmentState state_;  // the state of the segments after the commit thread's last job
   bool is_recycling_ = false;
   bool waits_for_room_ = false;
   std::optional<Error> full_;

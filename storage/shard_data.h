@@ -13,18 +13,18 @@
 
 namespace coterie {
 
-/// The data of one shard, as reads see it. It lies in three layers: the active overlay takes the
-/// writes, a checkpoint moves the frozen overlay into the table, and the table has the rest. The
-/// partitions' trees always match the records.
+/// The data of one shard, as reads see it. It lies in three layers: the overlay that takes new
+/// writes, the previous overlay while a checkpoint moves it, and the table. The partitions' trees
+/// always match the records.
 class ShardData {
  public:
-  /// `checkpointer` holds the frozen overlay until a checkpoint has moved it. `worker` is the
-  /// checkpoint thread.
+  /// `checkpointer` holds the previous overlay until a checkpoint has moved it to the table.
+  /// `worker` is the checkpoint thread.
   ShardData(const Table& table, const Checkpointer& checkpointer, Worker& worker,
             std::uint32_t partitions);
 
-  /// These functions return the same as Store::read() and Store::scan(). They open the table's
-  /// reader if they need the table.
+  /// These functions return the same as Store::read() and Store::scan(). If they need the table,
+  /// they begin a read transaction, which stays open until Table::end_read().
   [[nodiscard]] Result<Store::Stored> read(Space space, BytesView key) const;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit) const;

@@ -225,7 +225,7 @@ void ShardTrees::begin_deepening() {
     const auto& tree = trees_.at(partition);
     const auto depth = wanted_depth(tree.root().records);
     // Skip the tree if it is deep enough now. It may have been replaced or have lost records since
-    // it was added to shallow_.
+    // it was queued to get more levels.
     if (depth <= tree.depth()) continue;
     auto range = range_of(partition, partitions_);
     deepening_.emplace(Deepening{.tree = PartitionTree(partition, partitions_, depth),

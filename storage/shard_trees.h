@@ -62,8 +62,9 @@ class ShardTrees {
   [[nodiscard]] bool wants_deepening() const;
   /// Returns the records that deepen() reads next, or nullopt if it has nothing to do.
   [[nodiscard]] std::optional<Wanted> next_page();
-  /// Does one step of building a deeper tree. A step reads only one page of records, so that the
-  /// loop does not stall. Changes that are made between two steps go into the deeper tree, too.
+  /// Does one step of building a deeper tree. A step reads only a limited number of records, so
+  /// that the loop does not stall. Changes that are made between two steps go into the deeper tree,
+  /// too.
   /// Errors: those of `scan`; the deeper tree is then dropped.
   [[nodiscard]] Result<void> deepen(const Scan& scan);
 

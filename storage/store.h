@@ -99,12 +99,13 @@ struct StoreStatus {
   std::uint64_t map_bytes = 0;
   std::uint64_t checkpoints = 0;
   std::uint64_t syncs = 0;
-  bool is_cold = false;        // reads have waited for the disk lately
-  std::uint64_t fetches = 0;   // number of reads that worker threads have made for the loop
-  std::uint64_t fetching = 0;  // number of such reads that wait or are under way
+  bool is_cold = false;       // reads have waited for the disk lately
+  std::uint64_t fetches = 0;  // number of reads that worker threads have made for the loop
+  // Number of reads for the loop that are queued or running on worker threads.
+  std::uint64_t fetching = 0;
   Backlog backlog = Backlog::none;
-  /// Partitions whose log was damaged. Their copies refuse reads until other owners have refilled
-  /// them.
+  /// Partitions whose log was damaged. Their copies refuse reads until they have been repaired from
+  /// other owners.
   std::vector<PartitionId> damaged;
 };
 
@@ -134,8 +135,8 @@ class Store {
     return stored->value ? std::optional<Bytes>(*stored->value) : std::nullopt;
   }
 
-  /// Returns true if read() of the key will probably not wait for a disk. An empty key stands for
-  /// any key. Always true while the data lies in memory.
+  /// Returns true if read() of the key will probably not wait for a disk. With an empty key, says
+  /// whether that holds for all keys. Always true while the data lies in memory.
   [[nodiscard]] virtual bool is_at_hand(Space space, BytesView key) const = 0;
   /// Lets worker threads read data into memory, single keys before ranges. When the data is there,
   /// `done` is called once on the loop, never from within this call. If the store is destroyed or
@@ -150,7 +151,7 @@ class Store {
   [[nodiscard]] virtual Result<LogPosition> append(std::span<Write> writes) = 0;
 
   /// The position of the last append. If a request finds that nothing has to change, its answer
-  /// must wait until this position is durable.
+  /// must still wait until this position is durable, because it may depend on unsynced writes.
   [[nodiscard]] virtual LogPosition last() const = 0;
   /// Everything through this position is in the log file. The end of this process does not lose it.
   [[nodiscard]] virtual LogPosition written() const = 0;
@@ -165,7 +166,7 @@ class Store {
 
   using Visitor = std::function<bool(BytesView key, BytesView value)>;
   /// Visits the keys in [from, to) in order until the visitor returns false. An empty `to` means no
-  /// end. A scan holds the table's reader, so it must be short: read at most
+  /// end. A scan keeps a read transaction of the table open, so it must be short: read at most
   /// limits::scan_page_records at a time.
   [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
                                           const Visitor& visit) const = 0;
@@ -181,7 +182,7 @@ class Store {
   /// The same as status().backlog, but fast enough to be called for every write.
   [[nodiscard]] virtual Backlog backlog() const = 0;
 
-  /// Ends the damaged state of a partition that has been refilled from its other owners. This is
+  /// Ends the damaged state of a partition that has been repaired from its other owners. This is
   /// durable once synced() reaches the returned position. Errors: closed, io.
   [[nodiscard]] virtual Result<LogPosition> clear_damage(PartitionId partition) = 0;
 

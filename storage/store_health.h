@@ -20,8 +20,8 @@ class StoreHealth {
       : table_(table), data_(data), table_reserve_bytes_(table_reserve_bytes) {}
 
   /// Updates state() and reason(). Returns true if the store is read_only just because the table
-  /// lacks room. The caller must then call update() again after a pause. Nothing else would notice
-  /// new room, because the store refuses the writes that need it.
+  /// lacks room. The caller must then call update() again after a pause. Otherwise the store would
+  /// not notice new free space, because it refuses writes without trying them.
   bool update(const Committer& committer, const Checkpointer& checkpointer);
   /// Stops the store for good.
   void stop(std::string reason) { enter(StoreState::stopped, std::move(reason)); }

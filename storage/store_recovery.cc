@@ -203,8 +203,9 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
   if (!replayed) return std::unexpected(std::move(replayed).error());
   RecoveredLog log;
   if (replayed->is_damaged) {
-    // New appends get positions above those of the lost ones. If nothing was replayed, no
-    // checkpoint follows that would raise the table's position, so raise it here.
+    // The table's log position must move past the lost appends, because new appends continue there.
+    // The checkpoint after a replay does that. If nothing was replayed, there is no such
+    // checkpoint, so do it here.
     const auto position = data.active().is_empty() ? replayed->end.last : *table;
     auto note = record_damage(parts, options, *replayed, position);
     if (!note) return std::unexpected(std::move(note).error());

@@ -41,8 +41,9 @@ class Table {
   /// transaction, reads only a part of it, sets `wanted` to the rest and returns true. Subtracts
   /// the bytes read from `wanted.bytes`. Reports no errors. Any thread may call this at any time.
   [[nodiscard]] virtual bool touch(Wanted& wanted) const = 0;
-  /// Releases the reader that get() and scan() keep between calls. The loop calls this at the end
-  /// of each turn. While a reader is open, the table cannot use its free pages again and grows.
+  /// Ends the read transaction that get() and scan() keep between calls. The loop calls this at the
+  /// end of each turn. While the transaction is open, the table cannot use its free pages again and
+  /// grows.
   virtual void end_read() = 0;
   /// Returns how many bytes of the table were in use after the last commit.
   [[nodiscard]] virtual std::uint64_t used_bytes() const = 0;

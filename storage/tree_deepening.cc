@@ -19,7 +19,7 @@ void TreeDeepening::step() {
   fetch(*std::move(page));
 }
 
-/// Lets worker threads load the next page of records into memory. If they refuse or take too long,
+/// Lets worker threads load the next batch of records into memory. If they refuse or take too long,
 /// on_change() tries again after `patience`.
 void TreeDeepening::fetch(Wanted page) {
   constexpr Duration patience = limits::request_deadline_default;

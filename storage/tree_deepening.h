@@ -12,8 +12,8 @@
 
 namespace coterie {
 
-/// Replaces trees that have too many records in a leaf by deeper ones, in the background. Each step
-/// reads only one page of records, so that the loop's turns stay short.
+/// Rebuilds a Merkle tree with more levels, in the background, if its leaves cover too many
+/// records. Each step reads only a limited number of records, so that the loop's turns stay short.
 class TreeDeepening {
  public:
   /// `scan` reads the store's records. `pages` may be null.
@@ -38,7 +38,7 @@ class TreeDeepening {
   PagePool* const pages_;
   const Clock& clock_;
   SingleTimer pause_;     // time between two steps
-  SingleTimer patience_;  // limits how long worker threads may take to load the next page
+  SingleTimer patience_;  // limits how long worker threads may take to load the next records
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -171,7 +171,7 @@ Record sync(const Record& a, const Record& b, Resolver resolver) {
   std::ranges::set_union(a.optional_fields, b.optional_fields,
                          std::back_inserter(out.optional_fields));
   if (resolver == Resolver::lww) keep_winner(out);
-#ifndef COTERIE_PLANT_KEEP_COVERED  // the planted bug would fail here before a test finds it
+#ifndef COTERIE_PLANT_KEEP_COVERED  // a test, and not this check, must find the deliberate bug
   check(keeps(out, a, b, resolver) && keeps(out, b, a, resolver),
         "a merge keeps what neither record knows to be overwritten, and no more");
 #endif
