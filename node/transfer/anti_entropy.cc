@@ -23,8 +23,8 @@ constexpr Duration marks_pause = 2s;
 constexpr std::uint64_t cpu_burst_ns = 5'000'000;
 constexpr std::uint64_t ns_a_percent = 10'000'000;  // one percent of a second, in nanoseconds
 /// How often a copy that may lack data is compared with each owner. Records are compared by
-/// shortened hashes, which may hide a difference. The second pass shortens them in another way, and
-/// so finds it. If the first pass finds equal hash trees, there is no second one.
+/// shortened hashes, which may hide a difference. The second comparison shortens them in another
+/// way, and so finds it. If the first comparison finds equal hash trees, there is no second one.
 constexpr unsigned passes_of_a_refill = 2;
 
 }  // namespace
@@ -41,7 +41,8 @@ AntiEntropy::AntiEntropy(const Environment& environment, const Options& options,
                 .owners = [this](PartitionId partition) { return other_owners(partition); },
                 .quorum = [this](PartitionId partition) { return quorum(partition); }}),
       verified_(env_.store) {
-  // Ignore an error: the next comparisons find out again up to when each partition is verified.
+  // Ignore an error. The stored times only say when the copies were last known to be equal, and the
+  // next comparisons set them again.
   (void)verified_.load();
 }
 
@@ -83,8 +84,8 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
   pump();
 }
 
-/// Removes from verified_ the partitions that another node compares now, or that this node no
-/// longer holds.
+/// Erases the stored verification time of each partition for which this node is no longer
+/// responsible. Of several owners, the one with the lowest node id is responsible.
 void AntiEntropy::forget_verified() {
   std::vector<PartitionId> stale;
   for (const auto& [partition, through] : verified_.all()) {
@@ -236,8 +237,8 @@ void AntiEntropy::wake_at(Instant when, Instant now) {
 bool AntiEntropy::begin_job(Instant now) {
   add_refills(now);
   add_marked(now);
-  // A mark may stay for a long time, for example while the other node's disk is full. So rounds for
-  // marks alternate with scheduled rounds.
+  // Comparisons of marked copies alternate with regular comparisons. Otherwise a mark that stays
+  // for long, for example because of a full disk, would block all regular ones.
   const bool is_turn =
       jobs_.empty() || (was_marked_ && jobs_.front().reason == RepairReason::marked);
   auto job = is_turn ? scheduled_job(now) : std::nullopt;
@@ -341,9 +342,9 @@ void AntiEntropy::start_round(Job job, Instant now) {
   const RepairRound::Options options{
       .repair = {.changes = job.action == RepairAction::repair,
                  .pushes = !is_refill,
-                 // The pause lets writes that are under way arrive before keys are compared again.
-                 // A refill needs no pause, because it only fetches records, and an unnecessary
-                 // fetch does no harm.
+                 // Before a differing key is compared again, a pause lets writes that are under way
+                 // arrive. The repair of a copy that may lack data needs no pause: it only fetches
+                 // records, and an unnecessary fetch does no harm.
                  .pause = is_refill ? Duration::zero() : options_.schedule.pause},
       .bucket = job.bucket,
       .salt = random_.next()};
@@ -398,8 +399,8 @@ void AntiEntropy::on_partition(const RoundResult& result) {
                  other_owners(result.partition), env_.clock.wall_now());
 }
 
-/// Marks the other owners, because they may lack the writes that this node has just received. They
-/// may have been compared with this node before it had these writes.
+/// Call this when a comparison with one owner has brought this node new writes. Marks the copies of
+/// the remaining owners for another comparison, because they may lack these writes, too.
 void AntiEntropy::spread(const RoundResult& result) {
   if (!env_.may_lack) return;
   for (const auto owner : other_owners(result.partition)) {
@@ -422,13 +423,13 @@ void AntiEntropy::on_refilled_from(const RoundResult& result) {
   std::size_t definite = 0;
   const auto owners = other_owners(partition);
   for (const auto& [node, passes] : state.passes) {
-    // The quorum is one of the current owners, so former owners do not count.
+    // Count only nodes that still own the partition and have been compared often enough.
     if (passes < passes_of_a_refill || std::ranges::count(owners, node) == 0) continue;
     ++definite;
     if (!state.unsure.contains(node)) ++full;
   }
   if (!quorum(partition).is_reached(full, definite)) return;
-  // If the store cannot record the refill, the next round tries again.
+  // If the store cannot record that the copy is complete again, repeat the comparisons.
   if (!env_.copies.refilled(partition)) {
     state.passes.clear();
     return;

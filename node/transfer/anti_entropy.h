@@ -33,9 +33,9 @@ namespace coterie::transfer {
 /// Copies that may lack data, and records with a bad checksum, are repaired from the other owners
 /// even if regular comparisons are switched off.
 ///
-/// A comparison with one other owner is called a round. One round runs at a time, with a few
-/// unanswered questions. Limits keep its network traffic and its CPU time low, and it pauses while
-/// clients wait. Used by one thread, on the shard's loop.
+/// A comparison with one other owner is called a round. One round runs at a time, and it waits for
+/// only a few replies at once. Limits keep its network traffic and its CPU time low, and it pauses
+/// while clients wait. Used by one thread, on the shard's loop.
 class AntiEntropy {
  public:
   struct Environment {
@@ -51,8 +51,8 @@ class AntiEntropy {
     /// Returns the owners that are known to lack writes at the time `now`. If this function is not
     /// set, there are none.
     std::function<std::vector<NeedsRepair>(Instant now)> marks;
-    /// Reports that the owner `other` may lack writes. This happens when a comparison for a mark
-    /// has brought this node new writes. It is called for each owner outside that comparison.
+    /// Called to report that the owner `other` may lack writes. When the comparison with a marked
+    /// copy brings this node new writes, this is called for each of the remaining owners.
     std::function<void(PartitionId, NodeId other)> may_lack;
   };
   struct Options {
@@ -66,16 +66,16 @@ class AntiEntropy {
   ~AntiEntropy();
 
   /// Call this when the ring has changed, or when nodes have died or come back. `alive` has the
-  /// nodes that are alive. The copies must have got the new epoch before.
+  /// nodes that are alive. Give the new epoch to the shard's copies first.
   void on_view(std::shared_ptr<const Epoch> epoch, const std::vector<NodeId>& alive);
-  /// Call this after each answer to a question. It continues the round. `began` is when the work on
-  /// the answer began. The time since then counts towards the limit for CPU time.
+  /// Call this after handling a reply from another owner, to continue the comparison. `began` is
+  /// when the handling began. The time since then counts towards the limit for CPU time.
   void on_answer(Instant began);
   /// Call this when a record with a bad checksum was found. If `key` is empty, the whole copy may
   /// lack data.
   void on_damaged(PartitionId partition, BytesView key);
-  /// Call this when `marks` may return more owners than before. Their copies are compared soon, and
-  /// again until they are equal.
+  /// Call this when there may be new marks. The marked copies are compared soon, and the comparison
+  /// is repeated until they are equal.
   void look_at_marks();
 
   /// Starts an operator's command, which repairs copies or only reports differences. Returns how
@@ -120,8 +120,8 @@ class AntiEntropy {
     bool is_alive = false;
     Instant due;
     RepairReason reason = RepairReason::started;
-    /// The earliest start of the next round for this peer's marks. Each such round is followed by a
-    /// pause as long as the round, within bounds.
+    /// This peer's marked copies are not compared again before this time. The pause is as long as
+    /// their last comparison took, but has a minimum and a maximum.
     Instant marks_rest;
   };
   struct Refill {
@@ -133,8 +133,8 @@ class AntiEntropy {
 
   void pump();
   void count_bytes(Instant now);
-  /// Does one small piece of work, such as sending a question. Returns false if there was nothing
-  /// to do.
+  /// Does one small piece of work, such as sending a request. Returns false if there was nothing to
+  /// do.
   bool step(Instant now);
   [[nodiscard]] std::optional<Instant> held_until(Instant now);
   [[nodiscard]] Instant next_due() const;
@@ -180,7 +180,7 @@ class AntiEntropy {
   Instant refill_due_;
   Instant marks_due_ = Instant::max();
   Instant marks_read_at_ = Instant::min();
-  std::deque<Job> jobs_;  // rounds that wait; regular rounds are not queued here
+  std::deque<Job> jobs_;  // comparisons that wait to begin, except the regular ones
   std::optional<Running> running_;
   DamagedRecords damaged_;
   VerifiedThrough verified_;
@@ -188,7 +188,7 @@ class AntiEntropy {
   Instant command_began_;
   bool is_paused_ = false;
   bool is_pumping_ = false;
-  bool was_marked_ = false;  // whether the last round was begun because of marks
+  bool was_marked_ = false;  // whether a mark caused the last comparison
   AntiEntropyStatus counts_;
   TimerId timer_;
   std::optional<Instant> wake_at_;

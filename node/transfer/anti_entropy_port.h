@@ -36,8 +36,9 @@ class RepairedCopies {
   /// Call this when a copy that may have lacked data has been repaired from the other owners. From
   /// then on it counts as complete, also after a restart.
   [[nodiscard]] virtual Result<void> refilled(PartitionId partition) = 0;
-  /// Call this when another owner has applied a purge of generation `purged`. A local copy with a
-  /// lower generation has lost data, unless it is still being filled.
+  /// Call this when another owner has applied a purge of generation `purged`. All owners had
+  /// reached that generation before. So a local copy with a lower one has lost data, unless it is
+  /// filling.
   virtual void heard_of_purge(PartitionId partition, Generation purged) = 0;
   /// Call this if another owner has refused a record of a linearizable bucket, because it has
   /// promised a higher ballot. The coordinator with that ballot may never finish its change. So
@@ -47,7 +48,7 @@ class RepairedCopies {
   virtual void note_damaged(PartitionId partition, BytesView key) = 0;
 };
 
-/// Sends questions to the other owners of this shard's copies. Used on the shard's thread.
+/// Sends requests to the other owners of this shard's copies. Used on the shard's thread.
 class OtherOwners {
  public:
   virtual ~OtherOwners() = default;
@@ -55,9 +56,9 @@ class OtherOwners {
   template <class Reply>
   using Done = std::move_only_function<void(Result<Reply>)>;
 
-  /// Sends a question to the shard of `to` that holds the message's partition. Returns false if
-  /// that is impossible now; then `done` is not called. Otherwise `done` is called once, later. The
-  /// data in the reply is valid only during that call.
+  /// Sends a request to the shard of `to` that holds the message's partition. Returns false if that
+  /// is impossible now; then `done` is not called. Otherwise `done` is called once, later. The data
+  /// in the reply is valid only during that call.
   virtual bool ask(NodeId to, const wire::TreeRoots& message, Done<wire::TreeRootsReply> done) = 0;
   virtual bool ask(NodeId to, const wire::TreeCells& message, Done<wire::TreeCellsReply> done) = 0;
   virtual bool ask(NodeId to, const wire::RangeDigests& message,

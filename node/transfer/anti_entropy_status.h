@@ -22,7 +22,7 @@ struct AntiEntropyOptions {
   Duration interval = std::chrono::minutes(10);
   /// How long to wait before a differing key is compared again.
   Duration pause = std::chrono::seconds(1);
-  /// The most bytes that are sent and received in a second.
+  /// The most bytes that anti-entropy sends and receives in a second.
   std::uint64_t bytes_a_second = 16U << 20;
   /// The most CPU time that anti-entropy may use, in percent of one core.
   std::uint32_t cpu_percent = 20;
@@ -58,7 +58,7 @@ struct DifferingKey {
   Bytes key;  ///< the key in the form in which it is stored (storage/key.h)
 };
 
-/// The progress of a command, and its outcome once it has ended.
+/// The progress of an operator's repair or verify command, and its result once it has ended.
 struct RepairCommand {
   RepairScope scope;
   RepairAction action = RepairAction::repair;

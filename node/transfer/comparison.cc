@@ -16,8 +16,8 @@ bool is_unsure(wire::TreeState state) {
   return state == wire::TreeState::equal_unsure || state == wire::TreeState::differing_unsure;
 }
 
-/// Removes zero bytes at the end of a token that begins or ends a range. The range stays the same,
-/// because every stored key is longer than a token.
+/// `token` is one bound of a key range. This removes its trailing zero bytes. The range stays the
+/// same, because every stored key is longer than a token.
 void shorten(Bytes& token) {
   while (token.size() > 1 && token.back() == '\0') token.pop_back();
 }
@@ -78,8 +78,8 @@ bool Comparison::step() {
   return true;
 }
 
-/// Sends one question about a partition. Calls `take` with the answer, unless it is an error. In
-/// both cases, calls finish() afterwards.
+/// Sends the other owner one request about a partition. Calls `take` with the answer, unless it is
+/// an error. In both cases, calls finish() afterwards.
 template <class Reply, class Message, class Take>
 void Comparison::ask(PartitionId partition, const Message& message, Take take) {
   const std::weak_ptr<bool> alive = alive_;
@@ -265,10 +265,10 @@ void Comparison::ask_digests(PartitionId partition, KeyRange keys) {
                                [this, partition, keys, is_short,
                                 ours = *std::move(ours)](const wire::RangeDigestsReply& reply) {
                                  if (is_short && rest_of(ours, reply) != reply.rest) {
-                                   // Either two different records have the same short hash, or the
-                                   // other node runs an older version of the program, which does
-                                   // not know short hashes. Compare this range again with longer
-                                   // hashes.
+                                   // The short hashes gave no clear result, so compare this range
+                                   // again with longer ones. Either two different records have the
+                                   // same short hash, or the other node runs an older version that
+                                   // does not know short hashes.
                                    is_wide_ = true;
                                    return add(partition, Range{.keys = keys, .in_pieces = false});
                                  }
@@ -292,8 +292,8 @@ void Comparison::take_digests(PartitionId partition, const KeyRange& keys,
   const auto again = std::ranges::unique(differing);
   differing.erase(again.begin(), again.end());
   for (const auto key : differing) events_.differs(partition, key);
-  // Continue with the rest of the range. It must be smaller than before, even if the other side
-  // sends a wrong key. Otherwise this would never end.
+  // The reply covered only a part of the range, so continue with the rest. Check that the rest is
+  // smaller than the range; otherwise a wrong reply could cause an endless loop.
   if (!reply.covered_to.empty() && reply.covered_to > keys.from) {
     add(partition, Range{.keys = {.from = Bytes(reply.covered_to), .to = keys.to}});
   }

@@ -35,9 +35,10 @@ struct Compared {
 /// few records, their hashes are compared. If it has many, it is first divided into ranges, and
 /// each range is compared by one hash.
 ///
-/// The caller drives the comparison with step(). It has a few unanswered questions at a time. It
-/// only reads. A write that happens at the same time may look like a difference. Shortened hashes
-/// (folded.h) may hide a difference, but the next comparison finds it. Used by one thread.
+/// The caller drives the comparison with step(). The comparison waits for only a few replies at
+/// once, and changes no data. A write that happens at the same time may look like a difference.
+/// Shortened hashes (folded.h) may hide a difference, but the next comparison finds it. Used by one
+/// thread.
 class Comparison {
  public:
   struct Events {
@@ -59,7 +60,7 @@ class Comparison {
   Comparison(const Comparison&) = delete;
   Comparison& operator=(const Comparison&) = delete;
 
-  /// Does one small piece of work, usually sending a question. Returns false if there is nothing to
+  /// Does one small piece of work, usually sending a request. Returns false if there is nothing to
   /// do until an answer arrives.
   bool step();
   [[nodiscard]] bool is_done() const { return has_asked_roots_ && open_.empty(); }
@@ -80,7 +81,7 @@ class Comparison {
     std::variant<Cells, Range> what;
   };
   struct Open {
-    std::size_t items = 0;  // questions about this partition that are queued or not answered yet
+    std::size_t items = 0;  // requests about this partition that are queued or not answered yet
     unsigned their_depth = 0;
     bool is_unsure = false;
     Result<void> outcome;
@@ -108,7 +109,7 @@ class Comparison {
   [[nodiscard]] unsigned common_depth(PartitionId partition, unsigned theirs) const;
   void add(PartitionId partition, std::variant<Cells, Range> what);
   void add_leaf(PartitionId partition, unsigned level, std::size_t cell);
-  /// Call this when a question about a partition is finished, with or without an error. After the
+  /// Call this when a request about a partition is finished, with or without an error. After the
   /// last one, the comparison of the partition ends.
   void finish(PartitionId partition, Result<void> outcome = {});
   void end(PartitionId partition, const Compared& compared);

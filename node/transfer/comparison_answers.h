@@ -12,7 +12,7 @@
 
 namespace coterie::transfer {
 
-/// Answers the questions of other owners that compare their copies with those of this shard. If a
+/// Answers the requests of other owners that compare their copies with those of this shard. If a
 /// copy may lack data, the answer says so, but the other owner can still use the records in it.
 /// This class changes nothing. Used by one thread.
 class ComparisonAnswers {

@@ -20,7 +20,7 @@ bool DamagedRecords::step(Instant now) {
   if (gathered_ != nullptr || keys_.empty() || now < retry_at_) return false;
   auto next = keys_.upper_bound(last_);
   if (next == keys_.end()) {
-    // All remaining keys have failed. After a pause, they are tried again from the first one.
+    // The repair of every remaining key has failed. After a pause, begin again with the first key.
     last_ = {};
     retry_at_ = now + limits::damaged_retry;
     return false;

@@ -66,7 +66,7 @@ class DamagedRecords {
   using Key = std::pair<PartitionId, Bytes>;
   struct Gathered {
     Key key;
-    RefillQuorum quorum{};  // the quorum among the owners that were asked
+    RefillQuorum quorum{};  // decides whether enough of the asked owners have answered
     std::size_t unanswered = 0;
     std::size_t full = 0;
     std::size_t definite = 0;

@@ -8,7 +8,7 @@
 namespace coterie::transfer {
 namespace {
 
-/// How long to wait before the first record is sent for a new hint. The target has just missed a
+/// How long handoff waits after a new hint before it sends the record. The owner has just missed a
 /// write, so it is probably still away, and more hints may follow.
 constexpr auto first_wait = std::chrono::milliseconds(100);
 /// While clients wait, each byte that is sent counts as this many bytes, so that handoff is slower.
@@ -103,9 +103,10 @@ void Handoff::on_view(std::shared_ptr<const Epoch> epoch) {
   wake_at(env_.clock.now());
 }
 
-/// Drops hints and marks if their target or this node no longer owns the partition. Nothing is
-/// lost, because the new owner's copy is compared with all others (Upkeep::on_gained()). Hints that
-/// hold records were counted towards W, so they are moved to another owner instead.
+/// Drops a hint or mark if this node, or the node that missed the writes, no longer owns the
+/// partition. No write is lost, because the new owner's copy is compared with all others
+/// (Upkeep::on_gained()). Hints that hold records counted towards W, so they are never dropped
+/// here. If the node that they are for is no longer an owner, they are readdressed to an owner.
 void Handoff::forget_moved(const Epoch* before) {
   for (const auto& [target, groups] : book_.counts().targets()) {
     for (const auto& [partition, tally] : groups) {
@@ -160,15 +161,15 @@ void Handoff::tell_of_marks() {
 void Handoff::mark(PartitionId partition, NodeId target) {
   const std::size_t before = book_.marks().size();
   book_.marks().add(partition, target, env_.clock.wall_now());
-  // Count the mark as reported already. The warning is only for marks that replace dropped hints,
-  // and no hints were dropped here.
+  // Handoff logs a warning when new marks replace dropped hints. No hints were dropped here, so
+  // count this mark as reported already.
   marks_told_ += book_.marks().size() - before;
   wake_at(env_.clock.now());
 }
 
 void Handoff::leave(PartitionId partition, BytesView key, NodeId target) {
-  // A put may end after a change of owners. Its hint is then useless, because the new owner's copy
-  // is compared with all others anyway.
+  // The owners may have changed while the put ran. A hint is then useless, because the new owner's
+  // copy is compared with all others anyway.
   if (epoch_ != nullptr && !are_owners(target, partition)) {
     ++counts_.forgotten;
     return;

@@ -29,9 +29,9 @@ struct HandoffStatus {
   enum class State {
     counting,  ///< the node has just started and counts the hints of its earlier run
     replaying,
-    away,         ///< the target is not alive
-    unreachable,  ///< the target is alive, but cannot be reached
-    refused,      ///< the target refused a record, or this node's own copy could not be read
+    away,         ///< the node that missed the writes is not alive
+    unreachable,  ///< the node that missed the writes is alive, but cannot be reached
+    refused,      ///< the receiver refused a record, or this node could not read its own copy
     paused,       ///< an operator has paused the handoff
   };
   struct Target {
@@ -46,7 +46,7 @@ struct HandoffStatus {
     std::uint64_t bytes_a_second = 0;
   };
   /// The nodes for which there are hints, sorted by node id. A node may have two entries: first one
-  /// for its strict hints, then one for the hints that hold records.
+  /// for hints that only name a key, then one for hints that hold records.
   std::vector<Target> targets;
   bool is_paused = false;
   HintBook::Counters book;
@@ -55,8 +55,8 @@ struct HandoffStatus {
   std::uint64_t replayed_bytes = 0;
   /// Records that a node refused, and records for which no answer came.
   std::uint64_t failures = 0;
-  /// Hints that were dropped because there was no record to send, or the target was no longer an
-  /// owner.
+  /// Number of hints that were dropped because there was no record to send, or because the
+  /// partition's owners had changed.
   std::uint64_t forgotten = 0;
   /// Number of marks; each names a partition and an owner that lacks writes.
   std::size_t needs_repair = 0;
@@ -75,11 +75,10 @@ struct HandoffStatus {
 /// current record, if it still owns the partition. The hint is dropped only when the target has
 /// answered that it holds the record durably.
 ///
-/// Each target has one stream, with a limited number of unanswered records. All streams share one
-/// limit for their speed, and are slower while clients wait. Used by one thread, on the shard's
-/// loop.
+/// Only a limited number of records to each target may be unanswered at once. All targets share one
+/// speed limit, which is lower while clients wait. Used by one thread, on the shard's loop.
 ///
-/// The same streams deliver the records that this node keeps as a fallback (RecordHints). Each
+/// This class also delivers the records that this node keeps as a fallback (RecordHints). Each
 /// record goes first to its target, then to further owners, until as many owners hold it as its
 /// hint demands. Only then is the hint dropped. While the target is away, other owners get the
 /// record, if enough of them can be reached.
@@ -111,8 +110,8 @@ class Handoff {
   void on_view(std::shared_ptr<const Epoch> epoch);
   /// Stores a hint: `target` may lack the current record of this key.
   void leave(PartitionId partition, BytesView key, NodeId target);
-  /// Erases a hint of either kind, because its bucket was deleted. Returns false if that is not
-  /// possible yet.
+  /// Erases a hint, with or without a record, because its bucket was deleted. Returns false if that
+  /// is not possible yet.
   [[nodiscard]] bool discard(const Bytes& hint);
   /// Stores a mark: `target` lacks writes of the partition, and it is unknown which keys are
   /// concerned. Only a comparison of the copies can find them.
@@ -121,9 +120,9 @@ class Handoff {
   /// Sends nothing until resume(), also after a restart. New hints are still stored.
   void pause();
   void resume();
-  /// Drops the strict hints for a target, and marks the partitions concerned, so that anti-entropy
-  /// compares them. Returns how many hints there were. Hints that hold records stay, because they
-  /// were counted towards W.
+  /// Drops the hints for `target` that only name a key, and marks the partitions concerned, so that
+  /// anti-entropy compares them. Returns how many hints there were. Hints that hold records stay,
+  /// because they were counted towards W.
   std::uint64_t cancel(NodeId target);
   /// Returns the number of hints for the target that hold records.
   [[nodiscard]] std::uint64_t counted_hints(NodeId target) const {
@@ -133,7 +132,8 @@ class Handoff {
   /// Returns the marks. Each names a partition and an owner that lacks writes for which there are
   /// no hints any more. Anti-entropy compares the copies, and then calls repaired().
   [[nodiscard]] std::vector<NeedsRepair> needs_repair() const { return book_.marks().list(); }
-  /// Removes a mark, unless the owner was found to lack more writes after the mark was read.
+  /// Removes a mark that needs_repair() returned. The mark stays if its owner was found to lack
+  /// more writes since that call.
   void repaired(const NeedsRepair& mark) { book_.marks().clear(mark); }
 
   [[nodiscard]] HandoffStatus status() const;

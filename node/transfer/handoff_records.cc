@@ -28,7 +28,8 @@ void Handoff::send_record(NodeId target, Stream& stream, const Bytes& hint) {
     if (readable.error().code == ErrorCode::corrupt) return drop_damaged(hint);
     return refuse("this node cannot read its hint: " + readable.error().message);
   }
-  // If the target no longer owns the partition, the hint will be moved to another owner soon.
+  // The hint is for a node that no longer owns the partition. It will soon be readdressed to an
+  // owner.
   if (!epoch_->holds(target, parts.partition))
     return refuse("the target does not own the partition any more");
   const std::size_t bytes = parts.key.size() + kept->record.size() + frame_overhead_bytes;
@@ -156,9 +157,9 @@ void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
   const bool is_outdated = answer.error().code == ErrorCode::stale_configuration &&
                            answer.error().generation > kept.generation.value;
   if (is_outdated) {
-    // The owner has applied a purge that is newer than this hint, so the hint can be dropped. For
-    // that purge, this node confirmed that it had delivered and erased all hints of the partition.
-    // This one is back only because this node was restored from an old state.
+    // The owner has applied a purge that is newer than this hint, so drop the hint. Before that
+    // purge, this node had delivered and erased all hints of the partition. The hint exists again
+    // only because this node's disk was restored from an old state.
     settle_record(stream, hint, false);
     env_.records.erase(hint, RecordHints::Why::outdated);
   } else if (answer.error().code == ErrorCode::unknown_bucket) {

@@ -7,11 +7,12 @@ namespace coterie::transfer {
 namespace {
 
 constexpr std::size_t page_hints = 256;
-/// In one turn of the loop, the handoff looks at no more than this many hints of each target.
+/// In one turn of the loop, the handoff looks at no more than this many hints for each node.
 constexpr std::size_t hints_a_turn = 256;
 /// While clients wait, the limit for unanswered records is divided by this number.
 constexpr std::size_t yield_factor = 8;
-/// How long to wait after all hints of a target have been tried, before the next pass over them.
+/// After handoff has tried all hints for a node, it waits this long before it retries those that
+/// remain.
 constexpr auto pass_wait = std::chrono::milliseconds(20);
 /// How long to wait before an unreachable target is tried again.
 constexpr auto reach_wait = std::chrono::milliseconds(200);
@@ -39,8 +40,8 @@ bool Handoff::is_blocked(NodeId target, Stream& stream, Instant now) {
   const auto reach = env_.port.reach(target);
   const bool is_ready = reach == HandoffPort::Reach::ready;
   if (is_ready == stream.is_detour && stream.in_flight.empty()) {
-    // The target has just come back or gone away. So begin a new pass at once, even if there was a
-    // pause after earlier failures.
+    // The target has just come back or gone away. Begin again with its first hint at once, even if
+    // earlier failures have started a pause.
     stream.is_detour = !is_ready;
     stream.retry_at = now;
     stream.failures = 0;
@@ -65,8 +66,8 @@ void Handoff::begin_pass(Stream& stream) {
   stream.refused.clear();
 }
 
-/// Reads the next hints for this target into the queue. Returns false if this pass has reached the
-/// end.
+/// Reads the next hints for `target` into the queue. Returns false if no hints follow those that
+/// were read already.
 bool Handoff::fill(NodeId target, Stream& stream) {
   for (;;) {
     const bool is_strict = stream.kind == HintKind::strict;

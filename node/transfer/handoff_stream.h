@@ -38,12 +38,11 @@ inline constexpr std::size_t frame_overhead_bytes = 128;
 inline constexpr std::size_t frame_overhead_most = 1024;
 
 /// Returns true for errors that concern only one record or partition. After other errors, nothing
-/// more is sent to the target for a while.
+/// more is sent to the node concerned for a while.
 [[nodiscard]] bool concerns_partition(ErrorCode code);
 
-/// The state of sending the records that one target has missed. The stream goes through the
-/// target's hints in the order of their keys. This is called a pass. If hints are left at the end
-/// of a pass, the next pass begins.
+/// The state of sending one node (the target) the records that it has missed. Handoff tries the
+/// target's hints in key order. If some remain after the last one, it begins again with the first.
 struct HandoffStream {
   struct InFlight {
     std::size_t bytes = 0;
@@ -60,22 +59,23 @@ struct HandoffStream {
   /// True while the target cannot be reached. Then only hints that hold records are used, and their
   /// records go to other owners.
   bool is_detour = false;
-  // The kind of hints that the pass handles now. Hints with records come first.
+  // The kind of hints that is being sent now. Hints that hold records are sent first.
   HintKind kind = HintKind::record;
   std::deque<Bytes> queue;  // keys of the hints that are sent next
-  Bytes cursor;             // the key at which the pass continues; empty at its beginning
+  Bytes cursor;  // the key from which the next hints are read; empty means the first hint
   std::map<Bytes, InFlight> in_flight;
   std::size_t bytes_in_flight = 0;
-  /// Partitions for which a record was refused in this pass. Their other hints wait for the next
-  /// pass.
+  /// Partitions for which a record was refused. Handoff skips their other hints until it begins
+  /// again with the first hint.
   std::set<PartitionId> refused;
-  bool has_failed = false;  // whether something has failed in this pass
+  // Whether anything has failed since handoff last began with the first hint.
+  bool has_failed = false;
   Instant retry_at;
   std::uint32_t failures = 0;  // number of failures since the last success
   [[nodiscard]] bool is_refused() const { return failures > 0 || !refused.empty(); }
   std::string why;        // the message of the last failure; the problem may be over by now
-  RateMeter rate;         // the speed for strict hints
-  RateMeter record_rate;  // the speed for hints that hold records
+  RateMeter rate;         // the sending speed for hints that only name a key
+  RateMeter record_rate;  // the sending speed for hints that hold records
   std::uint64_t replayed = 0;
 };
 

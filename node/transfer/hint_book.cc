@@ -107,8 +107,8 @@ void HintBook::forget(NodeId target, PartitionId partition) {
   dropping_.insert({target, partition});
 }
 
-/// Returns true if there is room for one more hint. If not, it drops the largest group of hints,
-/// and marks their partition instead. A group has the hints of one partition for one target.
+/// Returns true if there is room for one more hint. If not, finds the pair of node and partition
+/// with the most hints, and replaces these hints with a mark for anti-entropy.
 bool HintBook::has_room(WallTime now) {
   if (!counts_.reach(limits_)) return true;
   // Drop no more hints while others are being dropped, or while the hints of earlier runs are being

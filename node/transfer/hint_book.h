@@ -14,8 +14,9 @@
 
 namespace coterie::transfer {
 
-/// Stores the strict hints of one shard. A hint is written to the log together with other records,
-/// and nothing waits for it. Used by one thread.
+/// Stores one shard's hints for strict buckets. Each names a key, and an owner (the target) that
+/// missed a write of it. A hint is written to the log together with other records, and nothing
+/// waits for it. Used by one thread.
 ///
 /// All hints of one target for one partition form a group. If the shard has too many hints, it
 /// drops its largest group. It also drops groups that are too old. The partition of a dropped group
@@ -39,7 +40,8 @@ class HintBook {
   [[nodiscard]] bool is_counted() const { return counts_.is_complete(); }
   /// Returns true while there are hints to count or to drop. Call work() then.
   [[nodiscard]] bool has_work() const { return !is_counted() || !dropping_.empty(); }
-  /// Counts or drops one page of hints. If the store returns an error, call this again later.
+  /// Counts or drops a limited number of hints. If the store returns an error, call this again
+  /// later.
   [[nodiscard]] Result<void> work();
 
   /// Stores a hint: `target` lacks the current record of `key`.

@@ -19,11 +19,12 @@ namespace coterie::transfer {
 struct HintLimits {
   std::uint64_t hints = limits::hints_a_shard;
   std::uint64_t bytes = limits::hint_bytes_a_shard;
-  std::chrono::milliseconds age = limits::hint_age;  // greatest age of a strict hint
+  // A hint that only names a key is dropped at this age.
+  std::chrono::milliseconds age = limits::hint_age;
 };
 
 /// Counts the stored hints of one kind, for each target and partition. After a start it first
-/// counts the hints of earlier runs, page by page. It does not store or erase hints. The caller
+/// counts the hints of earlier runs, a few at a time. It does not store or erase hints. The caller
 /// does that, and calls add() or subtract() each time.
 class HintCounts {
  public:
@@ -34,9 +35,9 @@ class HintCounts {
     // When the oldest hint was written. Erasing that hint may leave this value unchanged.
     WallTime oldest = WallTime::max();
   };
-  /// One tally for each partition in which a target has hints.
+  /// The number and size of the hints for one node, by partition.
   using Groups = std::map<PartitionId, Tally>;
-  /// The size and the time of one hint, which are added to a tally.
+  /// The size of one hint, and the time at which it was written.
   struct Share {
     std::size_t bytes = 0;
     WallTime since;
@@ -49,8 +50,8 @@ class HintCounts {
 
   /// Returns true once the hints of earlier runs have been counted.
   [[nodiscard]] bool is_complete() const { return is_complete_; }
-  /// Counts one page of the hints of earlier runs. If the store returns an error, call this again
-  /// later.
+  /// Counts the next batch of the hints that earlier runs stored. If the store returns an error,
+  /// call this again later.
   [[nodiscard]] Result<void> count_page();
   /// Returns true if count_page() has not reached this hint yet. It will count the hint later, so
   /// do not call add() for it.

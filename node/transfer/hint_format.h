@@ -19,7 +19,7 @@ namespace coterie::transfer {
 ///   Space::meta   'h' | partition u32 | target 16             ->  format u8 | since u64
 ///   Space::meta   'h'                                         ->  format u8 | paused since u64
 enum class HintKind : std::uint8_t {
-  strict = 1,  ///< has only a key; the target gets the record that is current when it is sent
+  strict = 1,  ///< names only a key; handoff reads the current record when it sends it
   record = 2,  ///< holds a record that a fallback keeps, which was counted towards W
 };
 
@@ -62,7 +62,8 @@ struct MarkKey {
 /// before the keys of all marks.
 [[nodiscard]] Bytes pause_key();
 
-/// Encodes the value of a strict hint, of a mark or of the pause: the time at which it was stored.
+/// Encodes a time. It is the stored value of a strict hint, of a mark and of pause_key(), and says
+/// when that entry was written.
 [[nodiscard]] Bytes encode_since(WallTime since);
 /// Decodes a time that encode_since() has encoded. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<WallTime> decode_since(BytesView bytes);
@@ -70,8 +71,8 @@ struct MarkKey {
 /// The content of a hint that holds a record.
 struct RecordHint {
   WallTime since;
-  /// The generation under which the record was read. If several records were merged, this is the
-  /// lowest generation.
+  /// The generation of the copy from which the record was read. If several records were merged,
+  /// this is the lowest of their generations.
   Generation generation;
   /// The number of owners that must hold the record before the hint may be dropped.
   std::uint8_t owners = 0;

@@ -21,8 +21,8 @@ PurgeStatus Purge::status() const {
   return out;
 }
 
-/// Starts the timer for the next pass over all partitions. While a pass runs, its steps use the
-/// same timer (see later()).
+/// Starts the timer after which all partitions are purged again. While they are being purged,
+/// later() uses the same timer for the single steps.
 void Purge::arm(Duration after) {
   timers_.cancel(timer_);
   timer_ = timers_.start(after, [this] { begin_pass(); });
@@ -93,8 +93,9 @@ void Purge::end_count() {
   }
 }
 
-/// Begins to purge a partition. If an owner is away, only counts the records that wait for it.
-/// Returns false if another owner purges the partition, or if the partition is changing owners.
+/// Begins to purge a partition. If an owner is away, only counts the records that cannot be purged
+/// until it returns. Returns false if another owner purges the partition, or if the partition is
+/// changing owners.
 bool Purge::begin_partition(PartitionId partition) {
   if (epoch_->stage(partition) != Stage::stable) return false;
   const auto owners = epoch_->owners(partition);
@@ -110,8 +111,8 @@ bool Purge::begin_partition(PartitionId partition) {
   }
   if (lowest != options_.self) return false;
   bystanders_.clear();
-  // A fallback may hold the only copies of a write, so every member must be asked. If one is away,
-  // the partition cannot be purged now.
+  // In a sloppy bucket, a write may exist only in the hints of fallbacks. So the purge must ask
+  // every member of the cluster, and cannot run while one is away.
   if (std::ranges::any_of(epoch_->buckets(), &Bucket::sloppy)) {
     for (const auto& member : epoch_->members()) {
       if (std::ranges::find(owners, member.id) != owners.end()) continue;
@@ -202,8 +203,8 @@ void Purge::ask(const PurgeRound::Question& question) {
   }
 }
 
-/// Continues the round with its next step. If there is none, the round ends and the next partition
-/// begins.
+/// Takes the next step of the current partition's purge. If there is none, goes on to the next
+/// partition.
 void Purge::end_round() {
   const auto step = round_->step();
   if (step != PurgeRound::Step::done && step != PurgeRound::Step::abandoned) return ask();

@@ -16,7 +16,7 @@
 
 namespace coterie::transfer {
 
-/// Sends the questions of a purge to the owners, one of which is this node. Each `done` is called
+/// Sends the requests of a purge to the owners, one of which is this node. Each `done` is called
 /// once, during the call or later. It is not called if the shard is destroyed before.
 class PurgePort {
  public:
@@ -42,32 +42,33 @@ class PurgePort {
   [[nodiscard]] virtual WallTime wall_now() const = 0;
 };
 
-/// The state and the counters of a shard's purges. `waiting` and `differing` are about the last
-/// pass only, the other counters about all passes.
+/// The state and the counters of a shard's purges. The shard regularly goes through all its
+/// partitions. `waiting` and `differing` describe only the last time; the other counters are
+/// totals.
 struct PurgeStatus {
   bool is_enabled = true;
   bool is_paused = false;
   bool is_running = false;
   std::uint64_t passes = 0;
-  std::size_t partitions_left = 0;  // partitions that the running pass has not reached yet
-  std::uint64_t rounds = 0;         // partitions that were purged completely, over all passes
+  std::size_t partitions_left = 0;  // partitions that the running purge has yet to visit
+  std::uint64_t rounds = 0;         // how many times a partition was purged completely
   std::uint64_t abandoned = 0;
   /// The number of tombstones and expired values that cannot be purged because an owner is away. If
   /// several owners are away, the records are counted for only one of them.
   struct Waiting {
     std::uint64_t records = 0;
-    WallTime since;  ///< when records began to wait for this owner, without a break
+    WallTime since;  ///< since when this owner's absence has blocked purges without a break
   };
   std::map<NodeId, Waiting> waiting;
   /// Tombstones and expired values that are not the same at all owners yet.
   std::uint64_t differing = 0;
-  std::string last_trouble;  // why a round failed last; empty if none has failed
+  std::string last_trouble;  // the error of the last failed purge; empty if none has failed
 };
 
-/// Purges the partitions of a shard, one after another, in regular passes. Each partition is purged
-/// by its live owner with the lowest node id. The purge of one partition is called a round. Nothing
-/// is purged while an owner is away or while the partition changes owners. Records that wait
-/// because an owner is away are counted. Used by one thread.
+/// Purges the partitions of a shard, one after another, at regular intervals. Each partition is
+/// purged by its live owner with the lowest node id. The purge of one partition is called a round.
+/// Nothing is purged while an owner is away or while the partition changes owners. Records that
+/// wait because an owner is away are counted. Used by one thread.
 class Purge {
  public:
   struct Options {
@@ -83,13 +84,13 @@ class Purge {
   Purge& operator=(const Purge&) = delete;
   ~Purge();
 
-  /// Call this with each new epoch. It ends the running round if the partition has a new
-  /// configuration.
+  /// Call this with each new epoch. If the partition that is being purged has a new configuration,
+  /// its purge ends.
   void set_epoch(std::shared_ptr<const Epoch> epoch);
-  /// Begins a pass now, even if regular passes are switched off. Does nothing if a pass is running
-  /// or purging is paused.
+  /// Begins to purge the shard's partitions now, even if regular purges are switched off. Does
+  /// nothing if purging is under way or paused.
   void start_now();
-  /// Begins no more rounds until resume() is called. A round that is running is finished.
+  /// Finishes the partition that is being purged, but begins no other until resume() is called.
   void pause() { status_.is_paused = true; }
   void resume();
   [[nodiscard]] PurgeStatus status() const;
@@ -110,20 +111,20 @@ class Purge {
   PurgePort& port_;
   Options options_;
   std::shared_ptr<const Epoch> epoch_;
-  // Partitions that this pass has not reached yet, in reverse order.
+  // Partitions that the running purge has yet to visit. The next one is at the end.
   std::vector<PartitionId> left_;
   PartitionId partition_;
-  // The owners of the partition. During a round, the list also has the bystanders, after the
-  // owners.
+  // The nodes that the current partition's purge asks: first its owners, then `bystanders_`.
   std::vector<NodeId> owners_;
   // Members that are not owners, but may keep hints of the partition.
   std::vector<NodeId> bystanders_;
   std::optional<PurgeRound> round_;
-  // Changes with each round, so that late answers to earlier rounds are ignored.
+  // Rises when the purge of a partition begins, so that late answers to earlier purges are ignored.
   std::uint64_t serial_ = 0;
   TimerId timer_;
   PurgeStatus status_;
-  // For each absent owner, the number of records that wait for it. Counted since this pass began.
+  // For each absent owner, the number of records that cannot be purged until it returns. Covers the
+  // partitions that the running purge has visited so far.
   std::map<NodeId, std::uint64_t> waiting_;
   std::uint64_t differing_ = 0;
 };

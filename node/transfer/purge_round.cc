@@ -72,8 +72,8 @@ void PurgeRound::on_failed(std::uint64_t id, const Error& error) {
   answers_[*owner] = Answer::left_out;
   return advance();
 #endif
-  // All owners have raised their generation, so the others may still purge their records. But the
-  // round ends after this page.
+  // One owner has failed in the last step. The others may still purge the current batch of records,
+  // because all owners have raised their generation. No further batch follows.
   if (step_ == Step::apply) {
     reach_.clear();
     return advance();
@@ -85,10 +85,10 @@ void PurgeRound::advance() {
   if (std::ranges::find(answers_, Answer::waiting) != answers_.end()) return;
   if (step_ == Step::list) {
     compare();
-    // If an owner has a lower generation than the others, the owners are asked to raise it even if
-    // there is nothing to purge. This finds an owner that was restored from an old copy. It also
-    // helps an owner that has only missed a round: with a lower generation, its records could not
-    // replace damaged records of other owners.
+    // Even with nothing to purge, raise the generations if one owner's is lower than the others'.
+    // If that owner was restored from an old disk, it refuses, which reveals the restore. If it
+    // only missed a purge, it catches up. It must do so before its records can replace damaged
+    // records of other owners.
     if (!batch_.empty() || is_one_behind_) return ask(Step::raise);
   } else if (step_ == Step::raise && bystanders_ > 0) {
     return ask(Step::clear);
@@ -151,8 +151,8 @@ void PurgeRound::compare() {
   }
   unequal_ += static_cast<std::uint64_t>(
       std::ranges::count_if(listed, [](const auto& each) { return each.second.is_erased; }));
-  // If the next page did not begin at a higher key, the round would never end. So this page is
-  // treated as the last one.
+  // The next batch of records must begin at a higher key, or the purge would never end. If it does
+  // not, make the current batch the last one.
   if (!reach_.empty() && reach_ <= from_) reach_.clear();
   generation_ = Generation{greatest.value + 1};
 }

@@ -63,15 +63,14 @@ class PurgeRound {
   enum class Step : std::uint8_t { list, raise, clear, apply, done, abandoned };
   struct Question {
     std::uint64_t id = 0;
-    /// The number of the owner to ask. Bystanders are numbered after the owners, and are asked in
-    /// the step `clear`.
+    /// The index of the node to ask. The owners come first. The other members, which may keep
+    /// hints, follow them and are asked in the step `clear`.
     std::size_t owner = 0;
   };
 
   explicit PurgeRound(std::size_t owners, std::size_t bystanders = 0);
 
-  /// Returns the questions to ask now. Each question is returned only once. step() says what to
-  /// ask.
+  /// Returns the requests to send now, each only once. step() says which kind of request they are.
   [[nodiscard]] std::vector<Question> take_questions();
   [[nodiscard]] Step step() const { return step_; }
   /// For the step `list`: returns the key from which the owners must list their records.
@@ -82,8 +81,8 @@ class PurgeRound {
   /// owner with a lower generation was restored from an old copy. It must answer with an error, and
   /// not raise its generation.
   [[nodiscard]] Generation purged() const { return purged_; }
-  /// For the step `raise`: returns the actor of the copy that this owner has listed. If the owner
-  /// has another copy by now, it must answer with an error.
+  /// For the step `raise`: returns the actor that this owner's copy had when it listed its records.
+  /// If the owner has another copy by now, it must answer with an error.
   [[nodiscard]] ActorId actor(std::size_t owner) const {
     return owner < owners_ ? listings_[owner].actor : ActorId{};
   }
@@ -96,7 +95,7 @@ class PurgeRound {
   void on_applied(std::uint64_t id);
   void on_failed(std::uint64_t id, const Error& error);
 
-  /// For the step `abandoned`: returns the owner that made the round fail. reason() says why.
+  /// For the step `abandoned`: returns the owner that made the purge fail. reason() says why.
   [[nodiscard]] std::size_t blamed() const { return blamed_; }
   [[nodiscard]] const std::string& reason() const { return reason_; }
   /// Returns the number of tombstones and expired values that are not the same at all owners yet.
@@ -114,13 +113,13 @@ class PurgeRound {
   std::size_t owners_;
   std::size_t bystanders_;
   std::uint64_t last_id_ = 0;
-  // Id of the first question of this step; the ids of the others follow.
+  // The requests of the current step have consecutive ids, beginning with this one.
   std::uint64_t first_id_ = 0;
   std::vector<Question> questions_;
   std::vector<Answer> answers_;
   std::vector<PurgeListing> listings_;
   Bytes from_;
-  Bytes reach_;  // the key at which the next page begins; empty after the last page
+  Bytes reach_;  // where the next batch of records begins; empty if there is none
   Generation generation_;
   Generation purged_;
   bool is_one_behind_ = false;

@@ -20,8 +20,8 @@ Result<RangeContents> read_range(const Store& store, const KeyRange& range,
         records += 1;
         bytes += value.size();
         if (const auto digest = peek_digest(key, value)) {
-          // The record has only a promise and no contents. Promises differ from owner to owner, so
-          // they are not compared.
+          // This register holds only a promised ballot and no contents. Promises differ from owner
+          // to owner, so they are not compared.
           if (*digest == 0) return true;
           out.entries.push_back(
               {.key = Bytes(key), .digest = *digest, .leaf_hash = leaf_hash(key, *digest)});

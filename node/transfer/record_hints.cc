@@ -85,8 +85,8 @@ Result<LogPosition> RecordHints::keep(const Hint& hint, WallTime now) {
   if (!appended) return appended;
   ++(size_before > 0 ? counters_.coalesced : counters_.kept);
   if (!counts_.will_count(hint_key)) {
-    // Add the new size before the old one is subtracted. Otherwise the group would be removed in
-    // between, because it seems to be empty.
+    // Add the hint's new size before subtracting its old one. Otherwise the partition's count could
+    // fall to zero in between, and counts_ would remove its entry.
     counts_.add(hint.target, hint.partition, share);
     if (size_before > 0) {
       counts_.subtract(hint.target, hint.partition, hint_key.size() + size_before);
@@ -142,7 +142,8 @@ Result<RecordHints::Keys> RecordHints::keys(PartitionId partition, BytesView fro
                                             std::size_t most) const {
   check(is_counted(), "hints are read once all are counted");
   std::set<Bytes> found;
-  // Set if a target has more than `most` hints. The list is then complete only up to this key.
+  // Set if there are more than `most` hints for one node. `found` is then complete only up to this
+  // key.
   std::optional<Bytes> reach;
   for (const auto& [target, groups] : counts_.targets()) {
     if (!groups.contains(partition)) continue;
@@ -211,8 +212,9 @@ void RecordHints::move(NodeId target, PartitionId partition, NodeId to) {
   moves_.push_back({.target = target, .partition = partition, .to = to});
 }
 
-/// Moves one page of hints to their new target. The old hint is erased and the new one stored in
-/// the same append to the log, so that a crash neither loses nor doubles it.
+/// Readdresses a limited number of hints from a former owner to a current one. The old hint is
+/// erased and the new one stored in the same append to the log, so that a crash neither loses nor
+/// doubles it.
 Result<void> RecordHints::move_page(WallTime now) {
   const Move move = moves_.front();
   const auto range = hints_of(HintKind::record, move.target, move.partition);

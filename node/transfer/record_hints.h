@@ -37,10 +37,11 @@ class RecordHints {
   RecordHints(Store& store, const Limits& limits, ResolverOf resolver_of);
 
   /// Returns true once the hints of an earlier run have been counted. Before that, it is unknown
-  /// which targets have hints, so they are neither read nor sent.
+  /// which targets have hints, so hints are neither read nor sent.
   [[nodiscard]] bool is_counted() const { return counts_.is_complete(); }
   [[nodiscard]] bool has_work() const { return !is_counted() || !moves_.empty(); }
-  /// Counts or moves one page of hints. If the store returns an error, call this again later.
+  /// Counts a batch of the hints of earlier runs, or does a part of the work that move() queued. If
+  /// the store returns an error, call this again later.
   [[nodiscard]] Result<void> work(WallTime now);
 
   struct Hint {
@@ -48,7 +49,7 @@ class RecordHints {
     PartitionId partition;
     BytesView key;
     BytesView record;
-    Generation generation;  ///< the generation under which the record was read
+    Generation generation;  ///< the generation of the copy from which the record was read
     /// How many owners must hold the record before the hint may be dropped.
     std::uint8_t owners = 1;
   };
@@ -88,8 +89,8 @@ class RecordHints {
   /// owner any more.
   void move(NodeId target, PartitionId partition, NodeId to);
   /// Sets the handler that is called when a hint of a partition has been erased. This node then
-  /// needs a new actor for the partition, because only its hints showed which dots the old actor
-  /// had created.
+  /// needs a new actor for the partition, or it might mint a dot twice: a fallback knows its
+  /// earlier dots only from its hints.
   void on_erased(std::function<void(PartitionId)> handler) { on_erased_ = std::move(handler); }
   /// Sets the handler that is called when a hint has been stored, so that its record is sent soon.
   void on_kept(std::function<void()> handler) { on_kept_ = std::move(handler); }

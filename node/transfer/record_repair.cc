@@ -54,7 +54,8 @@ bool RecordRepair::step(Instant now) {
     push(std::move(next));
     return true;
   }
-  // Most answers show that records must be sent. Send these records before new questions are asked.
+  // Send the waiting records before comparing more keys, because most comparisons add further
+  // records to send.
   const bool is_due = !waiting_.empty() && waiting_.front().due <= now;
   if (!is_due || questions_ >= questions_most || pushes_.size() >= limits::repair_window) {
     return false;
@@ -190,9 +191,9 @@ void RecordRepair::push(Push push) {
   }
 }
 
-/// Handles the error of a record that was refused. If the reason was a purge, the key is compared
-/// again, unless this has happened three times. If it was the promise of a higher ballot, a new
-/// vote begins. After any other error, the key has failed.
+/// Handles a record that was refused. If a purge was the reason, compares the key again, unless
+/// that has happened three times. If an owner had promised a higher ballot, starts a new vote on
+/// the register. After any other error, reports that the key's repair has failed.
 void RecordRepair::try_again(Suspect suspect, const Error& error) {
   if (error.code == ErrorCode::outbid) {
     env_.copies.settle(suspect.partition, suspect.key);

@@ -28,7 +28,7 @@ struct RepairedKey {
   Outcome outcome = Outcome::same;
   bool is_pulled = false;  ///< this node lacked something and got it from the other one
   bool is_pushed = false;  ///< the other node lacked something and got it from this one
-  Result<void> why;        ///< the error, if the key has failed
+  Result<void> why;        ///< the error, if the repair of the key has failed
 };
 
 /// Repairs keys whose records differ between this node and one other owner. After a pause, it
@@ -57,8 +57,8 @@ class RecordRepair {
   RecordRepair(const RecordRepair&) = delete;
   RecordRepair& operator=(const RecordRepair&) = delete;
 
-  /// Adds a key to repair. Add all keys of a partition one after another, because then one question
-  /// is enough for many of them.
+  /// Adds a key to repair. Add all keys of a partition one after another, because then one request
+  /// can compare many of them.
   void add(PartitionId partition, BytesView key, Instant now);
   /// Does one small piece of work. Returns false if there is nothing to do until an answer arrives
   /// or due() is reached.
@@ -100,7 +100,7 @@ class RecordRepair {
   std::deque<Suspect> waiting_;
   std::deque<Push> pushes_;
   std::size_t open_ = 0;       // keys that are being repaired
-  std::size_t questions_ = 0;  // questions that are not answered yet
+  std::size_t questions_ = 0;  // requests to compare keys that are not answered yet
   std::size_t pushing_ = 0;    // sent records that are not confirmed yet
   /// Callbacks check this pointer. If an answer comes after this object is destroyed, it is
   /// ignored.

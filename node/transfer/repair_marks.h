@@ -17,7 +17,8 @@ struct NeedsRepair {
   PartitionId partition;
   NodeId target;
   WallTime since;
-  /// This number rises whenever the owner is found to lack more writes. clear() needs it.
+  /// Rises whenever the owner is found to lack more writes. clear() keeps a mark whose number has
+  /// risen since the caller read it.
   std::uint64_t serial = 0;
 };
 

@@ -14,7 +14,7 @@
 
 namespace coterie::transfer {
 
-/// The result of a round for one partition.
+/// The result of comparing and repairing one partition with one other owner.
 struct RoundResult {
   PartitionId partition;
   Result<void> outcome;    ///< the error of the comparison, or of the first key that failed

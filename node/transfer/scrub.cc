@@ -63,15 +63,15 @@ void Scrub::on_view() {
   begin();
 }
 
-/// Loads the stored state and decides when the next walk begins. If the state cannot be read, the
-/// scrub begins as on a new node.
+/// Loads the stored state and decides when the next scrub begins. If the state cannot be read,
+/// behaves as on a new node.
 void Scrub::begin() {
   const Instant now = env_.clock.now();
   const auto interval = options_.schedule.interval;
   const auto stored = env_.store.get(Space::meta, scrub_state_key());
   if (stored && *stored) state_ = decode_scrub_state(**stored).value_or(ScrubState{});
-  // When the process ended, some damaged records were not repaired yet. It is unknown now which
-  // ones, so the walk begins again at the first partition.
+  // The previous run found damaged records but did not repair them all. Their keys were not stored,
+  // so scrub again from the first partition to find them.
   if (state_.walk && state_.has_waiting) state_.walk->next = 0;
   went_on_at_ = saved_at_ = now;
   if (state_.walk) go_on_after_stop();
@@ -87,9 +87,9 @@ void Scrub::begin() {
   wake_at(due_);
 }
 
-/// Continues a walk that was interrupted when the process ended. Skips a partition in which that
-/// has happened too often, because the walk may be the cause: the system ends the process if the
-/// disk cannot read a page of the mapped LMDB file.
+/// Continues a scrub that the end of the process interrupted. If the process has ended too often in
+/// the same partition, skips that partition. Reading it may be the cause: the system kills the
+/// process if the disk cannot read a page of the mapped LMDB file.
 void Scrub::go_on_after_stop() {
   auto& walk = *state_.walk;
   is_careful_ = true;
@@ -107,7 +107,7 @@ void Scrub::go_on_after_stop() {
 }
 
 /// Returns a duration between zero and `most`. It differs from shard to shard, but is always the
-/// same for one shard. So the walks of many shards do not begin at the same time.
+/// same for one shard. So the shards do not all begin to scrub at the same time.
 Duration Scrub::spread(Duration most) const {
   const Bytes name = std::to_string(options_.salt) + "/" + std::to_string(options_.shard.value);
   const double share = static_cast<double>(hash64(name) >> 11) * 0x1p-53;
@@ -115,7 +115,7 @@ Duration Scrub::spread(Duration most) const {
 }
 
 /// Stores the state. If the store returns an error, the next save() tries again. If the process
-/// ends before that, the next start repeats a part of the walk.
+/// ends before that, the next start repeats a part of the scrub.
 void Scrub::save() {
   saved_at_ = env_.clock.now();
   state_.has_waiting = env_.waiting() > 0;
@@ -216,9 +216,9 @@ bool Scrub::fetch_turn() {
                                             .records = std::numeric_limits<std::size_t>::max(),
                                             .bytes = turn_bytes()}},
                                           until, [this, until, alive = alive_] {
-                                            // If the wake-up time has changed, the timer has
-                                            // already started the next turn, so this answer is
-                                            // ignored.
+                                            // If wake_at_ has changed, the timer has continued the
+                                            // scrub without waiting for this fetch. There is
+                                            // nothing left to do then.
                                             const bool is_next = *alive && wake_at_ == until;
                                             if (is_next && state_.walk) take_turn();
                                           });
@@ -331,9 +331,9 @@ Result<bool> Scrub::read_leaf(PartitionId partition, Turn& turn) {
 /// Compares a leaf of the hash tree with the records that were read for it. Returns false if the
 /// leaf must be read again.
 ///
-/// A leaf with a damaged record is not compared, because repairing the record corrects the leaf.
-/// A leaf that was read over several turns is wrong only if two readings agree. A single reading
-/// may have seen a record that was added and removed meanwhile, leaving no trace in the tree.
+/// A leaf with a damaged record is not compared, because repairing the record corrects the leaf. If
+/// reading the records took several turns, a mismatch counts only when two readings give the same
+/// result. A single reading may include a record that a client added and removed meanwhile.
 bool Scrub::compare_leaf(PartitionId partition) {
   auto& leaf = *leaf_;
   if (leaf.found.damaged > 0) return true;
@@ -385,8 +385,8 @@ void Scrub::end_partition(PartitionId partition) {
                    "partition " + std::to_string(partition.value) + ": " + text(found) + why);
   }
   walk.stops = 0;
-  // If leaves were corrected, save the state at once. They reach the disk only with a checkpoint,
-  // and a checkpoint happens only after a write to the log.
+  // If Merkle leaves were corrected, save the scrub's state at once. That writes to the log, and so
+  // leads to a checkpoint. Only a checkpoint stores the corrected leaves.
   const bool is_due = env_.clock.now() - saved_at_ >= limits::scrub_saved_every;
   if (!is_clean(found) || is_careful_ || is_due) save();
 }

@@ -19,15 +19,15 @@
 namespace coterie::transfer {
 
 /// Slowly reads all records of one shard, to find data that has gone bad on the disk
-/// (docs/architecture.md, Anti-entropy). Reading all partitions once is called a walk. A record
-/// with a bad checksum is reported for repair, as if a client's read had found it. Each leaf of a
-/// partition's hash tree is compared with its records, and corrected if it is wrong.
+/// (docs/architecture.md, Anti-entropy). A record with a bad checksum is reported for repair, as if
+/// a client's read had found it. Each leaf of a partition's hash tree is compared with its records,
+/// and corrected if it is wrong.
 ///
 /// Clients can write at the same time. If it takes several turns of the loop to read a leaf, and
 /// the leaf has changed in between or seems wrong, it is read again. A leaf that keeps changing is
-/// left for the next walk. Turns are short (limits::scrub_turn), and so are the read transactions
-/// of the table. The position of the walk is stored, so that a restart continues there. Used by one
-/// thread, on the shard's loop.
+/// left for the next scrub. Turns are short (limits::scrub_turn), and so are the read transactions
+/// of the table. The position of the scrub is stored, so that a restart continues there. Used by
+/// one thread, on the shard's loop.
 class Scrub {
  public:
   struct Environment {
@@ -44,8 +44,8 @@ class Scrub {
   struct Options {
     ShardIndex shard;
     ScrubOptions schedule;
-    /// Any number that differs from node to node. It keeps the walks of many nodes from beginning
-    /// at the same time.
+    /// Any number that differs from node to node. It keeps the nodes from all beginning to scrub at
+    /// the same time.
     std::uint64_t salt = 0;
   };
 
@@ -54,12 +54,12 @@ class Scrub {
   Scrub& operator=(const Scrub&) = delete;
   ~Scrub();
 
-  /// Call this when the shard has its copies. The first call starts the regular walks; later calls
-  /// do nothing.
+  /// Call this when the shard has its copies. The first call schedules the regular scrubs; later
+  /// calls do nothing.
   void on_view();
-  /// Begins a walk now. Returns false if one is running, or if on_view() has not been called yet.
+  /// Begins a scrub now. Returns false if one is running, or if on_view() has not been called yet.
   bool start();
-  /// Ends the running walk. Returns false if there is none.
+  /// Ends the running scrub. Returns false if there is none.
   bool cancel();
   [[nodiscard]] ScrubStatus status() const;
 
@@ -119,14 +119,15 @@ class Scrub {
   std::optional<Leaf> leaf_;
   std::vector<TreeCell> tries_;  // the results of earlier readings of the same leaf
   ScrubFindings in_partition_;
-  std::size_t done_here_ = 0;  // partitions that this walk has finished since the process started
+  std::size_t done_here_ = 0;  // partitions that this scrub has finished since the process started
   Instant went_on_at_;
   Instant saved_at_;
   Instant due_ = Instant::max();
   std::optional<Instant> yielding_since_;
   bool has_begun_ = false;
-  /// True if the process ended during this walk, perhaps because of it. Then the position is stored
-  /// durably after each partition, so that the next start knows where it happened.
+  /// True if the previous run ended during this scrub, perhaps because of an unreadable page. The
+  /// scrub then syncs its position after each partition. After another crash, the next start knows
+  /// which partition was being read.
   bool is_careful_ = false;
   LogPosition saved_position_;
   ScrubFindings total_;

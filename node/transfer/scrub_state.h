@@ -9,7 +9,7 @@
 
 namespace coterie::transfer {
 
-/// What a walk over all records of a shard has found.
+/// What a scrub of all records of a shard has found.
 struct ScrubFindings {
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
@@ -21,7 +21,7 @@ struct ScrubFindings {
   bool operator==(const ScrubFindings&) const = default;
 };
 
-/// The result of a walk that has reached the end.
+/// The result of a completed scrub.
 struct ScrubPass {
   WallTime began;
   WallTime ended;
@@ -30,10 +30,10 @@ struct ScrubPass {
   bool operator==(const ScrubPass&) const = default;
 };
 
-/// The state that a shard's scrub stores durably from time to time: how far the walk has come, and
-/// the last completed walk. docs/storage-formats.md has the format.
+/// The state that a shard's scrub stores durably from time to time: the progress of the running
+/// scrub, and the result of the last completed one. docs/storage-formats.md has the format.
 struct ScrubState {
-  /// The walk in progress, if there is one.
+  /// The progress of a running scrub.
   struct Walk {
     WallTime began;
     std::uint32_t next = 0;  ///< the partition that is being read or comes next
@@ -44,7 +44,8 @@ struct ScrubState {
   };
   std::optional<Walk> walk;
   std::optional<ScrubPass> last;
-  /// True if some damaged records were not repaired yet. After a restart, it is unknown which ones.
+  /// True if damaged records still waited for repair when this state was saved. Their keys are not
+  /// saved.
   bool has_waiting = false;
 
   bool operator==(const ScrubState&) const = default;

@@ -14,7 +14,7 @@ namespace coterie::transfer {
 
 /// The settings of scrubbing ([scrub], docs/configuration.md).
 struct ScrubOptions {
-  /// The time from the end of one walk to the beginning of the next. If it is zero, walks begin
+  /// The time from the end of one scrub to the beginning of the next. If it is zero, scrubs begin
   /// only when an operator asks for one.
   Duration interval = limits::scrub_interval_default;
   /// The limit for reading this shard's records.
@@ -23,19 +23,19 @@ struct ScrubOptions {
 
 /// The state of a shard's scrub at one moment, for status and metrics.
 struct ScrubStatus {
-  bool is_enabled = false;  ///< whether walks begin at regular intervals
+  bool is_enabled = false;  ///< whether scrubs begin at regular intervals
   struct Walk {
     WallTime began;
     std::size_t partitions = 0;
     std::size_t partitions_done = 0;
     ScrubFindings found;
-    /// The estimated time until the walk ends. nullopt until the first partition is done.
+    /// The estimated time until the scrub ends. nullopt until the first partition is done.
     std::optional<std::chrono::seconds> left;
   };
-  std::optional<Walk> walk;       ///< the running walk, if there is one
-  std::optional<ScrubPass> last;  ///< the last completed walk
-  ScrubFindings total;            ///< what all walks have found since the process started
-  std::uint64_t passes = 0;       ///< walks that have reached the end since the process started
+  std::optional<Walk> walk;       ///< the running scrub, if there is one
+  std::optional<ScrubPass> last;  ///< the last completed scrub
+  ScrubFindings total;            ///< what all scrubs have found since the process started
+  std::uint64_t passes = 0;       ///< scrubs completed since the process started
   std::string last_trouble;       ///< the last problem; empty if there was none
 };
 

@@ -84,8 +84,8 @@ void Streams::on_view(std::shared_ptr<const Epoch> epoch) {
   for (const auto& [partition, change] : wanted) {
     if (!incoming_.contains(partition)) add(partition, *change);
     auto& incoming = incoming_.at(partition);
-    // If the change has just been paused, end the session. An answer that is still under way is
-    // then ignored.
+    // If the change of owners has just been paused, close the stream. A reply that is still under
+    // way is then ignored.
     if (change->is_paused && !incoming.is_paused) incoming.asked = incoming.session = 0;
     incoming.is_paused = change->is_paused;
     for (auto& [node, source] : incoming.sources) {
@@ -135,14 +135,14 @@ void Streams::end(PartitionId partition) {
   for (const auto& [source, state] : incoming_.at(partition).sources) {
     Write write{.space = Space::meta,
                 .key = encode_stream_key({.partition = partition, .source = source})};
-    // If the store returns an error, the entry stays on disk. It does no harm, because its
-    // configuration is never used again.
+    // If the store returns an error, the stream's saved progress stays on disk. It does no harm,
+    // because its configuration is never used again.
     (void)env_.store.append(std::span(&write, 1));
   }
   incoming_.erase(partition);
 }
 
-// The next functions send questions to the sources, which are the old owners.
+// The next functions send requests to the sources, which are the old owners.
 
 void Streams::run() {
   if (is_running_ || epoch_ == nullptr || incoming_.empty()) return;
@@ -200,17 +200,18 @@ bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {
                                           : "it has no copy to fill yet"});
     return false;
   }
-  // An owner that stays in a resize counts its own copy as a source.
+  // In a resize, this node may be both an old and a new owner. Its own copy is then one of the
+  // sources, and nothing has to be streamed from it.
   const auto own = incoming.sources.find(options_.self);
   if (own != incoming.sources.end() && !own->second.state.is_covered) {
     own->second.state.is_covered = true;
-    // Ignore an error: after a restart, this node looks at its copy again.
+    // Ignore an error: after a restart, this code runs again and sets the same flag.
     (void)save(partition, options_.self, own->second.state);
     report(partition, incoming);
     if (is_enough(partition, incoming)) return false;
   }
   if (incoming.session != 0) return ask_batch(partition, incoming);
-  // A source that fails is not returned again until some time has passed, so this loop ends.
+  // This loop ends, because source_of() skips a source for a while after it has failed.
   while (const auto source = source_of(partition, incoming, now)) {
     incoming.current = *source;
     if (!env_.port.is_reachable(*source)) {
@@ -226,15 +227,15 @@ bool Streams::is_useful(const Source& source) {
   return !source.is_removed && !source.state.is_covered;
 }
 
-/// Returns true while only the owner that this node displaces may be asked. Other owners may be
-/// asked only after that owner has failed several times.
+/// Returns true while this node may stream only from the old owner that it replaces. It may use
+/// other sources once that owner has failed several times.
 bool Streams::waits_for_displaced(const Incoming& incoming) {
   if (!incoming.displaced) return false;
   const auto& first = incoming.sources.at(*incoming.displaced);
   return is_useful(first) && first.failures < limits::stream_tries;
 }
 
-/// Returns when the next question about the partition may be asked.
+/// Returns the earliest time at which the next request for the partition may go to a source.
 Instant Streams::due_of(const Incoming& incoming) {
   Instant due = Instant::max();
   for (const auto& [node, source] : incoming.sources) {
@@ -303,7 +304,7 @@ bool Streams::ask_batch(PartitionId partition, Incoming& incoming) {
   return false;
 }
 
-// The next functions handle the answers of the sources.
+// The next functions handle the replies of the sources.
 
 Streams::Incoming* Streams::asker(PartitionId partition, std::uint64_t question) {
   const auto found = incoming_.find(partition);
@@ -320,7 +321,8 @@ void Streams::on_opened(PartitionId partition, std::uint64_t question,
     on_failed(*incoming, reply.error());
   } else {
     incoming->sources.at(incoming->current).state.records_total = reply->records;
-    // Do this before any record is taken, so that records from before the last purge are refused.
+    // Adopt the source's purge generations before merging any record, so that the copy refuses
+    // records from before the last purge.
     const auto adopted = env_.port.adopt_purges(partition, reply->generation, reply->purged);
     if (!adopted) hold_here(*incoming, adopted.error());
   }
@@ -357,9 +359,9 @@ void Streams::on_batch(PartitionId partition, std::uint64_t question,
   run();
 }
 
-/// Merges the records of a batch into the copy, and then appends the new cursor to the log. After
-/// an error, some of the records may have been merged. The error `corrupt` means that the batch is
-/// invalid.
+/// Merges the records of a batch into the copy, and then appends the stream's new position to the
+/// log. After an error, some of the records may have been merged. The error `corrupt` means that
+/// the batch is invalid.
 Result<void> Streams::take(PartitionId partition, Incoming& incoming,
                            const wire::StreamBatchReply& reply) {
   StreamState state = incoming.sources.at(incoming.current).state;
@@ -402,9 +404,9 @@ Result<void> Streams::save(PartitionId partition, NodeId source, const StreamSta
   return {};
 }
 
-/// Reports the sources from which this node needs nothing more, once their records are durable. If
-/// no other source is needed, the copy is first declared complete. The report also waits until this
-/// is durable, because the copy must answer reads after the cut-over.
+/// Calls on_covered for each source whose records have all arrived, once they are durable. If
+/// enough sources are done, first records that the copy is complete. on_covered waits until that is
+/// durable, too: it may lead to the cut-over, after which the copy must answer reads.
 void Streams::report(PartitionId partition, Incoming& incoming) {
   if (!incoming.is_filled && is_enough(partition, incoming)) {
     if (const auto filled = env_.port.filled(partition); !filled) {

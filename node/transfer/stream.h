@@ -28,7 +28,7 @@ namespace coterie::transfer {
 /// Receives the partitions that this node will own, for one shard (docs/architecture.md, Changes of
 /// owners). StreamSource is the other side, and explains why no record is missed.
 ///
-/// While a change is open, the new owner copies the records of the owner that it displaces. If that
+/// While a change is open, the new owner copies the records of the owner that it replaces. If that
 /// owner is gone or may lack data, several others are the sources instead. They must include a
 /// member of every write quorum (ring/transition/sources.h).
 ///
@@ -49,7 +49,7 @@ class Streams {
     Log& log;
     /// Returns true while clients wait. The streams pause then.
     std::function<bool()> should_yield;
-    /// Called when covered() returns one more owner for this partition.
+    /// Called when this node durably holds all that it needs from one more source of the partition.
     std::function<void(PartitionId)> on_covered;
   };
   struct Options {
@@ -65,8 +65,8 @@ class Streams {
   Streams& operator=(const Streams&) = delete;
   ~Streams();
 
-  /// Call this when the ring has changed, or when nodes have died or come back. The copies must
-  /// have got the new epoch before.
+  /// Call this when the ring has changed, or when nodes have died or come back. Give the new epoch
+  /// to the shard's copies first.
   void on_view(std::shared_ptr<const Epoch> epoch);
   void set_rate(std::uint64_t bytes_a_second);
 
@@ -96,9 +96,9 @@ class Streams {
     bool is_filled = false;  // whether the copy is complete
     std::map<NodeId, Source> sources;
     std::optional<NodeId> displaced;  // the source to ask first: see transition::first_source()
-    std::uint64_t session = 0;        // the id of the open session, or 0
+    std::uint64_t session = 0;        // the id of the open stream; 0 if none is open
     NodeId current;                   // the source that was asked last
-    std::uint64_t asked = 0;          // the number of the question that is not answered yet, or 0
+    std::uint64_t asked = 0;          // the id of the request that waits for its reply, or 0
     Instant retry_at;  // when to continue after this node itself could not store records
     std::string why;   // the message of the last problem
     RateMeter rate;
@@ -112,8 +112,8 @@ class Streams {
   void run();
   [[nodiscard]] std::optional<Instant> held_until(Instant now);
   void wake_at(Instant when);
-  /// Asks the next question about a partition, if possible. Returns true if an answer is awaited
-  /// now.
+  /// Sends a source the next request for the partition, if possible. Returns true if a request now
+  /// waits for its reply.
   bool further(PartitionId partition, Incoming& incoming, Instant now);
   [[nodiscard]] static bool is_useful(const Source& source);
   [[nodiscard]] static bool waits_for_displaced(const Incoming& incoming);
@@ -123,8 +123,8 @@ class Streams {
   [[nodiscard]] bool is_enough(PartitionId partition, const Incoming& incoming) const;
   bool open(PartitionId partition, Incoming& incoming, NodeId source);
   bool ask_batch(PartitionId partition, Incoming& incoming);
-  /// Returns the partition's entry, or null if the question or its session has ended in the
-  /// meantime.
+  /// Returns the state of the partition's stream, or null if the stream no longer waits for the
+  /// reply to this request.
   [[nodiscard]] Incoming* asker(PartitionId partition, std::uint64_t question);
   void on_opened(PartitionId partition, std::uint64_t question,
                  const Result<wire::StreamOpenReply>& reply);

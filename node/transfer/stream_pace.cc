@@ -10,8 +10,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration of_late = 2min;
-/// The longest pause that counts as streaming time. A stream never pauses longer for clients, so a
-/// longer pause means that no source could be asked.
+/// When the speed is measured, longer pauses than this are left out. A stream never pauses longer
+/// in favour of clients, so a longer pause means that no source was available.
 constexpr Duration pause_most = yields_most + 1s;
 
 }  // namespace

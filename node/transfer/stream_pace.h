@@ -11,11 +11,11 @@ namespace coterie::transfer {
 /// streams ran. While nothing is streamed, the result stays the same.
 class StreamPace {
  public:
-  /// Call this while an answer is awaited. This time counts as streaming time.
+  /// Call this while a stream waits for a reply. The waiting time is part of the measurement.
   void wait(Instant now);
   /// Adds bytes that have arrived to the measurement.
   void count(Instant now, std::uint64_t bytes);
-  /// Call this when there is nothing to stream. This time does not count.
+  /// Call this when there is nothing to stream. The idle time is left out of the measurement.
   void rest();
   /// Returns the measured speed, or 0 if nothing has arrived yet.
   [[nodiscard]] std::uint64_t bytes_a_second() const;

@@ -22,9 +22,9 @@ class StreamPort {
 
   /// Returns true if the node is alive and can be asked now.
   [[nodiscard]] virtual bool is_reachable(NodeId node) const = 0;
-  /// Sends a question to the shard of `to` that holds the message's partition. Returns false if
-  /// that is impossible now; then `done` is not called. Otherwise `done` is called once, later. The
-  /// data in the reply is valid only during that call.
+  /// Sends a request to the shard of `to` that holds the message's partition. Returns false if that
+  /// is impossible now; then `done` is not called. Otherwise `done` is called once, later. The data
+  /// in the reply is valid only during that call.
   virtual bool ask(NodeId to, const wire::StreamOpen& message, Duration patience,
                    Done<wire::StreamOpenReply> done) = 0;
   virtual bool ask(NodeId to, const wire::StreamBatch& message, Duration patience,
@@ -36,8 +36,8 @@ class StreamPort {
     bool began_empty = false;
   };
   /// Returns the state of a copy that receives its records. Returns nullopt if no change gives this
-  /// node the partition, or if the copy cannot take records now. An owner that stays in a resize
-  /// takes records only while its copy is sound.
+  /// node the partition, or if the copy cannot take records now. In a resize, a node that already
+  /// owns the partition also gets nullopt if its copy may lack data.
   [[nodiscard]] virtual std::optional<Filling> filling(PartitionId partition) const = 0;
   /// Call this before a copy takes records from another owner. It raises the copy's generation, and
   /// the generation of its last purge, to these values, unless they are higher already. Errors:

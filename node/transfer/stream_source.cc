@@ -25,8 +25,8 @@ std::string lacking(const transition::Configuration& now) {
 
 }  // namespace
 
-/// Call this with each new epoch. It ends the sessions whose change is not in the stage `open` any
-/// more.
+/// Call this with each new epoch. It ends the streams whose change of owners is not in the stage
+/// `open` any more.
 void StreamSource::on_epoch(std::shared_ptr<const Epoch> epoch) {
   epoch_ = std::move(epoch);
   std::erase_if(sessions_, [this](const auto& entry) {

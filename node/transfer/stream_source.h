@@ -49,7 +49,7 @@ class StreamSource {
   /// the store.
   [[nodiscard]] Result<Bytes> answer(wire::Kind kind, BytesView body,
                                      const wire::Envelope& envelope);
-  /// Returns the number of open sessions.
+  /// Returns the number of streams that this shard is sending.
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
 
  private:

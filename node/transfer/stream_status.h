@@ -47,7 +47,7 @@ struct StreamsStatus {
   std::uint64_t batches = 0;
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
-  std::uint64_t failures = 0;  ///< questions that were refused or not answered
+  std::uint64_t failures = 0;  ///< requests that were refused or not answered
   std::size_t serving = 0;     ///< streams that this shard sends to new owners
 };
 

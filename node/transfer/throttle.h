@@ -6,7 +6,8 @@
 
 namespace coterie::transfer {
 
-/// After a pause, (bytes a second / this constant) bytes may be sent at once. This is a burst.
+/// After a pause, a burst of bytes may be sent at once. Its size is the limit for one second
+/// divided by this number.
 inline constexpr std::uint64_t burst_part = 10;
 
 /// Limits how many bytes are sent in a second (a token bucket). After a pause, a short burst may be

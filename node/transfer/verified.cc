@@ -40,7 +40,7 @@ Result<void> VerifiedThrough::load() {
 void VerifiedThrough::note(const Comparison& comparison, std::span<const NodeId> others,
                            WallTime now) {
   auto& pass = passes_[comparison.partition];
-  // If the wall clock was set back, the pass begins anew.
+  // If the wall clock was set back, forget which owners have been compared so far.
   if (now < pass.began) pass = {};
   if (comparison.began < pass.began) return;
   if (pass.done.empty()) {

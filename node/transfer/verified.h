@@ -28,7 +28,8 @@ class VerifiedThrough {
  public:
   explicit VerifiedThrough(Store& store) : store_(store) {}
 
-  /// Loads up to when each partition is verified. Errors: corrupt, those of the store.
+  /// Loads for each partition the time up to which all owners are known to have all writes. Errors:
+  /// corrupt, those of the store.
   [[nodiscard]] Result<void> load();
 
   struct Comparison {
@@ -41,8 +42,8 @@ class VerifiedThrough {
   /// Call this when two copies have been compared and all their differences repaired. `others` are
   /// all other owners of the partition.
   void note(const Comparison& comparison, std::span<const NodeId> others, WallTime now);
-  /// Erases the time of a partition. Call this when this node no longer compares the partition with
-  /// all its other owners.
+  /// Erases the stored verification time of a partition. Call this when this node no longer
+  /// compares the partition with all its other owners.
   void forget(PartitionId partition);
   [[nodiscard]] const std::map<PartitionId, WallTime>& all() const { return verified_; }
 
