@@ -27,14 +27,16 @@ class Cipher {
   struct Options {
     TlsMode mode = TlsMode::require;
     NodeId node;
-    /// No other process may ever use the same bits, because they are part of each nonce.
+    /// Random bits that identify this process. They are part of each nonce, so no other process may
+    /// ever use the same bits.
     Stamp::Process process{};
   };
   /// What the caller must do after a packet has arrived.
   struct Received {
     std::vector<Bytes> packets;  ///< give these plain packets to Gossip::on_packet()
     std::optional<Bytes> reply;  ///< send this back to the sender
-    /// Exchange keys with the node that has this short_id(). It seems to use an unknown key.
+    /// Set if a node seems to use a key that is unknown here. The caller must exchange keys with
+    /// that node. The value is the node's short_id().
     std::optional<std::uint32_t> other_key_at;
   };
 
@@ -45,7 +47,7 @@ class Cipher {
   /// Returns the bytes to send for a plain packet, or nullopt if the key for it is still missing.
   [[nodiscard]] std::optional<Bytes> send(Instant now, BytesView packet);
   [[nodiscard]] Received receive(Instant now, BytesView packet);
-  /// Returns `counters`, raised by the packets that this object has dropped.
+  /// Adds the numbers of packets that this object has dropped to `counters`, and returns the sums.
   [[nodiscard]] Counters add_drops(Counters counters) const;
 
  private:
@@ -64,9 +66,11 @@ class Cipher {
   Options options_;
   const KeySet& keys_;
   Instant started_;
-  Duration last_sent_{0};  // the uptime in the latest stamp of this process
+  // The uptime that this process wrote into the last packet that it sent.
+  Duration last_sent_{0};
   ReplayGuard guard_;
-  std::deque<Decrypted> waiting_;  // packets whose senders have been challenged
+  // Packets that are held back until their senders prove that the packets are not replayed.
+  std::deque<Decrypted> waiting_;
   Counters drops_;
 };
 

@@ -9,9 +9,9 @@ namespace coterie::gossip {
 
 namespace {
 
-// If a node sends outdated claims, the answer corrects at most this many of them.
+// If a node sends outdated news about members, this node sends back at most this many corrections.
 constexpr std::size_t stale_most = 4;
-// The most other nodes that are reported because they claim this node's own address.
+// This node reports other nodes that claim to have its address, but at most this many.
 constexpr std::size_t conflicts_most = 64;
 
 }  // namespace
@@ -74,9 +74,9 @@ void Claims::hear_of_self(const AliveClaim& claim, Outbox& out) {
   if (claim.incarnation < self.incarnation || core_.leaving) return;
   const bool same = claim.address == self.address && claim.meta == self.meta;
   if (claim.incarnation == self.incarnation && same) return;
-  // This node has not made this claim since it started. Either an earlier run of this node made it,
-  // or a copy of its data directory runs elsewhere. Only a running copy sends such claims again and
-  // again, and it sends them from another address.
+  // The claim says that this node is alive, but this process did not make it. Either an earlier run
+  // of this node made it, or a copy of its data directory runs elsewhere. Only a running copy sends
+  // such claims again and again, and it sends them from another address.
   if (claim.address != self.address) {
     Member there = self;
     there.address = claim.address;
@@ -171,8 +171,8 @@ void Claims::merge(Instant now, const TableEntry& entry, const NodeId& sender, O
   if (unknown && (entry.state == MemberState::dead || entry.state == MemberState::left)) {
     return add_departed(now, entry, out);
   }
-  // Treat the entry first as a claim that the member is alive, because only such a claim has an
-  // address and a meta. Then apply the member's real state.
+  // Treat the entry first as a claim that the member is alive, because only such a claim has the
+  // member's address and metadata. Then apply the member's real state.
   hear(now, member, out);
   switch (entry.state) {
     case MemberState::alive:

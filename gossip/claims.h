@@ -24,8 +24,8 @@ class Claims {
   void hear(Instant now, const AliveClaim& claim, Outbox& out);
   void hear(Instant now, const SuspectClaim& claim, Outbox& out);
   /// Handles another node's claim that a member is dead. Believes it only if this node already
-  /// suspects the member. Otherwise the claim counts as an accusation by `messenger`, the node that
-  /// sent it, because `messenger` may have missed the member's refutation.
+  /// suspects the member. Otherwise the member only becomes a suspect, with the sender `messenger`
+  /// as its accuser. The sender may have missed the news that the member is alive.
   void hear(Instant now, const DeadClaim& claim, const NodeId& messenger, Outbox& out);
   void hear(Instant now, const LeftClaim& claim, Outbox& out);
   /// Merges one entry from the member table of `sender`. If the entry calls a living member dead,
@@ -39,10 +39,10 @@ class Claims {
   void give_up(Instant now, Outbox& out);
   /// Returns when give_up() is next due, or Instant::max() if there is no suspect.
   [[nodiscard]] Instant next_deadline() const;
-  /// Extends all suspicions by the time that this process was stalled. Also leaves each suspect
-  /// enough time to answer one more ping.
+  /// Call this after this process was stalled. It gives each suspect that much more time before it
+  /// is declared dead, and at least enough time to answer one more ping.
   void forgive(Instant now, Duration stalled);
-  /// Drops members that have been dead or left for `forget_after`.
+  /// Removes members from the member table once they have been `dead` or `left` for `forget_after`.
   void forget(Instant now, Outbox& out);
   /// Spreads this node's own entry as a rumour.
   void announce_self();

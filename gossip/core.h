@@ -37,8 +37,8 @@ struct Core {
   ProbeRound round;
   LocalHealth health;
   PeerClocks clocks;
-  /// Members that joined or came back during the current call. Before the call ends, this node
-  /// pings them to read their clocks.
+  /// Members that joined or came back during the current call of a Gossip method. Before the call
+  /// ends, this node pings them to read their clocks.
   std::vector<NodeId> newcomers;
   Counters counters;
 

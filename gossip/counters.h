@@ -18,7 +18,7 @@ struct Counters {
   std::uint64_t dropped_malformed = 0;  // truncated, too large, or not a gossip packet
   std::uint64_t dropped_newer_version = 0;
   std::uint64_t dropped_other_cluster = 0;
-  std::uint64_t dropped_unverified = 0;   // unknown key or wrong tag
+  std::uint64_t dropped_unverified = 0;   // the key is unknown or the seal is wrong
   std::uint64_t dropped_own = 0;          // packets that this node sent and received back
   std::uint64_t dropped_misdirected = 0;  // pings that reached this node but name another node id
   std::uint64_t dropped_table_full = 0;   // new members refused by a full member table

@@ -22,9 +22,10 @@ inline constexpr std::size_t encryption_bytes = 54;
 
 struct EncryptedHeader {
   enum class Kind : std::uint8_t {
-    gossip = 1,     ///< contains an envelope of gossip/packet.h
-    challenge = 2,  ///< contains the stamp of a packet whose age its receiver could not tell
-    response = 3,   ///< contains the stamp of a challenge
+    gossip = 1,  ///< contains an ordinary gossip packet (gossip/packet.h)
+    /// Asks a node to prove that its packet is recent. It contains the Stamp of that packet.
+    challenge = 2,
+    response = 3,  ///< answers a challenge, and contains the Stamp of that challenge
   };
   Kind kind = Kind::gossip;
   std::uint32_t key_id = 0;

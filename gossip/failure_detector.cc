@@ -143,8 +143,8 @@ void FailureDetector::on_ping_request(Instant now, const Address& from, const No
                         .asker = asker,
                         .asker_sequence = request.sequence,
                         .target = request.target,
-                        // The nack must reach the asking node before that node decides about the
-                        // target.
+                        // The node that asked for this probe must get the nack ("no answer yet")
+                        // before its own probe times out.
                         .nack_at = now + timeout * 4 / 5,
                         .end = now + 2 * timeout};
   sender_.send(request.address, request.target,
@@ -173,8 +173,8 @@ void FailureDetector::ask_suspects(Instant now, Outbox& out) {
   std::sort(urgent.begin(), urgent.end());
   if (urgent.size() > suspects_asked_most) urgent.resize(suspects_asked_most);
   for (const auto& [deadline, id] : urgent) {
-    // The ack to this ping is ignored. What counts is the suspect's refutation, which arrives in
-    // the same packet.
+    // The ack to this ping is ignored. A suspect that is alive sends a higher incarnation in the
+    // same packet, and only that ends the suspicion.
     ping(now, *core_.table.find(id), next_sequence_++, out);
   }
 }

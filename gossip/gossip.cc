@@ -49,8 +49,9 @@ Gossip::Parts::Parts(Instant now, Options options, const PacketSeal& seal, Rando
                             static_cast<std::uint64_t>(core.settings.gossip_interval.count())))),
       next_reconnect(now + core.settings.reconnect_interval) {}
 
-/// Every public call begins here. If the call comes long after the time that was requested in
-/// Outbox::wake, this process was stalled, and answers that arrived meanwhile are still unread.
+/// Every public call begins here. A call that comes long after Outbox::wake shows that this process
+/// was stalled. Answers may still be unread then, so the running probes are dropped and suspects
+/// get more time.
 void Gossip::Parts::enter(Instant now) {
   if (promised == Instant::max() || now - promised <= core.settings.stall_slack) return;
   ++core.counters.stalls;

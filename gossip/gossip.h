@@ -77,7 +77,7 @@ class Gossip {
   /// Call this if the exchange with `to` failed or timed out.
   void on_stream_failed(Instant now, const Address& to, Outbox& out);
 
-  /// Changes this node's meta and tells all members.
+  /// Changes this node's metadata (Options::meta) and tells all members.
   void set_local_meta(Instant now, Bytes meta, Outbox& out);
   /// Sets the newest epoch that this node knows. Every packet from now on carries it.
   void set_epoch(const EpochMark& epoch);
@@ -93,8 +93,8 @@ class Gossip {
   [[nodiscard]] std::vector<const Member*> members() const;
   /// Returns the number of members that are neither dead nor left, including this node.
   [[nodiscard]] std::size_t living() const;
-  /// Returns the factor by which this node stretches its probe interval and probe timeout. It is 1
-  /// if this node keeps up well, and higher if it does not.
+  /// Returns the factor by which this node stretches its probe interval and probe timeout. It is
+  /// normally 1, and higher while this node itself seems slow.
   [[nodiscard]] std::uint32_t local_health_multiplier() const;
   /// Returns what this node knows about the wall clocks of other nodes.
   [[nodiscard]] const PeerClocks& clocks() const;

@@ -104,7 +104,8 @@ bool Joiner::is_reached(const Seed& seed) const {
 Duration Joiner::push_pull_interval() const {
   const std::size_t living = core_.table.living();
   if (living <= unscaled_members) return core_.settings.push_pull_interval;
-  // The factor is 1 + ceil(log2(living) - log2(unscaled_members)), as in memberlist.
+  // Larger clusters exchange member tables less often. As in memberlist, the interval is multiplied
+  // by 1 + ceil(log2(living) - log2(unscaled_members)).
   const auto factor =
       static_cast<std::int64_t>(std::bit_width((living - 1) / unscaled_members)) + 1;
   return core_.settings.push_pull_interval * factor;

@@ -24,7 +24,8 @@ std::uint32_t id_of(const Key::Secret& secret) {
   return id;
 }
 
-/// Two nodes may give the same number to their new keys. The secrets then decide the order.
+/// Orders keys by their numbers. Two nodes may give the same number to their new keys, so keys with
+/// equal numbers are ordered by their secrets.
 bool is_older(const Key& a, const Key& b) {
   return std::tie(a.number, a.secret) < std::tie(b.number, b.secret);
 }
@@ -114,7 +115,7 @@ Result<KeySet> KeySet::decode(BytesView bytes) {
   }
   out.forget_old_keys();
   if (!out.keys_.empty() && out.used() == nullptr) return damaged();
-  // This comparison checks the length, the order of the keys and the checksum.
+  // Valid input encodes to the same bytes again. This checks its length, key order and checksum.
   if (out.encode() != bytes) return damaged();
   return out;
 }

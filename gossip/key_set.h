@@ -10,10 +10,11 @@
 
 namespace coterie::gossip {
 
-/// A new key goes through these stages in order. The numbers are stored and sent.
+/// A new key goes through these stages in order. The enum values are stored on disk and sent to
+/// other nodes, so they must not change.
 enum class KeyStage : std::uint8_t {
-  accepted = 1,  ///< nodes decrypt packets with it
-  used = 2,      ///< nodes also encrypt packets with it, unless a newer key is used
+  accepted = 1,  ///< nodes decrypt packets with the key
+  used = 2,      ///< nodes also encrypt with the key, unless a newer key has reached this stage
   sole = 3,      ///< in addition, nodes forget all older keys
 };
 
@@ -33,11 +34,12 @@ struct Key {
 [[nodiscard]] std::string key_name(std::uint32_t id);
 
 /// The keys that a node knows. Nodes that merge their sets end with the same keys, in whatever
-/// order they do so. A merge never brings back a key that a `sole` key has replaced.
+/// order they do so. A merge never brings back a key that was forgotten because a newer one reached
+/// KeyStage::sole.
 class KeySet {
  public:
-  /// Adds a key that is newer than all known ones, and returns its id. The first key of a set is
-  /// used at once. Later ones begin as `accepted`.
+  /// Adds a key that is newer than all known ones, and returns its id. The first key of a set
+  /// encrypts packets at once. Later keys only decrypt at first (KeyStage::accepted).
   std::uint32_t add(const Key::Secret& secret);
   /// Moves a key forward to `stage`. Returns false if the id is unknown.
   bool advance(std::uint32_t id, KeyStage stage);
@@ -49,7 +51,7 @@ class KeySet {
   [[nodiscard]] const std::vector<Key>& all() const { return keys_; }
   bool operator==(const KeySet&) const = default;
 
-  /// The result contains the secrets.
+  /// Encodes all keys. The result contains their secrets in plain form.
   [[nodiscard]] Bytes encode() const;
   /// Errors: corrupt, unsupported_version.
   [[nodiscard]] static Result<KeySet> decode(BytesView bytes);

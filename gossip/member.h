@@ -12,8 +12,8 @@
 
 namespace coterie::gossip {
 
-/// The state of a member. At the same incarnation, the state with the higher number wins. The
-/// numbers are part of the wire protocol.
+/// The state of a member. If two rumours about a member have the same incarnation, the state with
+/// the higher number wins. The numbers are part of the wire protocol.
 enum class MemberState : std::uint8_t { alive = 1, suspect = 2, dead = 3, left = 4 };
 
 /// Returns the state's name for tables and JSON.
@@ -45,7 +45,7 @@ struct Member {
   /// When the member's first packet with `epoch` arrived. Set only while `epoch` differs from this
   /// node's own epoch.
   std::optional<Instant> epoch_differs_since = std::nullopt;
-  /// How long the member's packets have had this differing epoch: the time from
+  /// How long the member's packets have had another epoch than this node: the time from
   /// `epoch_differs_since` to its latest packet.
   Duration epoch_differed{0};
   /// When the member entered `state`, by the local clock.

@@ -26,13 +26,13 @@ struct OutExchange {
 
 enum class EventKind : std::uint8_t {
   joined,   // a new member that is alive
-  updated,  // a living member has changed its address or meta
+  updated,  // a living member has changed its address or metadata
   // A member did not answer. It may still get requests, but other nodes should be asked, too.
   suspect,
   dead,         // a suspect did not refute the suspicion in time
   alive_again,  // a suspect, dead or left member is alive after all
   left,         // a member announced that it leaves
-  forgotten,    // a member was dead or left for long, and is now deleted
+  forgotten,    // a member that died or left long ago was removed from the member table
   /// Another node id claims this node's address, or another process uses this node's id. The first
   /// case is reported once for each such id. `member` describes the other node or process, as far
   /// as it is known.

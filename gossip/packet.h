@@ -25,8 +25,8 @@
 /// of an exchange is a varint count and that many table entries, with the sender's own entry first.
 namespace coterie::gossip {
 
-inline constexpr std::uint8_t packet_version = 1;  // 2 marks an encrypted packet
-inline constexpr std::size_t envelope_bytes = 76;  // size of an envelope without its body
+inline constexpr std::uint8_t packet_version = 1;  // version 2 is taken by encrypted packets
+inline constexpr std::size_t envelope_bytes = 76;  // the size of a packet's header and seal
 inline constexpr std::size_t accusers_most = 8;    // the most accusers that a SuspectClaim can name
 /// Incarnations from this number on are refused, so that adding one never overflows.
 inline constexpr std::uint64_t incarnation_end = 1ULL << 63;
@@ -114,7 +114,7 @@ struct TableEntry {
   std::uint32_t age_s = 0;
 };
 
-/// Why an envelope was refused. Each reason has its own counter.
+/// Why a received gossip message was refused. Each reason has its own counter.
 enum class EnvelopeFault : std::uint8_t { malformed, newer_version, other_cluster, unverified };
 
 struct Envelope {
@@ -124,7 +124,7 @@ struct Envelope {
   BytesView body;
 };
 
-/// Checks the cluster and the tag of received bytes and reads the header.
+/// Checks the cluster and the seal of received bytes and reads the header.
 [[nodiscard]] std::expected<Envelope, EnvelopeFault> open_envelope(BytesView bytes,
                                                                    const ClusterTag& ours,
                                                                    const PacketSeal& seal);
@@ -135,7 +135,7 @@ struct Envelope {
 [[nodiscard]] Bytes encode_message(const Message& message);
 [[nodiscard]] Bytes encode_table(const std::vector<TableEntry>& entries);
 
-/// Builds an envelope. finish() adds the tag.
+/// Builds a gossip packet or a message with a member table. finish() adds the seal.
 class EnvelopeWriter {
  public:
   EnvelopeWriter(EnvelopeKind kind, const Header& header, const PacketSeal& seal,

@@ -47,8 +47,8 @@ void PeerClocks::heard(Instant now, std::uint32_t sequence, const NodeId& node,
   if (known != kept_.end()) {
     const Duration known_error = error_at(known->second, now);
     const Duration apart = std::chrono::abs(fresh.base - known->second.base);
-    // Two correct readings differ by no more than the sum of their errors. If they differ by more,
-    // somebody has set the other node's clock.
+    // Two readings of the same clock normally differ by at most the sum of their error bounds. If
+    // they differ by more, somebody has set the other node's clock.
     const bool was_set = apart > fresh.error + known_error;
     if (!was_set && known_error < fresh.error) return;
   }

@@ -34,8 +34,8 @@ class PeerClocks {
   void heard(Instant now, std::uint32_t sequence, const NodeId& node, std::uint64_t wall_ms);
   void forget(const NodeId& node);
 
-  /// Returns the readings that are still exact enough, ordered by node id, with their errors at
-  /// `now`.
+  /// Returns the readings of other nodes' clocks that are still exact enough, ordered by node id.
+  /// Their error bounds are computed for `now`.
   [[nodiscard]] std::vector<ClockReading> readings(Instant now) const;
   /// Returns a number that changes whenever a reading changes.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }

@@ -13,7 +13,7 @@ namespace coterie::gossip {
 /// (SWIM, section 4.3). So each member notices a crash within 2n - 1 probe intervals.
 class ProbeRound {
  public:
-  /// Gives a new member a random place in the rest of this round.
+  /// Inserts a new member at a random position among the members that this round has yet to probe.
   void insert(const NodeId& member, Random& random);
   /// Returns the next living member other than `self`, or nullptr if there is none.
   Member* next(MemberTable& table, const NodeId& self, Random& random);

@@ -38,8 +38,8 @@ Address address_in(const Envelope& exchange) {
   return entries ? entries->front().member.address : Address{};
 }
 
-/// This node reports a stranger after this many messages with another cluster name or key, counted
-/// over all senders. Fewer such messages could just be damaged ones.
+/// This node reports messages with another cluster name or key once it has received this many, from
+/// all senders together. Fewer such messages could just be damaged ones.
 constexpr std::uint64_t strangers_told = 10;
 constexpr auto double_pause = std::chrono::seconds(1);
 

@@ -17,28 +17,33 @@ struct Stamp {
   Duration uptime{0};
 };
 
-/// Lets a packet pass only once, only if it is young, and only if it was sent after this process
-/// started. It needs no wall clock and no file: it learns how each sender's uptime relates to the
-/// uptime of this process. `now` is always the uptime of this process.
+/// Detects replayed packets. It accepts each packet only once, and only if the packet is recent and
+/// was sent after this process started. It needs no wall clock and no file: it learns how each
+/// sender's uptime relates to the uptime of this process. `now` is always the uptime of this
+/// process.
 class ReplayGuard {
  public:
   enum class Verdict : std::uint8_t {
     fresh,
-    repeated,  ///< the packet has passed before, or too many later ones have
+    repeated,  ///< the packet was accepted before, or too many later packets have overtaken it
     unproven,  ///< the packet may be too old
   };
 
-  /// Notes that the packet with this stamp was sent after this process had the uptime `earliest`.
+  /// Notes that the packet with this stamp was not sent before `earliest`, which is an uptime of
+  /// this process. From this, admit() can tell the age of the sender's packets.
   void prove(const Stamp& stamp, Duration earliest);
-  /// If the verdict is `fresh`, the guard remembers the stamp.
+  /// Checks whether a packet may be a replay. If the result is `fresh`, the guard remembers the
+  /// packet's stamp, so that it refuses the same packet next time.
   [[nodiscard]] Verdict admit(Duration now, const Stamp& stamp);
 
  private:
   struct Known {
-    /// The sender's uptime plus this offset is at most the uptime of this process.
+    /// Add this to an uptime of the sender to get the uptime of this process at the same moment.
+    /// The sum may be too low, but not too high.
     Duration offset{0};
     Duration last_heard{0};
-    std::vector<Duration> admitted;  // the uptimes in its latest packets, in ascending order
+    // The sender's uptimes in the latest packets that were accepted from it, in ascending order.
+    std::vector<Duration> admitted;
   };
   std::map<Stamp::Process, Known> senders_;
 };

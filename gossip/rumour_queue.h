@@ -33,7 +33,7 @@ class RumourQueue {
   [[nodiscard]] std::size_t size() const { return rumours_.size(); }
 
  private:
-  /// The place of a rumour in the order of sending.
+  /// The sort key that decides which rumour is sent first.
   struct Turn {
     std::uint32_t sent = 0;
     std::uint64_t newness = 0;  // newer rumours have smaller numbers

@@ -55,7 +55,8 @@ struct Settings {
   Duration join_retry_least = 250ms;
   Duration join_retry_most = 30s;
 
-  /// The highest local health multiplier; the lowest is 1 (Lifeguard, section IV-A).
+  /// A slow node multiplies its probe interval and timeout by a factor between 1 and this number
+  /// (Lifeguard, section IV-A).
   std::uint32_t local_health_most = 8;
   /// If a timer fires too late by more than this, the process was stalled. Probes that were running
   /// then do not count against any member.

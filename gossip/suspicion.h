@@ -16,7 +16,8 @@ namespace coterie::gossip {
 struct SuspicionTerms {
   Duration least{};
   Duration most{};
-  /// The number of accusers, not counting the first, at which the timeout has shrunk to `least`.
+  /// Once this many members have confirmed the first accusation, the suspect's timeout is only
+  /// `least`.
   std::uint32_t confirmations = 0;
 };
 

@@ -24,7 +24,8 @@ void AddressCorrection::look() {
   const Instant now = seams_.clock.now();
   if (now < not_before_) return;
   if (seams_.members.epoch()->member(seams_.members.self())->address == address_) return;
-  // A random pause keeps nodes that moved together from proposing at the same time.
+  // Several nodes may get new addresses at once. A random pause keeps them from proposing their
+  // epochs at the same time.
   const Duration pause = pause_least * (1U << std::min(failures_, doublings_most));
   not_before_ = now + pause + Duration(random_.below(static_cast<std::uint64_t>(pause.count())));
   propose();

@@ -28,7 +28,8 @@ class AddressCorrection {
   /// Call this when the node begins to communicate. For the next few seconds, look() corrects
   /// nothing, so that the node can start up.
   void start();
-  /// Corrects the address if it is wrong. This node must be a member. Call this from time to time.
+  /// Proposes a new epoch if the newest one has a wrong address for this node. This node must be a
+  /// member. Call this from time to time.
   void look();
 
  private:

@@ -69,8 +69,8 @@ std::vector<Birth::Question> Birth::questions() const {
   std::vector<Question> out;
   if (!is_proposer() || fresh_ != nullptr) return out;
   for (const auto& member : options_.config.cluster.initial_members) {
-    // Until there is a proposal, members that have answered are asked again, because their data or
-    // configuration may have changed since then.
+    // Until this node has proposed a first epoch, members that have answered are asked again,
+    // because their data or configuration may have changed since then.
     if (proposal_ == nullptr) {
       out.push_back({.ask = Ask::info, .to = member});
     } else if (proposal_ != nullptr && !accepted_.contains(member)) {

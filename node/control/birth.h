@@ -49,7 +49,8 @@ class Birth {
   /// so it must not be used after this object is destroyed.
   [[nodiscard]] wire::BirthInfoReply info(bool is_empty) const;
 
-  /// Continues with a proposal that is stored durably, in this run or an earlier one.
+  /// Call this once the proposed first epoch is durable, whether this run or an earlier one stored
+  /// it. From then on, questions() offers it to the members.
   void resume(std::shared_ptr<const Epoch> proposal);
   /// Returns the requests that the proposer should send now. Until there is a proposal, every
   /// member is asked each time, so that the proposal is based on recent answers. Call this again
@@ -59,10 +60,11 @@ class Birth {
   void on_accepted(const Address& from);
   void on_refused(const Address& from, const std::string& why);
 
-  /// Returns the new proposal once all members have answered, and nullptr before that. The proposal
-  /// is returned only once. The caller must store it durably and then pass it to resume().
+  /// Returns the proposal for the first epoch once all members have answered, and nullptr before
+  /// that. The proposal is returned only once. The caller must store it durably and then pass it to
+  /// resume().
   [[nodiscard]] std::shared_ptr<const Epoch> take_proposal();
-  /// Returns the durable proposal, or nullptr if there is none yet.
+  /// Returns the proposed first epoch once it is durable, and nullptr before that.
   [[nodiscard]] const std::shared_ptr<const Epoch>& proposal() const { return proposal_; }
   /// Returns the first epoch once all members have stored it, or nullptr before that.
   [[nodiscard]] std::shared_ptr<const Epoch> decided() const;

@@ -107,8 +107,8 @@ transition::Missing ChangeDriver::missing(const Change& change, Step step,
                      transition::smallest_quorums(*epoch_));
 }
 
-/// Finds out which partitions are ready for the next step, and removes them from `waiting`. A
-/// partition that was ready stays ready, so only the others are checked.
+/// Finds out which partitions are ready for the next stage of their change, and removes them from
+/// `waiting`. A partition that was ready stays ready, so only the others are checked.
 void ChangeDriver::look() {
   if (epoch_ == nullptr) return;
   for (const Change& change : epoch_->changes()) {

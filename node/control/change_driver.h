@@ -57,8 +57,8 @@ class ChangeDriver {
 
     auto operator<=>(const Question&) const = default;
   };
-  /// Returns the nodes to ask for missing evidence, each with the change that the question is
-  /// about. The list is sorted.
+  /// Returns the nodes that must still report what they have stored durably, each with the change
+  /// that waits for the report. The list is sorted.
   [[nodiscard]] std::vector<Question> questions();
   /// Returns the next epoch, in which every change that is ready is one stage further. Returns
   /// nullptr if no change is ready. When a change finishes, the nodes that leave in this change are
@@ -74,7 +74,7 @@ class ChangeDriver {
   };
   struct Moving {
     std::optional<transition::Step> step;  // the next step; empty while the change is paused
-    std::set<PartitionId> waiting;         // partitions that are not ready for this step
+    std::set<PartitionId> waiting;         // partitions that are not ready for `step`
     // Leaving nodes that may still keep writes for other nodes.
     std::set<NodeId> bound;
   };
@@ -88,12 +88,12 @@ class ChangeDriver {
   // What each node has reported about the partitions that change.
   std::map<PartitionId, std::map<NodeId, Known>> known_;
   std::map<std::uint64_t, Moving> changes_;
-  // The pairs of change id and leaving node that note_free() has recorded.
+  // The leaving nodes that keep no more writes for other nodes, each with the id of its change.
   std::set<std::pair<std::uint64_t, NodeId>> free_;
 };
 
-/// Returns the number of live nodes that get their turn to propose the next stage before `self`.
-/// The voters come first, by id, then the other members. Taking turns keeps several nodes from
+/// Returns the number of live nodes that may propose the next stage of a change before `self`. The
+/// voters come first, by id, then the other members. Taking turns keeps several nodes from
 /// proposing at the same time.
 [[nodiscard]] std::size_t driving_rank(const Epoch& epoch, NodeId self,
                                        const std::vector<NodeId>& alive);

@@ -7,8 +7,8 @@
 namespace coterie {
 namespace {
 
-/// Returns only the readings of members, because the clock of a removed node may no longer be
-/// maintained. Before the first epoch, returns all readings.
+/// Drops the clock readings of nodes that are not members, because nobody may keep the clock of a
+/// removed node correct. Before the first epoch, returns all readings.
 std::vector<gossip::ClockReading> of_members(std::vector<gossip::ClockReading> readings,
                                              const Epoch* epoch) {
   if (epoch == nullptr) return readings;

@@ -18,8 +18,9 @@ struct ClockStatus {
   /// This node's clock minus the time that it uses for timestamps. Positive if the clock is too far
   /// ahead of the others, negative if it is too far behind, and zero if it is right.
   Duration clamped_by{0};
-  /// The distance between the two middle clocks, set only if it exceeds limits::max_clock_skew.
-  /// Then there is no majority, and nobody can tell which clock is right.
+  /// With an even number of clocks, the median lies between two of them. This is their difference,
+  /// set only if it exceeds limits::max_clock_skew. Then there is no majority, and nobody can tell
+  /// which clock is right.
   std::optional<Duration> disputed_by;
   /// The clock of another node, compared with this node's clock. The list is ordered by node id.
   struct Peer {

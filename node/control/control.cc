@@ -71,8 +71,8 @@ bool is_bound_at_door(const Config& config) {
 
 }  // namespace
 
-// Most members of this class are parts that get references to the members declared above them. To
-// call a member declared below it, a part gets a callback.
+// Each data member gets references to the members that are constructed before it. If it must call a
+// member that is constructed later, it gets a callback.
 Control::Control(Environment environment, Options options, Random random, OnView on_view)
     : env_(std::move(environment)),
       options_(std::move(options)),
@@ -220,9 +220,9 @@ void Control::on_interval() {
   if (env_.look_at_logs) env_.look_at_logs();
   restore_.look_further();
   if (!is_member() || restored()) return;
-  // Correct the address only if this process is not a copy of the node: a copy and the original
-  // would overwrite each other's address for ever. The logs must be open first, because they may
-  // reveal a copy.
+  // A process on a copied data directory must not write its address into the epoch: it and the
+  // original would overwrite each other's address for ever. So wait until the logs are open,
+  // because their lengths may show that the directory is a copy.
   if (is_compared() && restore_.own().are_logs_open() && !double_trouble()) address_.look();
   restore_.tell_members();
   witness_.on_interval();

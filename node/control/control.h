@@ -47,9 +47,9 @@
 
 namespace coterie {
 
-/// Runs gossip, the birth of the cluster and the epochs on the control loop. It creates the parts
-/// that do this, connects them with each other, and publishes what they know as RingViews. All
-/// calls must come from one thread.
+/// Does the work of the control loop: it gossips, forms a new cluster and keeps the epochs. It
+/// creates the parts that do this, connects them with each other, and publishes what they know as
+/// RingViews. All calls must come from one thread.
 class Control final : public TransportHandler, public DatagramHandler {
  public:
   struct Environment {
@@ -82,9 +82,9 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// True if the data directory holds files of a shard. Without an epoch such a directory is
     /// damaged, not empty.
     bool has_data = false;
-    /// The number of other nodes that remember how much data this node has stored. Their memory
-    /// reveals if this node is restored from an old copy. With 0, nodes remember nothing about each
-    /// other.
+    /// The number of other nodes that remember how much data this node has stored. They notice if
+    /// this node starts from an old copy of its data directory. With 0, nodes remember nothing
+    /// about each other.
     std::size_t witnesses = limits::witnesses;
     /// Returns unpredictable bits for keys and nonces. Only simulations replace this function.
     std::function<std::uint64_t()> secret_bits = random_bits;

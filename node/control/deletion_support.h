@@ -9,8 +9,8 @@ namespace coterie {
 /// Returns true if only builds with wire::bucket_deletion_feature can read the epoch.
 [[nodiscard]] bool needs_deletion_support(const EpochContents& epoch);
 
-/// Checks that all members of `epoch` can follow when a bucket is deleted or restored. A member
-/// that is away is judged by the build that it last ran. Errors: refused.
+/// Checks that all members of `epoch` run a version that supports deleting and restoring buckets.
+/// For a member that is down, the version that it last ran counts. Errors: refused.
 [[nodiscard]] Result<void> check_deletion_support(const EpochContents& epoch,
                                                   const Membership& members);
 

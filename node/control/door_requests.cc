@@ -89,7 +89,7 @@ void DoorRequests::answer(const Frame& request, Result<Bytes> answer) {
 }
 
 void DoorRequests::answer_facts(const Frame& request) {
-  // The facts may come after this call, so the callback must not use `request`.
+  // The callback may run after this function has returned, so it must not use `request`.
   parts_.survey.answer(request.body, request.envelope(),
                        [this, connection = request.connection](Bytes frame) {
                          (void)transport_->send(connection, std::move(frame));

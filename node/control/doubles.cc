@@ -13,11 +13,11 @@ constexpr auto ask_again = std::chrono::milliseconds(500);
 /// How long to wait for another process with this id to end. It may be this node's old process,
 /// whose gossip door stays open until its shards have stopped.
 constexpr auto stop_patience = std::chrono::seconds(6);
-/// How long the old process must be silent to count as ended. A shorter silence may be a lost
-/// packet or a stall.
+/// Another process with this node's id counts as ended once it has not answered for this long. A
+/// shorter silence may be a lost packet or a stall.
 constexpr auto silence_patience = std::chrono::seconds(3);
-/// A process older than this is not taken for the copy, because a copy hears of the original within
-/// moments of its start.
+/// A process that has run for longer than this never concludes that its data directory is a copy. A
+/// process on a copied directory hears of the original process soon after its start.
 constexpr auto youth = std::chrono::seconds(30);
 constexpr auto remembered = std::chrono::minutes(2);
 
@@ -101,8 +101,8 @@ void Doubles::heard_of(const Address& at) {
 
 std::optional<std::string> Doubles::trouble() const {
   if (!met_ || seams_.clock.now() - met_->when > remembered) return std::nullopt;
-  // The other process may have a copy of this node's configuration. Then it names this node's
-  // address, which does not help to find it.
+  // The other process may have a copy of this node's configuration. It then announces this node's
+  // address as its own, so its real address is unknown.
   const bool is_place_known = !met_->at.host.empty() && met_->at != self_.door;
   return "a copy of this node's data directory was started" +
          (is_place_known ? " at " + met_->at.text() : std::string()) +

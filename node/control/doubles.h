@@ -27,7 +27,8 @@ class Doubles {
     Calls& calls;
     /// Makes a gossip message that tells the other process the address of this one.
     Calls::MakeFrame introduction;
-    /// Called when this process turns out to be the copy. It must stop.
+    /// Called when this process turns out to run on a copy of another running node's data
+    /// directory. This process must then stop.
     std::function<void(std::string why)> on_copy;
   };
   struct Self {
@@ -46,15 +47,15 @@ class Doubles {
 
   /// Checks whether another process with this id answers at `known_at`, this node's address in the
   /// epoch. Calls `go_on` if there is none or it has ended. If it still answers after some seconds,
-  /// this process is the copy and must stop.
+  /// this process runs on a copied data directory and must stop.
   void begin(const Address& known_at, std::function<void()> go_on);
 
   /// Call this when another process with this id has contacted this one. `at` is the gossip door of
   /// the other process.
   void met(const Address& at);
   /// Call this when another node believes that this node is at the address `at`. If a process with
-  /// this id answers there, one of the two is a copy. This process is the copy if it has just
-  /// started and the epoch has another address for the node.
+  /// this id answers there, one of the two runs on a copied data directory. This process assumes
+  /// that it has the copy if it has just started and the epoch has another address for the node.
   void heard_of(const Address& at);
 
   /// If this process has met another one with its id in the last two minutes, says what to do about
@@ -71,7 +72,7 @@ class Doubles {
   Self self_;
   // When begin() started to look for another process. Initially, when this object was created.
   Instant started_ = seams_.clock.now();
-  // The time since which nothing has answered at the known address.
+  // The time since which nothing has answered at this node's address in the epoch.
   std::optional<Instant> silent_since_;
   bool has_warned_ = false;
   TimerId timer_;

@@ -22,7 +22,8 @@ class EpochQueue {
     EpochDecisions& decisions;
   };
   using Decided = std::move_only_function<void(Result<void>)>;
-  /// Writes a change into the contents of the next epoch, or says why that is impossible.
+  /// Applies an operator's order to the contents of the next epoch, or returns why that is
+  /// impossible.
   using MakeEntry = std::function<Result<void>(EpochContents&)>;
 
   explicit EpochQueue(Seams seams) : seams_(seams) {}

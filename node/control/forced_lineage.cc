@@ -10,7 +10,7 @@
 namespace coterie {
 namespace {
 
-/// Tells the operator what a new lineage may lose.
+/// Returns a text that tells the operator what may be lost by forcing a new lineage.
 std::string what_may_be_lost(const Epoch& base, const std::vector<NodeId>& lost) {
   const auto is_lost = [&lost](NodeId node) { return std::ranges::count(lost, node) != 0; };
   const auto enough = base.replicas() + 1 - transition::smallest_quorums(base).w;
@@ -56,8 +56,8 @@ void ForcedLineage::begin(const topology::ForceLineage& order, Done done) const 
                     });
 }
 
-/// Adopts the new lineage, unless an answer shows that a lost node still runs or that this node's
-/// epoch is not the newest.
+/// Adopts the new lineage. Refuses if a node that the operator declared lost has answered, or if
+/// another node knows a later epoch.
 Result<void> ForcedLineage::finish(const std::vector<NodeId>& lost,
                                    const std::shared_ptr<const Epoch>& base,
                                    const FactsByAddress& facts) const {
@@ -71,8 +71,8 @@ Result<void> ForcedLineage::finish(const std::vector<NodeId>& lost,
                                           " answers, so it is not lost; if you named it because it "
                                           "lost its data and does not vote yet, stop it first");
     }
-    // A node that knows the later epoch may have acted on it, for example erased old copies. Such
-    // steps cannot be undone, so the new lineage must begin from that epoch.
+    // A node that knows a later epoch than `base` may have acted on it, for example erased old
+    // copies. Such steps cannot be undone, so the new lineage must begin from that epoch.
     if (answer->cluster == base->cluster() && answer->epoch > base->number()) {
       return fail(ErrorCode::refused,
                   who + " knows a later epoch than this node; run the command at that node");

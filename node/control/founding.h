@@ -33,7 +33,7 @@ class Founding {
     std::function<bool()> is_empty;
     /// Stores an epoch and makes it the newest one.
     std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
-    /// Called each time before the other nodes are asked.
+    /// Called before each round of requests to the other initial members.
     std::function<void()> on_round;
   };
   Founding(Seams seams, Birth birth) : seams_(std::move(seams)), birth_(std::move(birth)) {}
@@ -41,9 +41,11 @@ class Founding {
   Founding& operator=(const Founding&) = delete;
   ~Founding() { seams_.timers.cancel(timer_); }
 
-  /// Reads the proposal that an earlier run stored. Errors: those of decode_epoch(), io.
+  /// Reads the proposal for the first epoch that an earlier run stored. Errors: those of
+  /// decode_epoch(), io.
   [[nodiscard]] Result<void> open();
-  /// Asks the other nodes again and again, until there is an epoch.
+  /// Starts to form the cluster. Repeats the requests to the other initial members until there is
+  /// an epoch.
   void begin();
   /// Returns a text for operators that says why the cluster has not formed yet, with one line for
   /// each member.

@@ -62,7 +62,8 @@ void GossipDriver::take(const gossip::Event& event) {
       datagrams_->doubt(event.member.address);
       [[fallthrough]];
     case gossip::EventKind::joined:
-      // The member may still have tls.mode "accept". It then cannot ask for the keys over TLS.
+      // Send the gossip keys to the member unasked. If it still has tls.mode "accept", it opens no
+      // TLS connections, so it cannot ask for them.
       if (seams_.keys.mode() == TlsMode::send) seams_.keys.share_with(event.member.address);
       break;
     default:
@@ -166,8 +167,9 @@ void GossipDriver::note_unsure(BytesView marks) {
   meta->unsure = marks;
   Bytes bytes = encode_meta(*meta);
   if (bytes.size() > limits::gossip_meta_bytes) {
-    // There is no room for the list of these partitions, for example because the addresses are
-    // long. Mark all partitions instead, which is the shortest list.
+    // The list of unsure partitions does not fit into this node's gossip metadata, for example
+    // because the addresses are long. Report all partitions as unsure instead, which takes the
+    // fewest bytes.
     meta->unsure = all_partitions;
     bytes = encode_meta(*meta);
   }

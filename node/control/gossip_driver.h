@@ -80,8 +80,9 @@ class GossipDriver {
   Seams seams_;
   std::unique_ptr<gossip::PacketSeal> seal_;
   gossip::Gossip gossip_;
-  std::optional<gossip::Cipher> cipher_;  // only if this node has a certificate
-  Instant next_key_exchange_;             // until then, unknown keys cause no exchange
+  std::optional<gossip::Cipher> cipher_;  // set only if this node has a certificate
+  // Before this time, a packet with an unknown key does not start another exchange of keys.
+  Instant next_key_exchange_;
   gossip::Outbox outbox_;
   Datagrams* datagrams_ = nullptr;
   std::set<NodeId> greeted_;  // members whose addresses greet() has passed to gossip

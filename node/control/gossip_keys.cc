@@ -94,7 +94,8 @@ void GossipKeys::exchange(const Address& door, std::move_only_function<void(Resu
     const auto theirs = reply ? merge(reply->body) : std::unexpected(reply.error());
     if (!theirs) return done(std::unexpected(theirs.error()));
     if (keys_.all().empty()) add();
-    // The other node lacks the keys that this node has got since it sent the request.
+    // If this node got new keys after it sent the request, and the other node lacks them, exchange
+    // keys again.
     if (keys_ != sent && keys_ != *theirs) return exchange(door, std::move(done));
     done(reply->from);
   };

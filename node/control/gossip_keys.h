@@ -68,7 +68,8 @@ class GossipKeys {
   Seams seams_;
   std::optional<TlsMode> mode_;
   gossip::KeySet keys_;
-  std::set<Address> asked_;  // the doors for whose answers share_with() waits
+  // The gossip doors to which share_with() has sent keys, and which have not answered yet.
+  std::set<Address> asked_;
 };
 
 }  // namespace coterie

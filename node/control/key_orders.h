@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// An operator's order about the keys of gossip packets. A rotation gives the orders `add`, `use`
-/// and `retire`. The cluster works after each of them, so a rotation may end at any point.
+/// An operator's order about the keys of gossip packets. Replacing a key takes three orders: `add`,
+/// `use` and `retire`. The cluster works after each of them, so it is safe to stop in between.
 struct KeyOrder {
   enum class Action : std::uint8_t {
     list,    ///< changes nothing
@@ -24,7 +24,8 @@ struct KeyOrder {
   std::uint32_t key = 0;
 };
 
-/// The state after a KeyOrder. It contains no secret.
+/// The answer to a KeyOrder: this node's keys, and which members have confirmed the order. It
+/// contains no secret.
 struct KeyReport {
   struct Key {
     std::uint32_t id = 0;

@@ -12,16 +12,17 @@
 /// sure that a cluster with such a bucket has no such nodes.
 namespace coterie {
 
-/// Checks whether a node can become a member. `facts` are the node's facts. Returns `refused` if
-/// the epoch has a linearizable bucket and the node does not know such buckets.
+/// Checks whether the node that `facts` describes can become a member. Returns `refused` if the
+/// epoch has a linearizable bucket and the node's version does not support such buckets.
 [[nodiscard]] Result<void> check_newcomer_knows(const NodeFacts& facts, const Epoch& epoch);
 
-/// Checks that all members know linearizable buckets. `answers` are the facts of the members. The
-/// error `refused` names the nodes that must be upgraded or started first.
+/// Checks that all members support linearizable buckets. `answers` has what each member reported
+/// about itself. The error `refused` names the nodes that must be upgraded or started first.
 [[nodiscard]] Result<void> check_members_know(std::span<const Member> members,
                                               const FactsByAddress& answers);
 
-/// Checks that all members have the bit `feature`. The message of the error begins with `why`.
+/// Checks that all members support `feature` (base/wire/feature_bits.h). The message of the error
+/// begins with `why`.
 [[nodiscard]] Result<void> check_members_know(std::span<const Member> members,
                                               const FactsByAddress& answers, std::uint64_t feature,
                                               std::string why);

@@ -20,14 +20,14 @@ namespace coterie {
                                                          const wire::LifeMark& known);
 
 /// Remembers for other nodes how much they have stored (docs/architecture.md, Restored nodes). It
-/// keeps the highest mark of each node. If a node shows a lower mark later, the higher one stays,
-/// and the node gets it as the answer.
+/// keeps the highest mark of each node. A node that later sends a lower mark gets the higher one
+/// back, and so learns that it has lost data.
 class LifeMarks {
  public:
   /// Remembers the mark `told`, unless a higher mark of the same node is known. Returns the mark
   /// that is remembered now.
   const wire::LifeMark& take(const wire::LifeMark& told);
-  /// Returns the mark that is remembered for the node, or nullptr if it has shown none.
+  /// Returns the mark that is remembered for the node, or nullptr if it has sent none.
   [[nodiscard]] const wire::LifeMark* find(NodeId node) const;
   void forget_others(const std::set<NodeId>& members);
   [[nodiscard]] bool has_changed() const { return has_changed_; }

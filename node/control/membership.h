@@ -37,8 +37,7 @@ class Membership {
   /// Returns the encoded MemberMeta of a node, or no bytes if gossip does not know the node.
   [[nodiscard]] BytesView meta_of(NodeId node) const;
 
-  /// Returns true if gossip knows the node and hears it. A node that is only suspected counts as
-  /// heard.
+  /// Returns true if gossip considers the node alive or only suspects it.
   [[nodiscard]] bool is_heard(NodeId node) const;
   /// Returns true if gossip knows that the node is dead or has left.
   [[nodiscard]] bool is_away(NodeId node) const;

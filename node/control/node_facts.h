@@ -50,7 +50,7 @@ struct NodeFacts {
 
 /// What an operator has ordered for a node that shall become a member.
 struct Newcomer {
-  Address address;  ///< the address at which the node was asked for its facts
+  Address address;  ///< the gossip door at which the new node was contacted
   std::optional<std::uint32_t> weight;
   std::optional<std::string> zone;
   bool replaces = false;  ///< the node replaces another member, perhaps one that has lost its disk

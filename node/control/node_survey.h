@@ -18,7 +18,8 @@
 
 namespace coterie {
 
-/// The facts of several nodes, or the reason why a node gave none. The keys are the addresses.
+/// What each node has reported about itself, or the error if it gave no report. The keys are the
+/// nodes' addresses.
 using FactsByAddress = std::map<std::string, Result<NodeFacts>>;
 
 /// Asks other nodes for facts that only they know, such as how much data they hold. Answers the
@@ -38,14 +39,16 @@ class NodeSurvey {
   /// to each answer.
   NodeSurvey(Seams seams, NodeFacts self) : seams_(std::move(seams)), self_(std::move(self)) {}
 
-  /// Asks the nodes at these addresses for their facts, and adds the facts of this node.
+  /// Asks the nodes at these addresses to describe themselves (NodeFacts). The result also
+  /// describes this node.
   void ask(const std::vector<Address>& whom, bool with_partitions,
            std::function<void(FactsByAddress)> done) const;
   /// Calls ask() for a node that shall become a member, and for the `old` node that it replaces, if
   /// there is one. If the new node has another gossip_key, its entry is the error `refused`.
   void ask_newcomer(const Address& door, std::optional<Address> old,
                     std::function<void(FactsByAddress)> done) const;
-  /// Answers another node that asks for facts. Calls `send` with the answer, now or later.
+  /// Answers another node that asks for this node's NodeFacts. Calls `send` with the answer, now or
+  /// later.
   void answer(BytesView body, const wire::Envelope& envelope,
               std::function<void(Bytes)> send) const;
 

@@ -67,8 +67,8 @@ class Orders {
   void carry_out(const topology::ForceLineage& order, Answered done);
   void carry_out(const topology::CreateBucket& order, Answered done);
   void carry_out(const topology::DeleteBucket& order, Answered done);
-  /// Carries out the orders that are not named above, such as SetBucket. They only change an entry
-  /// of the next epoch.
+  /// Carries out the orders that have no overload of their own, such as SetBucket. They only change
+  /// an entry of the next epoch.
   template <class Entry>
   void carry_out(const Entry& order, Answered done);
   void answer_after(Result<void> result, Answered done);

@@ -15,8 +15,8 @@ Result<void> OwnMark::open() {
   return {};
 }
 
-/// A node that begins anew has forgotten its votes. It does not vote until the epochs on which it
-/// may have voted are decided.
+/// A node that was started with --recover-as has forgotten its votes. It does not vote until the
+/// epochs on which it may have voted are decided.
 void OwnMark::settle_votes() {
   voting_.abstain(recovery_ && recovery_->votes != Recovery::Votes::over);
 }
@@ -49,8 +49,8 @@ wire::LifeMark OwnMark::mark(bool with_unsynced) const {
 
 wire::LifeMark OwnMark::written() const {
   auto out = mark(true);
-  // A damaged vote file must not make this node look like an old copy, so report the highest
-  // possible vote slot. The class Voting deals with the damage.
+  // A damaged vote file must not make this node look as if it was restored from an old disk, so
+  // report the highest possible vote slot. The class Voting deals with the damage.
   if (voting_.kept() == nullptr) out.vote_slot.lineage = ~std::uint32_t{0};
   return out;
 }

@@ -40,9 +40,10 @@ class OwnMark {
   /// If this node began anew (--recover-as), returns how far its recovery is. Otherwise returns
   /// nullopt.
   [[nodiscard]] const std::optional<Recovery>& recovery() const { return recovery_; }
-  /// Returns true if this node begins anew and does not know the number of its new life yet.
+  /// Returns true if this node was started with --recover-as and does not know the number of its
+  /// new life yet.
   [[nodiscard]] bool is_without_life() const { return recovery_ && recovery_->life == 0; }
-  /// Stores durably how far the recovery is. Errors: io.
+  /// Stores the progress of this node's recovery (--recover-as) durably. Errors: io.
   [[nodiscard]] Result<void> keep(const Recovery& next);
 
  private:

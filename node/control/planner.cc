@@ -50,8 +50,8 @@ bool has_nothing_to_do(const plan::Plan& plan, const FactsByAddress& answers) {
                               [&answers](NodeId voter) { return has_answered(answers, voter); });
 }
 
-/// Refuses a resize unless all members can read its epochs. Nodes that the plan removes as dead
-/// need not.
+/// Refuses a resize unless all members run a version that supports resizing. Members that the plan
+/// removes as dead are not checked.
 Result<void> check_resize(const plan::Plan& plan, const FactsByAddress& answers) {
   if (!plan.next.is_resizing()) return {};
   std::vector<Member> members = plan.next.contents().members;

@@ -38,8 +38,8 @@ class Planner {
 
   /// Returns the plan for the staged changes. If there are none, it only balances the partitions.
   [[nodiscard]] const Result<plan::Plan>& current_plan();
-  /// Returns the addresses of all nodes that are members or shall become members. Their facts are
-  /// the `answers` that the other functions need.
+  /// Returns the addresses of all nodes that are members or shall become members. The caller asks
+  /// these nodes for their NodeFacts, and passes the results to the other functions as `answers`.
   [[nodiscard]] std::vector<Address> nodes() const;
 
   /// Writes into `out` the plan and what it would do, or why there is none.

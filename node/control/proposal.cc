@@ -49,8 +49,8 @@ void Proposal::ask_promises(const paxos::Prepare& message) {
       on_promise(voter, ballot, std::move(vote));
     });
   }
-  // This node answers within this call. So it is asked last, when the requests to the other voters
-  // are on their way.
+  // This node's own vote is a blocking call. So it comes last, when the requests to the other
+  // voters are already on their way.
   if (std::ranges::binary_search(proposer_.voters(), options_.self)) {
     on_promise(options_.self, ballot, env_.voting.on_prepare(message));
   }
@@ -96,7 +96,8 @@ void Proposal::note(NodeId voter, const Result<paxos::Vote>& vote) {
     silent_.erase(voter);
   } else {
     silent_.insert(voter);
-    // In the error message, a voter that has refused is more useful than one that did not answer.
+    // Keep one voter's error for the final message. Prefer a refusal, because it explains more than
+    // a missing answer.
     const bool is_said = vote.error().code == ErrorCode::refused;
     if (!is_said && has_refused_) return;
     has_refused_ = is_said;

@@ -41,7 +41,7 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
     /// - unknown_outcome: the proposed epoch may still be decided
     Result<void> result;
   };
-  /// Receives the outcome. It is called exactly once.
+  /// Receives the result of the proposal. It is called exactly once.
   using Done = std::move_only_function<void(Outcome)>;
 
   Proposal(Environment environment, Options options, Random random, Done done);

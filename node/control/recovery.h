@@ -24,8 +24,8 @@ struct Recovery {
     through = 2,  ///< the node may have voted on `through` and earlier epochs, but on no later one
     over = 3,     ///< the epoch `through` has been decided, so the node votes again
   };
-  /// The number of the new life. It is higher than every life that other nodes remembered. It is 0
-  /// until the node has asked them.
+  /// The node's new life. It is higher than every life that other nodes remembered for this node.
+  /// It is 0 until they have answered.
   std::uint64_t life = 0;
   Votes votes = Votes::unknown;
   EpochNumber through;
@@ -53,8 +53,8 @@ void further_votes(Recovery& recovery, const Epoch& newest,
 /// Reads the content of the file "recovery". Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<Recovery> decode_recovery(BytesView bytes);
 
-/// Reads the file "recovery". Returns nullopt if the node never began anew. Errors: those of
-/// decode_recovery(), io.
+/// Reads the file "recovery". Returns nullopt if the node was never started with --recover-as.
+/// Errors: those of decode_recovery(), io.
 [[nodiscard]] Result<std::optional<Recovery>> load_recovery(FileSystem& files);
 [[nodiscard]] Result<void> keep_recovery(FileSystem& files, const Recovery& recovery);
 

@@ -24,8 +24,8 @@ std::string what_to_do(const NodeId node, const std::string& what, NodeId from) 
 
 }  // namespace
 
-/// Asks all members what they remember of this node. Its present witnesses are not enough, because
-/// other nodes may have been its witnesses under an older epoch.
+/// Asks all members which mark they remember for this node. Only a few members store its mark now
+/// (its witnesses), but others may have done so under an older epoch.
 void RestoreCheck::begin(bool was_here_before) {
   is_comparing_ = true;
   compare_until_ = seams_.clock.now() + limits::marks_patience;
@@ -53,7 +53,8 @@ void RestoreCheck::look_further() {
   look();
 }
 
-/// Asks again after short pauses, until all nodes have answered or the time is up.
+/// Repeats the request for this node's mark to the members that have not answered, until all have
+/// answered or the time is up.
 void RestoreCheck::ask_unanswered() {
   const Duration left = compare_until_ - seams_.clock.now();
   if (left <= Duration{0}) return on_timer();
@@ -119,8 +120,8 @@ void RestoreCheck::tell(NodeId node) {
         unanswered_.erase(node);
         on_reply(node, mark, *answer);
         look();
-        // The other node did not store `mark`, because it had `is_recovering` set. If the current
-        // mark no longer has that flag, send it to the witnesses.
+        // Other nodes do not store a mark that has `is_recovering` set. So if that flag has been
+        // cleared since `mark` was sent, send the current mark.
         if (mark.is_recovering && !own_.synced().is_recovering) tell_witnesses();
       });
 }
@@ -207,8 +208,8 @@ std::optional<std::uint64_t> RestoreCheck::former_life() const {
   return out || may_be_known ? out : std::optional<std::uint64_t>(0);
 }
 
-/// Continues the recovery of a node that begins anew: first it gets a new life, and later it may
-/// vote again.
+/// Continues the recovery of a node that was started with --recover-as: first it gets a new life,
+/// and later it may vote again.
 void RestoreCheck::further_recovery() {
   if (!own_.recovery() || !seams_.members.is_member()) return;
   Recovery next = *own_.recovery();

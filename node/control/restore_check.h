@@ -53,24 +53,27 @@ class RestoreCheck {
   RestoreCheck& operator=(const RestoreCheck&) = delete;
   ~RestoreCheck() { seams_.timers.cancel(timer_); }
 
-  /// Reads how far a recovery of this node is. Errors: those of OwnMark::open().
+  /// Reads the progress of this node's recovery (--recover-as), if there is one. Errors: those of
+  /// OwnMark::open().
   [[nodiscard]] Result<void> open() { return own_.open(); }
   /// Begins to ask all members what they remember of this node. `was_here_before` is true if an
   /// earlier run has stored an epoch. Call this once, when there is an epoch.
   void begin(bool was_here_before);
-  /// Call this with each newer epoch. It begins the comparison if that has not begun yet.
+  /// Call this with each newer epoch. It calls begin() if that has not happened yet.
   void on_epoch();
   /// Checks whether this node may serve now. If so, is_compared() becomes true.
   void look();
-  /// Continues the recovery of a node that begins anew. Then checks whether this node may serve
-  /// now, as look() does.
+  /// Continues the recovery of a node that was started with --recover-as. Then checks whether this
+  /// node may serve now, as look() does.
   void look_further();
 
   void note_log(ShardIndex shard, const OwnLog& log);
-  /// Tells the witnesses how much this node has stored, if that has changed since they heard it.
+  /// Sends this node's mark to the members that remember it (its witnesses), unless they have the
+  /// current mark already.
   void tell_witnesses();
-  /// Tells the witnesses how much this node has stored. But if this node does not know yet on which
-  /// epochs it may vote, it tells all members, because it needs their answers to find out.
+  /// Normally does the same as tell_witnesses(). But after --recover-as, this node may not know yet
+  /// on which epochs it may vote. It then sends its mark to all members, because it needs their
+  /// answers to find out.
   void tell_members();
   /// Fetches a newer epoch that another node has reported. Does nothing if this node serves
   /// already.

@@ -9,7 +9,8 @@
 namespace coterie {
 namespace {
 
-/// Reports often arrive together. This short pause lets one new epoch use them all.
+/// Several nodes often report their progress in a change at about the same time. This short pause
+/// lets one new epoch take all these reports into account.
 constexpr auto gather_pause = std::chrono::milliseconds(5);
 
 }  // namespace
@@ -21,8 +22,8 @@ void RunningChanges::note(const ShardEvidence& evidence) {
   note_hints();
 }
 
-/// If this node keeps no writes for other nodes any more, tells driver_ in which changes the node
-/// may now leave.
+/// A leaving node must first hand over the writes that it keeps for other nodes. Once this node has
+/// done so, this function tells driver_.
 void RunningChanges::note_hints() {
   for (const Change& change : seams_.members.epoch()->changes()) {
     if (!holds_nothing_for_others(change.id)) continue;
@@ -84,8 +85,8 @@ void RunningChanges::drive() {
 
 void RunningChanges::ask_for_evidence(const std::vector<NodeId>& alive) {
   auto questions = driver_.questions();
-  // Only a limited number of questions can be sent at once. Begin after the one that was asked
-  // last, so that each gets its turn.
+  // This node can ask only a limited number of nodes for their progress at once. Continue after the
+  // question that was sent last, so that none is left out for ever.
   std::ranges::rotate(questions, std::ranges::upper_bound(questions, last_asked_));
   for (const auto& question : questions) {
     if (asking_.size() >= limits::change_questions) return;

@@ -46,8 +46,8 @@ void SilentNodes::ask_next() {
   if (next == silent.end()) next = silent.begin();
   last_asked_ = next->address;
   seams_.calls.call(next->address, seams_.question, patience, [this, door = *next](auto reply) {
-    // A node always answers this question with an error, even if it would accept the packets. So a
-    // normal reply says nothing.
+    // A node always answers this test request with an error, and the error says whether it would
+    // accept this node's gossip. Any other reply is ignored.
     if (reply) return;
     const NodeId there = seams_.calls.node_at(door.address);
     const bool is_other = !there.is_zero() && !door.node.is_zero() && there != door.node;

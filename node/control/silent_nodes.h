@@ -50,14 +50,15 @@ class SilentNodes {
   TimerId timer_;
   Address last_asked_;
   std::map<Address, Silence> known_;
-  /// For each node, how many times in a row it has answered that it would accept the packets. If
-  /// this number is high and gossip still does not hear the node, UDP packets must be blocked.
+  /// For each node, how many times in a row it has answered that it would accept this node's
+  /// gossip. If this number is high and gossip still does not hear the node, UDP packets must be
+  /// blocked.
   std::map<Address, unsigned> well_;
 };
 
 /// Returns the reason why gossip does not hear a node. `answer` is the error that the node sent
-/// when it was asked whether it would accept the packets. Returns nullopt if the node would accept
-/// them or does not run.
+/// when it was asked whether it would accept this node's gossip packets. Returns nullopt if the
+/// node would accept them or does not run.
 [[nodiscard]] std::optional<Silence> silence_in(const Error& answer);
 
 }  // namespace coterie

@@ -104,7 +104,7 @@ void StageOrders::remove(const plan::Remove& order, Done done) {
 /// Stages a dead node's removal. `was_taken` is true if the node was removed from running changes a
 /// moment ago.
 Result<void> StageOrders::add_removal(const plan::Remove& order, bool was_taken) {
-  // The node already leaves by a running change, and stops being a member when that change ends.
+  // If a running change already removes the node from the cluster, there is nothing to stage.
   if (seams_.epochs.newest()->is_leaving(order.node)) return {};
   const bool is_to_go = std::ranges::any_of(seams_.staging.staged(), [&order](const auto& change) {
     return takes_for_dead(change, order.node);

@@ -40,8 +40,7 @@ class Standing {
   /// Logs why this node does not belong to a cluster, if the reasons have changed since the last
   /// call.
   void report();
-  /// Remembers the epoch of a cluster to which this node does not belong, but may be joined later.
-  /// Then calls report().
+  /// Remembers the epoch of a cluster that this node does not belong to yet. Then calls report().
   void note_foreign(const std::shared_ptr<const Epoch>& epoch);
 
  private:

@@ -22,8 +22,8 @@
 /// stays there, even across restarts, until the order `Commit` begins it or an operator removes it.
 namespace coterie::topology {
 
-/// Orders that the node with this gossip door shall join. The node itself is asked for its id and
-/// the other facts.
+/// Orders that the node with this gossip door shall join. The node that receives the order asks the
+/// new node for its id and settings.
 struct JoinAt {
   Address gossip;
   /// The new node's weight. If empty, the one in its configuration is used.
@@ -88,7 +88,8 @@ struct DeleteBucket {
   std::string name;
 };
 
-/// Gives the staging buckets of a restore their names. See finish_restore in ring/bucket_entries.h.
+/// Gives the staging buckets of a restore their real names. See finish_restore in
+/// ring/bucket_entries.h.
 struct FinishRestore {
   std::string prefix;
   std::vector<std::string> names;
@@ -110,7 +111,7 @@ struct ForceLineage {
 using Order = std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket,
                            SetBucket, DeleteBucket, FinishRestore, FenceBuckets, ForceLineage>;
 
-/// The state after an order was carried out.
+/// The state of the ring after an order was carried out.
 struct Answer {
   std::shared_ptr<const Epoch> epoch;  ///< the newest epoch that the answering node knows
   std::vector<plan::StagedChange> staged;

@@ -39,8 +39,8 @@ void Voting::on_epoch() {
   if (newest->number() <= acceptor_->newest()->number()) return;
   acceptor_.emplace(self_, newest, kept_);
   if (!is_damaged_) return;
-  // The lost votes were about an epoch that is decided now, so they no longer matter. Replace the
-  // damaged file, so that the next start does not find it.
+  // The votes in the damaged file were about an epoch that is decided now, so they no longer
+  // matter. Replace the damaged file, so that the next start does not find it.
   const auto& fresh = acceptor_->state();
   if (auto kept = replace_file(files_, vote_path, paxos::encode_acceptor(fresh)); !kept) {
     log_.error("epochs", kept.error().message);
@@ -62,7 +62,8 @@ Result<void> Voting::may_vote() const {
                 "other voters for that, stop this node, run `cluster-admin force-lineage` at "
                 "another node and name this one as lost, then start this node again");
   }
-  // A stored vote for a slot beyond the next epoch means that epochs are missing on this disk.
+  // A node votes only on the epoch after its newest one. So a stored vote on a later epoch means
+  // that epoch files are missing on this disk.
   if (is_damaged_ || kept_.slot > acceptor_->state().slot) {
     return fail(ErrorCode::refused,
                 "this node's stored votes or epochs are damaged; it votes again after the next "

@@ -39,7 +39,8 @@ class Voting {
   /// Returns the last vote as it is on disk, or nullptr if the file is damaged.
   [[nodiscard]] const paxos::AcceptorState* kept() const { return is_damaged_ ? nullptr : &kept_; }
 
-  /// Returns true if this node has accepted an epoch and knows of no decision.
+  /// Returns true if this node has voted for a proposed epoch, and has not heard yet which epoch
+  /// was decided.
   [[nodiscard]] bool is_undecided() const {
     return acceptor_.has_value() && acceptor_->state().value != nullptr;
   }

@@ -19,7 +19,7 @@ Result<void> Witness::open() {
   if (!*bytes) return {};
   const auto decoded = marks_.decode(**bytes);
   if (decoded || decoded.error().code != ErrorCode::corrupt) return decoded;
-  // The node can do without this file, because other nodes remember the same marks.
+  // A damaged file "marks" is not fatal, because other nodes remember the same marks.
   seams_.log.error("marks", decoded.error().message + "; the node makes a new one");
   return {};
 }

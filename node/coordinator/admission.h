@@ -30,7 +30,8 @@ class Admission {
     std::size_t requests_a_shard = limits::in_flight_requests_a_shard;
     std::size_t bytes_a_shard = limits::in_flight_bytes_a_shard;
     Duration delay_target = limits::queue_delay_target;
-    /// While there is a standing queue, requests that have waited longer than this are refused.
+    /// While the shard is overloaded (is_under_pressure()), it refuses requests that have waited
+    /// longer than this.
     Duration delay_most = 10 * limits::queue_delay_target;
     Duration delay_interval = limits::queue_delay_interval;
   };
@@ -47,17 +48,17 @@ class Admission {
 
   /// Counts a request of `bytes` that came in at `arrived` and is about to start. If the request is
   /// refused, returns `overloaded` with a time after which to retry. A request that is alone on its
-  /// connection is not refused for its size.
-  /// The wait since Arrival::earliest decides whether there is a standing queue. The wait since
-  /// Arrival::latest decides whether this request is refused. So only requests that have certainly
-  /// waited too long are refused, and even a slow event loop still serves some.
+  /// connection is not refused for its size. The wait since Arrival::earliest decides whether the
+  /// shard counts as overloaded. The wait since Arrival::latest decides whether this request is
+  /// refused. So only requests that have certainly waited too long are refused, and even a slow
+  /// event loop still serves some.
   [[nodiscard]] Result<void> start(Connection& connection, std::size_t bytes,
                                    const Arrival& arrived, Instant now);
   /// Removes a started request from the counts. Call this when the reply is on its way.
   void finish(Connection& connection, std::size_t bytes);
 
-  /// Returns true while there is a standing queue. Reads then ask no extra owners, and repairs and
-  /// transfers wait.
+  /// Returns true while the shard is overloaded: all requests of an interval have waited longer
+  /// than `delay_target`. Reads then ask no extra owners, and repairs and transfers wait.
   [[nodiscard]] bool is_under_pressure() const { return is_standing_; }
   [[nodiscard]] std::size_t requests() const { return requests_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }

@@ -15,8 +15,8 @@ using Ask = registers::Orders::Ask;
 
 constexpr auto patience = std::chrono::duration_cast<Duration>(limits::register_patience);
 
-/// Returns how long to wait before the next try. Each coordinator waits for a different time.
-/// Otherwise, two of them could outbid each other for ever.
+/// Returns how long to wait after a failed ballot. Each coordinator waits for a different time.
+/// Otherwise, two of them could keep interrupting each other with higher ballots.
 Duration pause_after(unsigned rounds_lost, RunId self, BytesView key) {
   const auto most =
       std::min<Duration>(std::chrono::milliseconds(1) * (1U << std::min(rounds_lost, 10U)),
@@ -95,7 +95,7 @@ void Applies::start(const Start& start, const Now& now) {
       now);
 }
 
-/// Adds a call to those that wait for the register, and begins a round if none is under way.
+/// Queues a request for a register, and starts a Paxos round if none is running for it.
 void Applies::add(PartitionId partition, BytesView key, Waiting waiting, registers::Call call,
                   const Now& now) {
   const std::uint64_t id = activate(partition, key);
@@ -132,7 +132,7 @@ void Applies::look_at_watches(const Now& now) {
 }
 
 void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
-  // A register that is skipped here is found again by the next comparison or purge round.
+  // Limit the running repairs. Anti-entropy or the next purge finds a skipped register again.
   if (repairs_ >= limits::scan_page_records) return;
   add(partition, key, {.deadline = now.time + limits::request_deadline_default},
       {.only_reads = true, .repairs = true}, now);
@@ -153,7 +153,7 @@ std::uint64_t Applies::activate(PartitionId partition, BytesView key) {
   return *id;
 }
 
-/// Begins a round for the calls that wait.
+/// Starts a Paxos round for the requests that are queued for this register.
 void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
   const Placement placement = parts_.outbox.placement(active.partition, false, true);
   active.owners = owners_of(placement, parts_.self);
@@ -186,7 +186,7 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
          now);
 }
 
-/// Carries out the proposer's orders, until the proposer waits for an answer or has no more orders.
+/// Does what the register's Proposer asks for, until it must wait for an answer or is done.
 void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   Active& active = *actives_.find(id);
   while (true) {
@@ -203,8 +203,8 @@ void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   begin(id, active, now);
 }
 
-/// Sends an order to all owners. Returns the proposer's next orders, which are empty if it must
-/// wait for answers.
+/// Sends the Proposer's request to all owners. Returns what the Proposer wants done next, which is
+/// nothing if it must wait for answers.
 Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Orders& orders,
                                    const Now& now) {
   forget_orders(active);
@@ -231,7 +231,7 @@ Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Order
   return {};
 }
 
-/// Sends one message of an order to the other owners. Returns the places that it cannot be sent to.
+/// Sends one message to the other owners. Bit i of the result is set if sending to owner i failed.
 std::uint32_t Applies::ask_others(Active& active, const Orders& orders, std::size_t page) {
   std::array<Target, places_most> all;
   std::size_t count = 0;
@@ -257,8 +257,8 @@ std::uint32_t Applies::ask_others(Active& active, const Orders& orders, std::siz
   return send(wire::ReplicaWrite{.scope = scope, .key = key, .record = record_of(orders, page)});
 }
 
-/// Lets this node's own copy answer the order. If the answer depends on data that is not durable
-/// yet, the proposer gets the answer later, from on_local_durable().
+/// Lets this node's own copy answer the Proposer's request. If the answer depends on data that is
+/// not durable yet, the Proposer gets the answer later, from on_local_durable().
 Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::size_t page) {
   const std::uint8_t self = active.owners.self;
   const Tag tag = make_tag({.operation = active.orders[page], .kind = Kind::apply, .owner = self});
@@ -356,9 +356,9 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
     parts_.outbox.seek_epoch(from, error.epoch);
   }
-  // An owner refuses orders from before its last purge, and names that purge's generation. Keep it
-  // for the next round, which reads the register again. If this node cannot read its own copy, it
-  // has no other way to learn the generation.
+  // An owner refuses a request whose generation is below that of its last purge, and names the
+  // purge's generation. Keep that number for the next attempt, which reads the register again. If
+  // this node cannot read its own copy, it has no other way to learn the number.
   if (error.code == ErrorCode::stale_configuration) {
     active->heard = std::max(active->heard, Generation{error.generation});
   }
@@ -428,7 +428,7 @@ void Applies::on_ring(const Now& now) {
   }
 }
 
-/// Lets some time pass before the next round, because the last one was lost.
+/// Pauses before the next Paxos round, because the last one did not get enough votes.
 void Applies::rest(std::uint64_t id, Active& active, const Now& now) {
   ++parts_.counters.rounds_lost;
   ++active.rounds_lost;

@@ -14,9 +14,9 @@
 
 namespace coterie::coordinator {
 
-/// The calls on partition keys of linearizable buckets that this shard coordinates; see
-/// Coordinator. Each key with calls in progress has a registers::Proposer, which decides what the
-/// owners are asked. This class sends the questions to the owners and to this node's own copy.
+/// Coordinates this shard's requests on registers; see Coordinator. Each register with requests in
+/// progress has a registers::Proposer, which decides which messages the owners get. This class
+/// sends these messages to the other owners and to this node's own copy.
 class Applies {
  public:
   explicit Applies(Parts& parts) : parts_(parts) {}
@@ -42,7 +42,7 @@ class Applies {
   void on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
-  /// Call this when a round takes too long, or when the pause after a lost round has ended.
+  /// Call this when a Paxos round times out, or when the pause after a failed round has ended.
   void on_late(std::uint64_t id, const Now& now);
   void on_ring(const Now& now);
 
@@ -64,12 +64,13 @@ class Applies {
     Instant deadline;
     // The client waits until the register has this revision. 0 if it does not wait.
     std::uint64_t until_revision = 0;
-    // The call to repeat when the register has changed. Used only if the client waits.
+    // The function to run again when the register has changed. Used only if `until_revision` is
+    // set.
     const registers::Function* function = nullptr;
     Bytes arguments;
     Waits waits;
   };
-  /// A register with calls in progress.
+  /// A register with requests in progress.
   struct Active {
     Bytes key;
     PartitionId partition;
@@ -77,28 +78,28 @@ class Applies {
     std::vector<Waiting> calls;
     Owners owners;
     ConfigurationNumber configuration;
-    Generation generation;  // the generation of this round
+    Generation generation;  // the purge generation in the messages of the current Paxos round
     Generation heard;       // the highest generation that an owner has named in a refusal
     // The ids (in orders_) of the messages that wait for the owners' answers.
     std::vector<std::uint64_t> orders;
     Orders::Ask asked = Orders::Ask::nothing;
-    transition::Places awaited = 0;  // the owners that have not answered the last order
-    // This node's own answer to a prepare or a read, while it waits for the disk.
+    transition::Places awaited = 0;  // the owners that have not answered the last request
+    // This node's own answer to a prepare or a read. It is held here until its data is durable.
     Bytes own_record;
     std::uint64_t own_digest = 0;
-    // During a round: the time at which it times out. Between rounds: the earliest start of the
-    // next.
+    // When the running Paxos round times out. If no round is running, when the next one may start.
     Instant late_at;
-    unsigned rounds_lost = 0;  // number of rounds that were lost since the last success
+    unsigned rounds_lost = 0;  // how many Paxos rounds have failed since the last success
     std::string last_error;
 
-    /// Counts the time up to `now` as a wait of all calls for the owner at `place`.
+    /// Notes that the owner with index `place` has answered. Each request on this register records
+    /// the time up to `now` as spent waiting for that owner.
     void note_answer(std::size_t place, Instant now) {
       awaited &= ~(transition::Places{1} << place);
       for (Waiting& call : calls) owners.waited_for(place, call.waits, now);
     }
-    /// Counts the time up to `now` as a wait of all calls for an owner that has not answered. A
-    /// pause between two rounds counts for no owner.
+    /// Each request on this register records the time up to `now` as spent waiting for an owner
+    /// that has not answered. A pause between two Paxos rounds is not recorded.
     void note_silence(Instant now) {
       const auto is_awaited = [this](std::size_t place) { return (awaited >> place & 1) != 0; };
       for (Waiting& call : calls) {

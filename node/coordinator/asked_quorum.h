@@ -9,12 +9,13 @@
 #include "node/coordinator/parts.h"
 #include "ring/transition/resize.h"
 
-/// These functions turn the R or W of a request into numbers of old and new owners.
+/// These functions compute from a request's R or W how many owners must answer. During a change,
+/// they count the old and the new owners separately.
 namespace coterie::coordinator {
 
 using transition::Needed;
 
-/// Returns the R and W that the bucket has among the new owners.
+/// Returns the bucket's R and W for the new owners in a change. A resize may alter both.
 [[nodiscard]] inline transition::Quorums among_new(transition::Quorums bucket,
                                                    const Owners& owners) {
   if (!owners.is_resizing()) return bucket;
@@ -31,7 +32,7 @@ using transition::Needed;
   return {bucket.w, among_new(bucket, owners).w};
 }
 
-/// Returns true if the request names a number above the number of copies.
+/// Returns true if the request's R or W is greater than the number of copies.
 [[nodiscard]] inline bool asks_too_many(wire::Quorum asked, const Owners& owners) {
   return asked.count > owners.replicas && asked.count != wire::Quorum::quorum &&
          asked.count != wire::Quorum::all;

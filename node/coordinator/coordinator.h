@@ -22,8 +22,8 @@ namespace coterie::coordinator {
 
 /// Serves the client requests of one shard for the partitions that this node owns
 /// (docs/architecture.md, A put and A get). It does no I/O. The shard passes each event to it with
-/// the time when it happened. Within the same call, the coordinator gives orders to the Outbox and
-/// the LocalReplica. It is used on the shard's loop. Arguments of events are valid only during the
+/// the time when it happened. Within the same call, the coordinator calls the Outbox and the
+/// LocalReplica. It is used on the shard's loop. Arguments of events are valid only during the
 /// call, so the coordinator copies the data that it needs later.
 ///
 /// A put gets its dot here, is sent to all other owners at once, and is answered when W owners hold
@@ -44,7 +44,8 @@ class Coordinator {
     Instant deadline;
     const Bucket& bucket;
     const Placement& placement;
-    bool hides_other_buckets = false;  ///< for a scan: its cursor may not name their keys
+    /// If true, the cursor that a scan returns must not reveal keys of other buckets.
+    bool hides_other_buckets = false;
   };
 
   /// These functions serve a put, a get and a scan. Each call leads to exactly one reply() or
@@ -72,7 +73,8 @@ class Coordinator {
   /// not be passed on to another owner, which does not know the id and would execute the put again.
   [[nodiscard]] bool remembers(RequestId id, const Now& now);
 
-  /// Call this when the data on which a local answer is based has become durable.
+  /// Call this when LocalReplica has answered with data that was not durable yet, and that data is
+  /// durable now.
   void on_local_durable(Tag tag, const Now& now);
   /// These functions take the answers of peers. `tag` is the request id of their frame. An answer
   /// is ignored if the operation has ended, if the answer comes twice, or if it comes from another
@@ -96,12 +98,14 @@ class Coordinator {
   [[nodiscard]] std::optional<Instant> next_wakeup() const;
   void on_time(const Now& now);
 
-  /// While this is true, reads ask no extra owners in place of slow ones.
+  /// Says whether the shard is overloaded. While it is, reads ask no extra owners in place of slow
+  /// ones.
   void set_under_pressure(bool is) { parts_.under_pressure = is; }
   [[nodiscard]] const Counters& counters() const { return parts_.counters; }
   [[nodiscard]] const OwnerTimes& owner_times() const { return parts_.owner_times; }
-  /// Within Outbox::reply() and Outbox::fail(), says for whom that request has waited. Returns null
-  /// if the request was refused before it began.
+  /// Returns how long the request that is being answered has waited for the disk and for other
+  /// nodes. Call this only within Outbox::reply() or Outbox::fail(). Returns null if the request
+  /// was refused before it began.
   [[nodiscard]] const Waits* answered_waits() const { return parts_.answered_waits; }
   /// Returns the number of operations in memory. Some of them are answered already, but still wait
   /// for slow owners.

@@ -49,7 +49,8 @@ void Gets::Operation::note_silence(Instant now) {
 
 bool Gets::Operation::holds_result(std::size_t owner) const {
   const Answer& answer = answers[owner];
-  // A fallback is never repaired. So it is enough that its record is part of the result.
+  // A read never repairs a fallback. So a fallback counts as up to date once its record has been
+  // merged into the read's result.
   if (owners.is_fallback(owner)) return answer.read == Read::answered && answer.is_settled;
   return answer.repair == Repair::done ||
          (answer.read == Read::answered && answer.is_settled && answer.digest == result.digest);
@@ -139,8 +140,8 @@ void Gets::fetch_unsettled(std::uint64_t id, Operation& operation, const Now& no
     return std::any_of(operation.answers.begin(),
                        operation.answers.begin() + operation.owners.total, [&](const Answer& a) {
                          if (a.read != Read::full) return false;
-                         // This owner was asked for its record before any digest was known. Its
-                         // record most likely has the same digest.
+                         // An owner that was asked for its record at the start has no digest yet.
+                         // Assume that it will send the wanted version, unless it is late.
                          return a.digest == digest || (a.digest == 0 && !operation.is_hedged);
                        });
   };
@@ -201,7 +202,7 @@ void Gets::read_local(std::uint64_t id, Operation& operation) {
   note_generations(operation, answer, local->generation, local->purged);
   if (operation.result.record.empty() && !local->record.empty()) {
     // The store has checked this record already, so it is not checked again. The read keeps the
-    // record until it ends, so a small one is copied into a buffer of its own size.
+    // record until it ends, so a small record is copied to avoid holding a large buffer.
     const bool is_large = local->record.size() > limits::spare_buffer_bytes;
     if (is_large) {
       operation.result.record = std::move(local->record);
@@ -239,8 +240,8 @@ void Gets::take_record(Operation& operation, Answer& answer, const wire::Replica
   settle(operation, answer, *digest);
 }
 
-/// Marks an answer as settled: the result now includes the record with this digest, or the owner
-/// has no record.
+/// Notes that an owner's answer now counts towards R: its record, which has this digest, is merged
+/// into the read's result, or the owner has no record.
 void Gets::settle(Operation& operation, Answer& answer, std::uint64_t digest) {
   answer.read = Read::answered;
   answer.digest = digest;
@@ -267,8 +268,8 @@ void Gets::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaReadRe
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   note_generations(*operation, answer, reply.generation, reply.purged);
   if (operation->is_repairing || !is_full) {
-    // The result does not change once repair has begun. A later answer only shows whether its owner
-    // has the same record as the result.
+    // The merged result of a read does not change once read repair has begun. A later answer only
+    // shows whether its owner has the same record as the result.
     take_digest(*operation, answer, reply.digest);
   } else {
     take_record(*operation, answer, reply);

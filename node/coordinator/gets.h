@@ -66,9 +66,10 @@ class Gets {
   struct Answer {
     Read read = Read::idle;
     Repair repair = Repair::none;
-    bool is_counted = false;  // PeerLoad counts this request as unanswered
+    bool is_counted = false;  // true while the read request is included in PeerLoad's counts
     bool is_settled = false;  // the record with `digest` has been merged, or there is no record
-    // The owner's copy is damaged or may lack data, so it is repaired after the reply.
+    // The owner's copy is damaged or may lack data, so it is repaired after the client has its
+    // answer.
     bool may_be_bare = false;
     std::uint64_t digest = 0;  // 0 if it is not known yet, or if there is no record
     Generation generation;     // the generation of the owner's copy when it was read
@@ -78,7 +79,8 @@ class Gets {
   /// What the client asked for. It is copied as a whole when the read begins again.
   struct Asked : AskedRead {
     Bytes key;
-    // The bucket's W; it decides whether the result may replace damaged records.
+    // The bucket's W. A read may replace a damaged record only if it has read enough owners to
+    // overlap with every W owners.
     std::uint8_t w = 0;
     Durability durability = Durability::commit;
     bool wants_evidence = false;
@@ -86,7 +88,7 @@ class Gets {
 
   struct Operation : Asked, ReadPlan {
     MergedRecord result;
-    std::size_t held_bytes = 0;  // the part of Parts::held_bytes that `result` takes
+    std::size_t held_bytes = 0;  // how many bytes `result` adds to Parts::held_bytes
     Generation generation;       // the lowest generation in all answers
     Generation purged;           // the generation of the latest purge that an owner has reported
     std::array<Answer, places_most> answers{};
@@ -99,12 +101,12 @@ class Gets {
     std::string last_error;
 
     void reset();
-    /// Counts the time up to `now` as a wait for a node that has not answered.
+    /// Records the time up to `now` as spent waiting for a node that has not answered.
     void note_silence(Instant now);
     /// Returns the answers of all nodes that may be asked. The rest of the array is unused.
     [[nodiscard]] std::span<Answer> asked() { return std::span(answers).first(owners.total); }
     [[nodiscard]] bool holds_result(std::size_t owner) const;
-    /// Returns the nodes whose answers are settled.
+    /// Returns the nodes whose records are merged into `result`, or that said that they have none.
     [[nodiscard]] transition::Places settled() const;
     /// Returns the nodes that have answered or may still answer.
     [[nodiscard]] transition::Places hoped_for() const;

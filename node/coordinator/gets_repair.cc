@@ -20,9 +20,10 @@ bool Gets::mixes_purges(const Operation& operation) const {
   return differs && is_old;
 }
 
-/// Reads again as a new operation, so that late answers to the old one do not count. An owner that
-/// is still below the purge's generation is left out. It must have been restored from an old state,
-/// because all owners reach that generation before any of them purges.
+/// Repeats a read that overlapped with a purge. It becomes a new operation, so that late answers to
+/// the old one do not count. An owner that answers a repeated read with a generation below the
+/// purge's is left out. It must have been restored from an old state, because all owners reach that
+/// generation before any of them purges.
 void Gets::restart(std::uint64_t id, Operation& operation, const Now& now) {
   if (operation.restarts >= limits::restarts_a_read) {
     return fail(id, operation, ErrorCode::unavailable,
@@ -54,9 +55,9 @@ void Gets::restart(std::uint64_t id, Operation& operation, const Now& now) {
 bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
     again.renew_r(parts_.outbox, later.owners);
-    // W decides whether the result may replace a damaged record. It may have been lowered since the
-    // read began. Other reads raise their R to make up for that, but a weak read does not. So
-    // assume the lowest possible W.
+    // A read may replace a damaged record only if its owners overlap with every W owners. The
+    // bucket's W may have been lowered since the read began. Other reads then raise their R, but a
+    // weak read does not. So assume the lowest possible W.
     if (again.is_weak) again.w = 1;
     again.plan(later.placement, later.owners, again.r, parts_.load);
     release(id, operation);
@@ -67,7 +68,7 @@ bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   });
 }
 
-/// Begins a read that continues another one. It asks all owners anew.
+/// Starts the new operation of a read that is repeated. No earlier answer is used again.
 void Gets::begin(std::uint64_t id, Operation& operation, const Now& now) {
   parts_.watch(make_tag({.operation = id, .kind = Kind::get, .purpose = Purpose::deadline}),
                operation.deadline, now.time);
@@ -75,7 +76,7 @@ void Gets::begin(std::uint64_t id, Operation& operation, const Now& now) {
   advance(id, operation, now);
 }
 
-/// Begins to repair owners. R answers are settled by now, and their merged record is the result.
+/// Begins read repair. By now the records of R owners have been merged into the read's result.
 void Gets::begin_repair(std::uint64_t id, Operation& operation, const Now& now) {
   if (mixes_purges(operation)) return restart(id, operation, now);
   operation.is_repairing = true;
@@ -105,7 +106,8 @@ void Gets::advance_repair(std::uint64_t id, Operation& operation, const Now& now
       if (operation.answers[owner].repair == Repair::sent) hoped_for |= bit;
     }
     if (operation.quorum.is_reached(holders)) return answer(id, operation, now);
-    // An owner has applied a purge between its answer and its repair. So the read must begin again.
+    // An owner has purged since it was read. Repairing it with the merged record could bring back
+    // deleted values, so the read must begin again.
     if (operation.generation < operation.purged && operation.differed) {
       return restart(id, operation, now);
     }
@@ -116,8 +118,8 @@ void Gets::advance_repair(std::uint64_t id, Operation& operation, const Now& now
   }
 }
 
-/// Repairs another owner in place of one that did not take the result. Returns false if there is no
-/// other owner.
+/// Sends the merged record to one more owner, because the repair of another owner failed. Returns
+/// false if no owner is left.
 bool Gets::repair_another(std::uint64_t id, Operation& operation) {
   if (operation.result.record.empty()) return false;
   for (std::size_t i = 0; i < operation.owners.readable; ++i) {

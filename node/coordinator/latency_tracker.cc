@@ -9,8 +9,8 @@ namespace {
 
 constexpr std::uint32_t octave_bits = 3;  // the base-2 logarithm of steps_an_octave
 
-/// Returns the step that counts a latency. Below 8 us each microsecond has its own step. Above
-/// that, each doubling of the latency (an octave) has eight steps.
+/// Returns the index of the histogram step into which a latency falls. Below 8 us each microsecond
+/// has its own step. Above that, each doubling of the latency (an octave) has eight steps.
 std::size_t step_of(std::uint64_t us, std::size_t steps) {
   if (us < 1U << octave_bits) return us;
   const auto octave = static_cast<std::uint32_t>(std::bit_width(us)) - 1 - octave_bits;

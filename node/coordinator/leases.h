@@ -11,7 +11,7 @@ namespace coterie::coordinator {
 
 /// Remembers the registers that this coordinator has changed last, with the ballot of each change.
 /// The coordinator may change such a register again without asking the owners for promises first.
-/// The memory is limited: a key is forgotten when another key takes its place.
+/// The memory is limited: a key is forgotten when another key hashes to the same slot.
 class Leases {
  public:
   /// Returns the ballot of the last change of this key, or none if it is not remembered.
@@ -26,9 +26,9 @@ class Leases {
     place.key = key;
     place.ballot = ballot;
   }
-  /// Call this before asking for votes under the next ballot. A failed attempt may leave this
-  /// node's copy unchanged. If the key were still remembered then, a second attempt would use the
-  /// same ballot for other contents.
+  /// Forgets the last ballot of a register. Call this before proposing under the ballot that
+  /// follows it. Otherwise, after a failed attempt that left this node's copy unchanged, a second
+  /// attempt would propose other contents under the same ballot.
   void forget(BytesView key) {
     if (!of(key).is_none()) note(key, {});
   }

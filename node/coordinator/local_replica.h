@@ -86,8 +86,9 @@ class LocalReplica {
  public:
   virtual ~LocalReplica() = default;
 
-  /// Checks the scope (Use::mint), reads the record, mints the dot and appends the result. An error
-  /// means that nothing was written: the put was certainly not executed.
+  /// Checks that the copy may mint (check_scope()). Then reads the record, mints the dot and
+  /// appends the new record to the log. An error means that nothing was written: the put was
+  /// certainly not executed.
   [[nodiscard]] virtual Result<LocalMinted> mint(const wire::ReplicaScope& scope,
                                                  const LocalPut& put, Tag tag) = 0;
   /// Merges a record for read repair. May replace a damaged local record (MergeOptions).
@@ -118,7 +119,7 @@ class LocalReplica {
     return fail(ErrorCode::refused, "this node keeps no registers");
   }
   /// Returns the stored bytes of a page of a register, or empty bytes. The caller checks the page's
-  /// version, so the state of the copy does not matter.
+  /// version, so even a filling or unsure copy may answer.
   [[nodiscard]] virtual Bytes stored_page(BytesView /*key*/) { return {}; }
   /// Reads a key from a partition that this node no longer owns but has not erased yet. A put needs
   /// this if it began while this node was an owner. The result has the generation of this copy's

@@ -23,9 +23,9 @@ struct Target {
   Tag tag;
 };
 
-/// Takes the coordinator's orders. All arguments are valid only during the call, so the
-/// implementation must encode and queue messages within it. It must not call the coordinator from
-/// within these functions.
+/// Sends messages and stores hints for the coordinator, which does no I/O itself. All arguments are
+/// valid only during the call, so the implementation must encode and queue messages within it. It
+/// must not call the coordinator from within these functions.
 class Outbox {
  public:
   virtual ~Outbox() = default;
@@ -54,8 +54,8 @@ class Outbox {
   /// Says that `from` refuses requests because it knows a later configuration, which is part of
   /// `epoch`. The shard fetches that epoch, and then calls Coordinator::on_ring().
   virtual void seek_epoch(NodeId from, EpochNumber epoch) = 0;
-  /// Returns the partition as this node knows it now, for a request that continues after a change
-  /// of owners. The result is valid until the next call.
+  /// Returns the partition's current owners and configuration, for a request that continues after a
+  /// change of owners. The result is valid until the next call.
   [[nodiscard]] virtual Placement placement(PartitionId partition, bool is_sloppy, bool is_put) = 0;
   /// Returns the bucket's R and W as this node knows them now. Both are 1 for an unknown bucket.
   [[nodiscard]] virtual transition::Quorums quorums(BucketId bucket) const = 0;

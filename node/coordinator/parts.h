@@ -26,7 +26,7 @@ struct Options {
   std::size_t waiting_puts = limits::waiting_puts_a_shard;
   std::size_t remembered_requests = limits::request_ids_a_shard;
   std::size_t held_bytes = limits::in_flight_bytes_a_shard;
-  RunId run;  ///< names this run of the process in the votes on registers
+  RunId run;  ///< the id of this run, which is part of each ballot
 };
 
 /// Numbers of events since the coordinator was created, for metrics.
@@ -35,7 +35,7 @@ struct Counters {
   std::uint64_t gets = 0;
   std::uint64_t scans = 0;
   std::uint64_t failed = 0;   ///< requests answered with an error
-  std::uint64_t unknown = 0;  ///< failed puts with an unknown outcome
+  std::uint64_t unknown = 0;  ///< failed puts that may have been executed all the same
   std::uint64_t weak = 0;     ///< requests that asked fewer owners than the bucket's R or W
   std::uint64_t recognised = 0;
   std::uint64_t hints = 0;
@@ -43,12 +43,12 @@ struct Counters {
   /// How often a record was sent again or a read began again, after a purge or a change of owners.
   std::uint64_t resends = 0;
   std::uint64_t mismatches = 0;  ///< reads for which the owners' answers differed
-  std::uint64_t repairs = 0;     ///< records sent to owners that lacked a part of them
+  std::uint64_t repairs = 0;     ///< records that read repair sent to outdated owners
   std::uint64_t hedges = 0;
   std::uint64_t bad_answers = 0;  ///< records from other nodes that could not be decoded
-  std::uint64_t applies = 0;      ///< calls on linearizable partition keys
-  /// How often a round of votes on a partition key was lost to another coordinator, or got too few
-  /// answers.
+  std::uint64_t applies = 0;      ///< requests on registers
+  /// How often a Paxos round on a register failed, because another coordinator had a higher ballot
+  /// or too few owners answered.
   std::uint64_t rounds_lost = 0;
 };
 
@@ -77,20 +77,22 @@ struct Parts {
   /// no read begins while this is above Options::held_bytes.
   std::size_t held_bytes = 0;
   OwnerTimes owner_times;
-  const Waits* answered_waits = nullptr;  ///< see Answering
+  /// The waiting times of the request that is being answered. Class Answering sets this.
+  const Waits* answered_waits = nullptr;
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
   /// Sets a timer for the operation of `tag` to check its deadline. The timer may end before the
   /// deadline; the operation then calls watch() again. Such short timers keep the wheel small,
   /// because most operations end long before their deadline.
   void watch(Tag tag, Instant deadline, Instant now);
-  /// Returns the partition under a later configuration than `known`, for a request that an owner
-  /// refused. Returns nullopt if this node does not know a later one yet.
+  /// Returns the partition's owners in a later configuration than `known`, for a request that an
+  /// owner refused. Returns nullopt if this node does not know a later one yet.
   [[nodiscard]] std::optional<Later> later(PartitionId partition, ConfigurationNumber known,
                                            bool is_sloppy, bool is_put);
 };
 
-/// While this object exists, the Outbox can see for whom the request that it answers has waited.
+/// While this object exists, Coordinator::answered_waits() returns the waiting times of the request
+/// that is being answered.
 class Answering {
  public:
   Answering(Parts& parts, const Waits& waits) : parts_(parts) { parts_.answered_waits = &waits; }
@@ -106,7 +108,7 @@ class Answering {
 void recycle(Bytes& buffer);
 
 /// The kind of operation that a tag belongs to. A tag consists, from the lowest bits up, of the
-/// kind, the purpose, the owner's place and the operation.
+/// kind, the purpose, the owner's index and the operation's id.
 enum class Kind : std::uint8_t { put = 0, get = 1, scan = 2, apply = 3 };
 enum class Purpose : std::uint8_t { request = 0, full = 1, repair = 2, deadline = 3, hedge = 4 };
 
@@ -142,11 +144,12 @@ struct Owners {
   std::array<NodeId, places_most> nodes;
   std::uint8_t count = 0;
   std::uint8_t total = 0;  ///< the number of owners and fallbacks together
-  std::uint8_t self = 0;   ///< this node's place, or `total` if it is not among these nodes
+  std::uint8_t self = 0;   ///< this node's index in `nodes`, or `total` if it is not there
   /// The number of copies (N); during a change, the number of old owners.
   std::uint8_t replicas = 0;
-  std::uint8_t new_replicas = 0;  ///< differs from `replicas` only in a resize
-  std::uint8_t readable = 0;      ///< the number of nodes that a read may ask
+  /// The number of copies after a change. It differs from `replicas` only in a resize.
+  std::uint8_t new_replicas = 0;
+  std::uint8_t readable = 0;  ///< the number of nodes that a read may ask
   transition::Groups groups;
 
   /// Returns the quorum of a read. Every fallback that answers counts towards it.
@@ -165,16 +168,16 @@ struct Owners {
   /// Returns true if this node is a fallback. It then coordinates without a copy of its own,
   /// because no owner can be reached.
   [[nodiscard]] bool is_self_fallback() const { return self >= count && has_self(); }
-  /// Returns true if this node is an owner or a fallback. It is neither if it has lost the
-  /// partition since the request began.
+  /// Returns true if this node is an owner or a fallback. It is neither if it has stopped owning
+  /// the partition since the request began.
   [[nodiscard]] bool has_self() const { return self < total; }
 
-  /// Counts the time up to `now` as a wait for the node at `place`.
+  /// Records the time up to `now` as spent waiting for nodes[place].
   void waited_for(std::size_t place, Waits& waits, Instant now) const {
     waits.end(nodes[place], place == self, now);
   }
-  /// Counts the time up to `now` as a wait for a node that has not answered. If there are several,
-  /// this node comes first.
+  /// Records the time up to `now` as spent waiting for one node that has not answered. Chooses this
+  /// node if its own answer is missing, and otherwise the first such node.
   template <class IsAwaited>
   void waited_in_vain(const IsAwaited& is_awaited, Waits& waits, Instant now) const {
     if (has_self() && is_awaited(self)) return waited_for(self, waits, now);
@@ -205,9 +208,9 @@ struct Later {
 
 using PlaceOrder = std::array<std::uint8_t, places_most>;
 
-/// Returns the places in the order in which a read asks them: this node, the other owners, the
-/// fallbacks. The other owners are sorted by best `Reach`, then by fewest unanswered requests. Only
-/// the first Owners::readable entries are set.
+/// Returns the indexes of the nodes in the order in which a read asks them: this node, the other
+/// owners, the fallbacks. Among the other owners, those most likely to answer come first, then
+/// those with the fewest unanswered requests. Only the first Owners::readable entries are set.
 [[nodiscard]] PlaceOrder read_order(const Placement& placement, const Owners& owners,
                                     const PeerLoad& load);
 

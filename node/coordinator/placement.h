@@ -34,12 +34,13 @@ struct Owner {
   Reach reach = Reach::good;
 };
 
-/// One partition as this node knows it now. It is valid only during the call that it is passed to.
+/// The configuration, owners and fallbacks of one partition, as this node knows them now. It is
+/// valid only during the call that it is passed to.
 struct Placement {
   PartitionId partition;
   ConfigurationNumber configuration;
   /// The nodes that hold the partition: its owners and, during a change, also its new owners. There
-  /// are at most twice limits::replicas_most. The reach of this node itself is ignored.
+  /// are at most twice limits::replicas_most. Owner::reach is ignored for this node itself.
   std::span<const Owner> owners;
   /// Says which of `owners` are old owners and which are new ones. If there are no old owners, no
   /// change is under way.

@@ -22,19 +22,19 @@ enum class Vote : std::uint8_t {
 struct PutVotes {
   Owners owners;
   std::array<Vote, places_most> votes{};
-  // For each fallback, the place of the owner that it replaces.
+  // For each fallback, the index of the owner that it replaces.
   std::array<std::uint8_t, places_most> stands_for{};
   transition::PlaceQuorum quorum;
-  // Each of these is a set of nodes. Bit i stands for the node at place i of `owners`.
+  // Each of the next fields is a set of nodes. Bit i stands for owners.nodes[i].
   transition::Places yes = 0;
   transition::Places no = 0;
   transition::Places late = 0;  // nodes that have not answered within limits::stand_in_patience
 
   void reset();
-  /// Begins to count the votes of these nodes.
+  /// Sets the nodes that the put may ask, and how many of them must confirm the write.
   void place(const Owners& among, transition::Needed w);
   void set(std::size_t place, Vote vote);
-  /// Notes that the fallback at `place` is asked to keep the write for `owner`.
+  /// Notes that the fallback with index `place` is asked to keep the write for `owner`.
   void ask_stand_in(std::uint8_t place, std::uint8_t owner);
   /// Marks all nodes that have not answered yet as late.
   void note_late();
@@ -43,10 +43,10 @@ struct PutVotes {
   /// Returns how many fallbacks hold the write. Returns 0 if the owners that hold it are enough for
   /// W.
   [[nodiscard]] std::uint8_t stand_ins() const;
-  /// Returns the places of all nodes that hold the write or may still confirm it. Nodes that are
-  /// late count only if `with_late` is true.
+  /// Returns the set of nodes that hold the write or may still confirm it. Nodes that are late
+  /// count only if `with_late` is true.
   [[nodiscard]] transition::Places hoped_for(bool with_late) const;
-  /// Returns the place of the owner for which the next fallback keeps the write. The owner has not
+  /// Returns the index of the owner for which the next fallback keeps the write. The owner has not
   /// confirmed the write, and its vote is needed to reach W.
   [[nodiscard]] std::uint8_t lacking() const;
 };

@@ -115,7 +115,7 @@ void Puts::start(const Start& start, const Now& now) {
       return try_again(start, owners, w, *known, now);
     }
   }
-  // A retry skips this check, because its first try may have run while there were more copies.
+  // A repeated put skips this check: its first try may have run before a resize lowered N.
   if (asks_too_many(start.put.w, owners)) {
     return refuse(start.client, too_many_asked(start.put.w, owners));
   }
@@ -163,8 +163,8 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
                  .siblings = minted->siblings});
   }
   Operation& operation = *operations_.find(*id);
-  // The context is copied into a buffer of its own size, because the put may keep it for long while
-  // it waits for owners.
+  // The put may wait long for slow owners. Copy the context, so that the put does not hold on to a
+  // buffer that is larger than needed.
   operation.context.assign(minted->context);
   give_back(std::move(minted->context));
   operation.siblings = minted->siblings;
@@ -176,8 +176,8 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
             now);
 }
 
-/// Serves a put that was minted before and so has its dot already. The put succeeds, or its outcome
-/// is unknown. It must not fail as "not executed".
+/// Serves a repeated put whose first try has minted a dot. The write may exist already, so the put
+/// must not fail as "not executed". It succeeds, or fails with `unknown_outcome`.
 void Puts::try_again(const Start& start, const Owners& owners, Needed w,
                      RequestMemory::Entry& known, const Now& now) {
   if (known.key_hash != hash64(start.key)) {
@@ -194,7 +194,7 @@ bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
   Operation* running = known.operation == 0 ? nullptr : operations_.find(known.operation);
   if (running == nullptr) return false;
   if (!satisfies(running->durability, durability_of(start.put, start.bucket))) return false;
-  // `w` says nothing about votes that were counted among another number of owners.
+  // If a resize has changed N since the first try began, that try's votes do not count for `w`.
   if (running->owners.replicas != owners.replicas ||
       running->owners.new_replicas != owners.new_replicas) {
     return false;
@@ -338,8 +338,8 @@ bool Puts::send_record(const TagParts& tag, Operation& operation, Generation lea
   const Owners& owners = operation.owners;
   wire::ReplicaScope scope{.partition = operation.partition,
                            .configuration = operation.configuration};
-  // The tag has Purpose::full, so that this read does not count as this node's vote. The vote
-  // depends on when the minted record becomes durable.
+  // Purpose::full keeps this read from counting towards W. This node counts towards W only when the
+  // record that it minted is durable.
   const Result<LocalRead> local = parts_.local.read(
       scope, operation.key, operation.durability,
       make_tag({.operation = tag.operation, .kind = Kind::put, .purpose = Purpose::full}));
@@ -447,8 +447,8 @@ void Puts::vote(Operation& operation, std::size_t owner, Vote vote) {
   ++parts_.counters.hints;
 }
 
-/// Call this after each vote. It answers the clients as soon as the outcome is known, and ends the
-/// put once all votes have arrived.
+/// Call this after each owner's answer. It answers the clients as soon as W is reached or cannot be
+/// reached any more, and ends the put once all owners have answered.
 void Puts::settle(std::uint64_t id, Operation& operation) {
   const bool was_answered = operation.is_answered;
   if (!was_answered && operation.quorum.is_reached(operation.yes)) answer(operation);

@@ -58,8 +58,7 @@ class Puts {
     PartitionId partition;
     Dot dot;
     BucketId bucket;
-    transition::Needed
-        w;  // the numbers of owners that `asked_w` means in the current configuration
+    transition::Needed w;  // how many old and new owners must confirm the write
     wire::Quorum asked_w;
     // How many owners must hold the write before a fallback may erase its hint.
     std::uint8_t owners_needed = 0;
@@ -81,14 +80,14 @@ class Puts {
     std::array<std::uint8_t, places_most> sent_again{};
     // Nodes that know a later configuration; the put waits until this node knows it, too.
     transition::Places stale = 0;
-    // The number of fallbacks that an earlier try of this request needed.
+    // How many fallbacks counted towards W in an earlier try of this request.
     std::uint8_t stand_ins_known = 0;
     std::uint16_t hints = 0;
     bool is_answered = false;
     std::string last_error;
 
     void reset();
-    /// Counts the time up to `now` as a wait for a node that has not answered.
+    /// Records the time up to `now` as spent waiting for a node that has not answered.
     void note_silence(Instant now);
   };
 

@@ -18,10 +18,11 @@ void Puts::give_up_waiting(Operation& operation) {
   }
 }
 
-/// Stores the votes of a put that has ended, for later tries of the same request. If the tries
-/// asked for different durabilities, only the votes for the stronger one are kept.
+/// Stores how many nodes have confirmed a put that has ended, in case the client repeats it. If the
+/// tries asked for different durabilities, only the votes for the stronger one are kept.
 void Puts::remember(RequestMemory::Entry& entry, const Operation& operation) {
-  // One number cannot describe the votes of two groups that need different numbers.
+  // In a resize, the old and the new owners may each have their own W. The entry has only one
+  // count, so nothing is stored.
   if (operation.owners.is_resizing()) return;
   if (entry.replicas != operation.owners.replicas) entry.votes = 0;
   entry.replicas = operation.owners.replicas;

@@ -59,8 +59,8 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
       return end();
     }
     if (has_left) {
-      // Even if this node is a fallback now, its vote does not count. The put was minted in the
-      // copy that this node held as an owner, and is not among its hints.
+      // Even if this node is a fallback now, it does not count towards W. A fallback answers reads
+      // from its hints, but this write is only in the copy that the node held as an owner.
       owners.total = owners.count;
       owners.self = owners.total;
     }
@@ -83,8 +83,8 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
 }
 
 /// Sets the W of a put that continues under a later configuration. The bucket's W and the number of
-/// copies may have changed, so reads could miss a write with the old W. The put does not become
-/// weak.
+/// copies may have changed, so reads could miss a write with the old W. Unless the put was weak
+/// from the start, it gets at least the bucket's new W.
 void Puts::renew_w(Operation& operation, const Owners& owners) const {
   const Needed of_bucket = w_of(parts_.outbox.quorums(operation.bucket), owners);
   operation.w = resolve(operation.asked_w, of_bucket, owners);

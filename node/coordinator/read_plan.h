@@ -16,7 +16,7 @@ struct AskedRead {
   BucketId bucket;
   PartitionId partition;
   wire::Quorum asked_r;
-  std::uint8_t r = 0;  ///< the number of owners that `asked_r` means in the current configuration
+  std::uint8_t r = 0;  ///< how many owners must answer; computed from `asked_r`
   Resolver resolver = Resolver::siblings;
   bool is_sloppy = false;
   bool is_weak = false;
@@ -24,7 +24,8 @@ struct AskedRead {
   /// Sets `asked_r`, `r` and `is_weak` for a read that begins.
   void set_r(wire::Quorum asked, const Bucket& of, const Owners& among);
   /// Sets `r` for a read that continues under a newer configuration. The bucket's R and the number
-  /// of copies may have changed, so the old `r` could miss writes. The read does not become weak.
+  /// of copies may have changed, so the old `r` could miss writes. Unless the read was weak from
+  /// the start, it gets at least the bucket's new R.
   void renew_r(const Outbox& outbox, const Owners& among);
 };
 

@@ -36,8 +36,8 @@ std::size_t RequestMemory::next(std::size_t bucket) const {
   return (bucket + 1) & (index_.size() - 1);
 }
 
-/// Returns the part of the hash that a slot stores. The choice of the bucket uses other bits of the
-/// hash.
+/// Returns the bits of a request id's hash that the hash table stores in a slot. Other bits of the
+/// hash choose where in the table the id goes.
 std::uint32_t RequestMemory::mark(std::size_t hash) const {
   return static_cast<std::uint32_t>(hash >> 32) >> place_bits_ << place_bits_;
 }
@@ -87,7 +87,7 @@ void RequestMemory::insert(RequestId id, std::size_t entry) {
   }
 }
 
-/// Frees a slot. Returns true if all slots of its bucket had been in use.
+/// Frees a slot of the hash table. Returns true if its hash bucket was full before.
 bool RequestMemory::take(const Place& place) {
   auto& slots = index_[place.bucket].slots;
   const bool was_full = slots.back() != 0;
@@ -98,8 +98,8 @@ bool RequestMemory::take(const Place& place) {
   return was_full;
 }
 
-/// Removes a slot from the index. If its bucket was full, another id may have gone into a later
-/// bucket for lack of room. That id now moves into the free slot.
+/// Removes a request id from the hash table. If its hash bucket was full, another id may have gone
+/// into a later bucket for lack of room. That id now moves into the free slot.
 void RequestMemory::remove(const Place& place) {
   if (!take(place)) return;
   const std::size_t mask = index_.size() - 1;
@@ -127,7 +127,7 @@ void RequestMemory::drop_oldest() {
   first_ = (first_ + 1) % ring_.size();
   --count_;
   remove(place);
-  // Loads the index bucket of the next entry into the cache, because that entry is dropped soon.
+  // The oldest entry will be removed next, so prefetch its part of the hash table.
   __builtin_prefetch(&index_[home(ring_[first_].id)]);
 }
 

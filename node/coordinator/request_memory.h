@@ -29,7 +29,8 @@ class RequestMemory {
     std::uint16_t siblings = 0;
     /// The greatest W that the put is known to have reached in any of its tries.
     std::uint8_t votes = 0;
-    /// The number of copies when `votes` were counted. With another number, they prove nothing.
+    /// The number of copies (N) when `votes` was counted. If a resize changes N, `votes` is
+    /// ignored.
     std::uint8_t replicas = 0;
     /// How many of the votes came from fallbacks.
     std::uint8_t stand_ins = 0;
@@ -45,9 +46,9 @@ class RequestMemory {
   [[nodiscard]] std::size_t size() const { return count_; }
 
  private:
-  /// One bucket of the index, as large as a cache line. The low bits of a slot hold an index into
-  /// ring_, plus 1. The other bits are a part of the id's hash, so that a search rarely looks at a
-  /// wrong entry. Slots are filled from the front; 0 means that a slot is free.
+  /// One bucket of the hash table index_, as large as a cache line. The low bits of a slot hold an
+  /// index into ring_, plus 1. The other bits are a part of the id's hash, so that a search rarely
+  /// looks at a wrong entry. Slots are filled from the front; 0 means that a slot is free.
   struct alignas(64) Bucket {
     std::array<std::uint32_t, 16> slots{};
   };

@@ -86,8 +86,8 @@ void Scans::start(const Start& start, const Now& now) {
     return refuse({.code = ErrorCode::not_owner,
                    .message = "this node does not own the partition; fetch the ring again"});
   }
-  // Linearizable buckets need a majority, because contents that fewer owners hold may never be
-  // chosen.
+  // A scan of a linearizable bucket always reads a majority. Contents that fewer owners hold may
+  // come from a proposal that never takes effect.
   const wire::Quorum asked =
       start.bucket.is_linearizable() ? wire::Quorum{wire::Quorum::quorum} : start.scan.r;
   if (asks_too_many(asked, owners)) return refuse(too_many_asked(asked, owners));
@@ -135,8 +135,8 @@ void Scans::start(const Start& start, const Now& now) {
 void Scans::add_timers(std::uint64_t id, const Operation& operation, const Now& now) {
   parts_.timers.add(operation.deadline,
                     make_tag({.operation = id, .kind = Kind::scan, .purpose = Purpose::deadline}));
-  // A page takes longer than a single read. So a scan asks another owner only after a long wait,
-  // when an owner probably hangs.
+  // Reading a page takes longer than reading one key. So a scan asks another owner only after a
+  // long wait, when an owner probably hangs.
   const Instant hedge = now.time + 4 * std::max(parts_.read_latency.p95(), LatencyTracker::unknown);
   if (hedge >= operation.deadline) return;
   parts_.timers.add(hedge,
@@ -175,8 +175,8 @@ void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
 }
 
 /// Asks again for each page that was read before a purge, if another page was read after it.
-/// Merging such pages could bring back deleted values. Returns true if there were any.
-/// An owner that is below the purge's generation a second time is left out. It must have been
+/// Merging such pages could bring back deleted values. Returns true if there were any. An owner is
+/// left out if its second answer still has a generation below the purge's. It must have been
 /// restored from an old state, because all owners reach that generation before any of them purges.
 bool Scans::ask_again(std::uint64_t id, Operation& operation) {
   Generation purged;
@@ -426,8 +426,7 @@ void Scans::drop(Operation& operation, std::uint8_t owner, const Error& error) {
   operation.last_error = error.message;
 }
 
-/// Returns true if the page waits for the answer with this tag, and not for the answer to another
-/// request.
+/// Returns true if `tag` belongs to the request that is still open for this owner's page.
 bool Scans::awaits(const Page& page, Read read, const TagParts& tag) {
   return page.read == read && tag.purpose == (page.is_second ? Purpose::full : Purpose::request);
 }

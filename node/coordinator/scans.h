@@ -16,7 +16,7 @@
 namespace coterie::coordinator {
 
 /// The scans that this shard coordinates; see Coordinator. Each page is merged from the pages of R
-/// owners. If some of these were cut short, the merged page ends where the first of them ends.
+/// owners. If some of these were cut short, the merged page ends at the lowest of their last keys.
 /// Scans repair nothing.
 ///
 /// In a linearizable bucket, a page has all records of each small register on which the owners
@@ -55,13 +55,15 @@ class Scans {
   /// The page that one owner has sent.
   struct Page {
     Read read = Read::idle;
-    bool is_counted = false;  // PeerLoad counts this request as unanswered
+    bool is_counted = false;  // true while the scan request is included in PeerLoad's counts
     bool is_truncated = false;
     bool is_second = false;  // the page was requested again, because of a purge
     Generation generation;
     Generation purged;
-    std::uint64_t known_hash = 0;  // the hash of this node's own page when the owner was asked
-    std::size_t next = 0;          // the next entry to merge
+    // The hash of this node's own page, as sent to the owner. An owner with an equal page need not
+    // send its records.
+    std::uint64_t known_hash = 0;
+    std::size_t next = 0;                   // the next entry to merge
     std::vector<LocalScan::Entry> entries;  // sorted by key
   };
 
@@ -72,18 +74,18 @@ class Scans {
     std::uint32_t limit_records = 0;
     bool is_linearizable = false;
     bool hides_other_buckets = false;
-    Bytes backup;  // see wire::Scan::backup
+    Bytes backup;  // an encoded wire::BackupScan, or empty if the scan is not for a backup
   };
 
   struct Operation : Asked, ReadPlan {
     std::array<Page, places_most> pages;
     // An owner has refused the scan, because it knows a later configuration.
     bool is_stale = false;
-    std::size_t held_bytes = 0;  // the part of Parts::held_bytes that the pages take
+    std::size_t held_bytes = 0;  // how many bytes the pages add to Parts::held_bytes
     std::string last_error;
 
     void reset();
-    /// Counts the time up to `now` as a wait for a node that has not answered.
+    /// Records the time up to `now` as spent waiting for a node that has not answered.
     void note_silence(Instant now);
     /// Returns the nodes that have answered.
     [[nodiscard]] transition::Places answered() const;

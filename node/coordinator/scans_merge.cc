@@ -57,7 +57,8 @@ bool Scans::merge_key(Operation& operation, BytesView key, Record& record) {
   return true;
 }
 
-/// Adds the record of the key `merged.last`. Returns false if an owner's record was damaged.
+/// Merges the owners' records of the key `merged.last`, and adds the result to the client's page.
+/// Returns false if an owner's record was damaged.
 bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merged,
                        const Now& now) {
   Record record;
@@ -99,7 +100,8 @@ bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& me
            entry.value.size() <= limits::scan_page_bytes &&
            (entry.expires_ms == 0 || entry.expires_ms > now_ms);
   };
-  // Votes count only in the configuration of their ballot.
+  // Equal answers prove that the register's contents are decided only if the owners accepted them
+  // in the current configuration.
   const bool is_decided = do_all_agree && shown->accepted.configuration == operation.configuration;
   if (!is_decided || shown->height > 0 || shown->entries.size() > operation.limit_records ||
       !std::ranges::all_of(shown->entries, fits)) {
@@ -129,8 +131,8 @@ void Scans::pass(Operation& operation, BytesView key) {
 /// Merges the pages of all owners. Returns false if a page was damaged. That page no longer counts
 /// then, and `merged` must not be used.
 bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
-  // The merged page ends where the first truncated page ends, because that owner may have more keys
-  // after it.
+  // If an owner's page was cut short, that owner may have more keys after it. So the merged page
+  // ends at the lowest last key of all such pages.
   std::optional<BytesView> reach;
   for (Page& page : operation.pages) {
     page.next = 0;

@@ -39,8 +39,8 @@ std::optional<Instant> TimerWheel::next() const {
   return Instant(*next_ * tick);
 }
 
-/// Moves the wheel by a whole round or more, for example on its first use. It looks at each slot
-/// only once, even if several rounds have passed.
+/// Advances the time by at least one full rotation of the wheel, for example on its first use. It
+/// looks at each slot only once, however much time has passed.
 void TimerWheel::leap(std::int64_t target) {
   std::vector<Entry> all;
   for (std::optional<std::int64_t> next = next_tick(); next; next = next_tick()) {
@@ -51,7 +51,7 @@ void TimerWheel::leap(std::int64_t target) {
   }
   // Entries of the same tick are already in the order in which they were added.
   std::ranges::stable_sort(all, {}, &Entry::tick);
-  // Timers that are due already go into the slot after current_, which is handed out next.
+  // Timers that are due already go into the slot after current_, which advance() empties next.
   current_ = target - 1;
   next_.reset();
   for (const Entry& entry : all) put(entry);

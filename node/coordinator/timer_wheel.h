@@ -41,7 +41,7 @@ class TimerWheel {
   std::array<std::vector<Entry>, slots> slots_;
   std::array<std::uint64_t, slots / 64> occupied_{};
   std::vector<Entry> moved_;  // used only within advance(); a member so that its memory is kept
-  std::int64_t current_ = 0;  // the last tick whose timers have been handed out
+  std::int64_t current_ = 0;  // the last tick whose timers advance() has returned
   // Caches next_tick(), because its result is needed after each event.
   std::optional<std::int64_t> next_;
 };

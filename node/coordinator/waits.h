@@ -10,16 +10,18 @@
 
 namespace coterie::coordinator {
 
-/// Says for whom a request has waited. A request waits for several owners at once. The time between
-/// two answers counts for the owner that gave the later one, so no time counts twice.
+/// Records how long a request has waited for this node's disk and for other nodes. A request waits
+/// for several owners at once. The time between two answers counts for the owner that gave the
+/// later one, so no time counts twice.
 struct Waits {
   Instant since;       ///< the start of the current wait
   Duration disk{0};    ///< the time spent waiting for this node's log
   Duration owners{0};  ///< the time spent waiting for other nodes
   Duration longest{0};
-  NodeId slowest;  ///< the node that caused the wait `longest`
+  NodeId slowest;  ///< the node for which the request waited longest at a stretch
 
-  /// Ends the current wait, because `node` has answered or is late.
+  /// Records the time from `since` to `now` as spent waiting for `node`, which has answered or is
+  /// late.
   void end(NodeId node, bool is_self, Instant now) {
     const Duration wait = now - since;
     since = now;
@@ -49,14 +51,16 @@ class OwnerTimes {
     Sum writes;
   };
 
-  /// `kind` is &Owner::reads or &Owner::writes.
+  /// Call this with the response time of each answer; only a sample is recorded. `kind` is
+  /// &Owner::reads or &Owner::writes.
   void note(Sum Owner::*kind, NodeId node, Duration time) {
     if (--until_sample_ != 0) return;
     until_sample_ = sample_distance;
     (find(node).*kind).add({.count = 1, .time = time});
   }
-  /// Call this when the owners are asked to accept a register. The coordinator forgets the order
-  /// once most of them have answered, so this class remembers some orders for the late answers.
+  /// Call this when the owners are asked to accept a register. The coordinator forgets that request
+  /// once a majority has answered. So this class keeps the send times of some requests, in order to
+  /// measure the slower owners, too.
   void on_proposed(std::uint64_t order, Instant now) {
     Proposal& slot = slot_of(order);
     if (slot.sent + limits::owner_timing_patience <= now) slot = {.order = order, .sent = now};
@@ -68,7 +72,8 @@ class OwnerTimes {
   [[nodiscard]] const std::vector<Owner>& owners() const { return owners_; }
 
  private:
-  // Owners tend to answer in turn. A prime distance gives each of them the same share of samples.
+  // One in this many answers is measured. Owners tend to answer in a repeating order, so the number
+  // is prime: otherwise the samples could always hit the same owner.
   static constexpr unsigned sample_distance = 17;
 
   struct Proposal {

@@ -16,8 +16,8 @@
 namespace coterie::coordinator {
 
 /// The clients that wait until a partition key of a linearizable bucket reaches a certain revision.
-/// When this node's copy of the key has changed, their calls are made again. This also happens
-/// after a while without a change, because this node may have missed one.
+/// When this node's copy of the key has changed, their requests are executed again. This also
+/// happens after a while without a change, because this node may have missed one.
 class Watches {
  public:
   struct Watch {
@@ -32,8 +32,8 @@ class Watches {
   [[nodiscard]] bool is_full() const { return size_ >= limits::register_watches; }
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  /// Adds a watch. If the key does not change, the watch becomes due after
-  /// limits::register_watch_pause or shortly before its deadline, whichever is earlier.
+  /// Adds a client that waits for a change of the key. Even without a change, take() returns it
+  /// after limits::register_watch_pause or shortly before its deadline, whichever is earlier.
   void add(BytesView key, Watch watch, Instant now) {
     const Instant soon = now + limits::register_watch_pause;
     const Instant last = std::max(now, watch.deadline - limits::register_watch_margin);

@@ -12,8 +12,8 @@
 namespace coterie {
 namespace {
 
-/// The records that a request uses. An empty partition key stands for the whole bucket. The default
-/// value needs an administrator.
+/// The records that a request accesses, and the role that it needs for them. An empty partition key
+/// stands for the whole bucket. A default-constructed value requires the role `admin`.
 struct RecordUse {
   accounts::Role role = accounts::Role::admin;
   BucketId bucket = {};
@@ -29,7 +29,7 @@ RecordUse use_of(const wire::Put& put) {
 }
 
 RecordUse use_of(const wire::Scan& scan) {
-  if (!scan.backup.empty()) return {};  // a backup reads several buckets
+  if (!scan.backup.empty()) return {};  // a backup reads several buckets, so it needs `admin`
   return {accounts::Role::read, scan.bucket, scan.partition_key};
 }
 
@@ -138,7 +138,8 @@ void NativeGuard::on_checked(ConnectionId id, std::uint64_t request_id,
 
 bool NativeGuard::survives(ConnectionId id, Client& client, accounts::Visitor::Loss loss) {
   using Loss = accounts::Visitor::Loss;
-  // A request in progress may be a watch, which would show later changes to the client.
+  // Also close the connection if the user has lost some rights while a request is running. That
+  // request may be waiting for a change of data that the user may no longer read.
   if (loss == Loss::log_in || client.visitor.is_overdue() ||
       (loss == Loss::some_rights && parts_.connections.find(id)->load.requests > 0)) {
     parts_.connections.hang_up(id);
@@ -157,8 +158,8 @@ bool NativeGuard::survives(ConnectionId id, Client& client, accounts::Visitor::L
 void NativeGuard::refuse(ConnectionId id, std::uint64_t request_id, const Error& why) {
   wire::ErrorReply reply{
       .code = why.code, .retry_after_ms = why.retry_after_ms, .message = why.message};
-  // An older client would read these codes as `internal`, and could not know that nothing was
-  // executed.
+  // An older client reads `unauthenticated` and `forbidden` as `internal`. Send `refused` instead,
+  // so that the client knows that nothing was executed.
   if ((why.code == ErrorCode::unauthenticated || why.code == ErrorCode::forbidden) &&
       (parts_.connections.find(id)->features & wire::accounts_feature) == 0) {
     reply.code = ErrorCode::refused;

@@ -14,8 +14,8 @@
 
 namespace coterie {
 
-/// Lets the native clients of one shard log in, and checks each of their requests. A kind of frame
-/// that this class does not know needs the role `admin`.
+/// Lets the native clients of one shard log in, and checks each of their requests. Only users with
+/// the role `admin` may send kinds of frames that this class does not know.
 class NativeGuard : public ClientGuard {
  public:
   struct Parts {
@@ -46,7 +46,8 @@ class NativeGuard : public ClientGuard {
 
   void log_in(ConnectionId id, std::uint64_t request_id, BytesView body);
   void on_checked(ConnectionId id, std::uint64_t request_id, const Result<accounts::Proof>& proof);
-  /// Acts on a change of the client's user. Returns false if that has closed the connection.
+  /// Closes the connection or adjusts its frame size limit after the client's login or rights have
+  /// changed. Returns false if it has closed the connection.
   bool survives(ConnectionId id, Client& client, accounts::Visitor::Loss loss);
   void refuse(ConnectionId id, std::uint64_t request_id, const Error& why);
   void review_all();

@@ -33,8 +33,9 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
                   std::to_string(limits::siblings_a_frame));
 }
 
-/// Returns the epoch without a resize and without deleted buckets. Clients need neither, and older
-/// clients cannot read them. As in every change, the old owners take requests until it finishes.
+/// Returns the epoch without its data about a running resize and about deleted buckets. Older
+/// clients cannot read that data. No client needs it, because the old owners take requests until
+/// the resize finishes.
 std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epoch) {
   if (!epoch->is_resizing() && !needs_deletion_support(epoch->contents())) return epoch;
   EpochContents contents = epoch->contents();
@@ -130,7 +131,8 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
     case wire::Kind::apply:
       return serve(wire::decode<wire::Apply>(body));
     case wire::Kind::log_in:
-      // A node with accounts answers this frame in its ClientGuard. Any other accepts all clients.
+      // If this node has accounts, ClientGuard answers a login before it gets here. Without
+      // accounts, every login succeeds.
       return send(connection, header.request_id, wire::encode(wire::LogInReply{}, {}));
     default: {
       const auto request = wire::decode<wire::RingRequest>(body);
@@ -152,7 +154,7 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
   const auto& epoch = *view_->epoch;
   wire::RingReply reply{.number = epoch.number(), .self = parts_.self};
   if (request.have != epoch.number()) reply.epoch = epoch_for(connection);
-  // Older clients would refuse the name of a staging bucket.
+  // Older clients get the epoch without staging buckets, whose names they would reject as invalid.
   Bytes for_older_client;
   const auto* client = parts_.connections.find(connection);
   if (!reply.epoch.empty() && std::ranges::any_of(epoch.buckets(), &Bucket::is_staging) &&

@@ -6,8 +6,8 @@
 
 namespace coterie::replica {
 
-/// The state of a copy in changes of its partition's owners (docs/architecture.md, Changes of
-/// owners). It is stored durably in Space::meta; docs/storage-formats.md describes the format.
+/// A copy's fence, and whether the copy is still filling (docs/architecture.md, Changes of owners).
+/// It is stored durably in Space::meta; docs/storage-formats.md describes the format.
 struct FenceState {
   /// The latest configuration that the copy knows. Once this is durable, the copy refuses all
   /// requests of older configurations.

@@ -11,8 +11,8 @@ namespace coterie::replica {
 
 /// Remembers the last dots that were created for recently written keys. Before a key gets another
 /// dot, the caller checks that the local record knows the last one (docs/architecture.md, Versions:
-/// the invariant of minting). The memory is limited: a key is forgotten when another key takes its
-/// place.
+/// the invariant of minting). The memory is limited: a key is forgotten when another key hashes to
+/// the same slot.
 class MintedKeys {
  public:
   explicit MintedKeys(std::size_t places) : places_(places) {}

@@ -91,16 +91,16 @@ enum class Use : std::uint8_t {
 ///   write has a record that was read before the last purge here; the error names the generation of
 ///   that purge. The sender must fetch the ring, read the record again and send that.
 /// - unsure: the copy may lack data. Or the copy does not know the sender's newer configuration
-///   yet; the caller then fetches the epoch. If `of` is `interval`, a copy in doubt is unsure, too.
+///   yet; the caller then fetches the epoch. If `of` is `interval`, is_in_doubt() also causes this.
 /// If a write was refused only because the copy is unsure, the copy may still store the record: see
 /// may_keep().
 [[nodiscard]] Result<void> check_scope(const PartitionCopy* copy, const wire::ReplicaScope& scope,
                                        Use use, Durability of = Durability::commit);
 
-/// Checks that the copy has not been replaced since it listed its records for a purge round.
-/// `listed` is the actor that the copy had then. After a restart, a copy has another actor, and it
-/// may have come back from an old state. So it must not raise its generation for that round.
-/// Returns `unsure` if the actor is another one.
+/// A purge first asks each copy to list the records that may be erased. This function checks that
+/// the copy has not been replaced since then. `listed` is the actor that the copy had then. After a
+/// restart, a copy has another actor, and it may have come back from an old state. So it must not
+/// raise its generation for that purge. Returns `unsure` if the actor is another one.
 [[nodiscard]] Result<void> check_listed(const PartitionCopy& copy, ActorId listed);
 
 /// Returns true if a copy that is unsure may store a record that it was sent. The sender still gets

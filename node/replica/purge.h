@@ -33,7 +33,7 @@ struct Purged {
 };
 
 /// Purges the local record as `entry` says, but only if the record has not changed since it was
-/// listed. Errors: corrupt, unsupported_version (of the local record).
+/// chosen for the purge. Errors: corrupt, unsupported_version (of the local record).
 [[nodiscard]] Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> local,
                                    Resolver resolver, WallTime now, Generation generation = {},
                                    std::uint64_t revision_base = 0);

@@ -10,8 +10,9 @@
 namespace coterie::replica {
 namespace {
 
-/// Returns the promise that is stored with a register that has replaced a damaged one. No ballot of
-/// the configuration is higher, so the owner refuses all of them.
+/// Returns the highest ballot of a configuration. An owner stores it as its promise when it
+/// replaces a damaged register, whose real promise is unknown. The owner then refuses all ballots
+/// of that configuration.
 Ballot no_votes_in(ConfigurationNumber configuration) {
   return {.configuration = configuration, .counter = std::numeric_limits<std::uint64_t>::max()};
 }
@@ -23,8 +24,8 @@ Result<Register> read_local(BytesView key, std::optional<BytesView> local) {
   return ours;
 }
 
-/// Returns true if the register has replaced a damaged one, which may have held a promise of this
-/// configuration.
+/// Returns true if this owner must not vote on the register. That is so if it has replaced the
+/// register after damage, and so may have forgotten a promise of the current configuration.
 bool is_mute(const PartitionCopy& copy, const Register& ours) {
   return ours.promised == no_votes_in(copy.configuration());
 }
@@ -125,8 +126,8 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
                   .new_leaf_hash = merged.old_leaf_hash};
   }
   // A promise only concerns votes of the present configuration. Contents that were accepted in an
-  // earlier configuration may have been chosen there. So the owner takes them, even if it has
-  // promised a higher ballot since.
+  // earlier configuration may already have been decided by a majority. So the owner takes them,
+  // even if it has promised a higher ballot since.
   bool is_vote = votes && theirs->accepted.configuration == copy.configuration();
 #ifdef COTERIE_PLANT_STREAMS_KEEP_PROMISES  // a bug planted on purpose, which a test must find
   is_vote = true;

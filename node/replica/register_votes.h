@@ -45,9 +45,9 @@ struct Promise {
                                                  BytesView local);
 
 /// Returns true if a purge may erase the register. `generation` is the generation of the purge. The
-/// register must have no records, and no outcomes that a client may still ask for. All its ballot
-/// counters and revisions must be below register_floor(generation), because a new register begins
-/// there. Revisions count from the bucket's `revision_base`.
+/// register must have no records, and no results of earlier requests that a client may still ask
+/// for. All its ballot counters and revisions must be below register_floor(generation), because a
+/// new register begins there. Revisions count from the bucket's `revision_base`.
 [[nodiscard]] bool may_erase(const Register& value, Generation generation, WallTime now,
                              std::uint64_t revision_base = 0);
 
@@ -55,8 +55,8 @@ struct Promise {
 enum class Source : std::uint8_t {
   /// A coordinator asks for this owner's vote. The owner refuses if it has a newer register.
   proposal,
-  /// Another owner has accepted the register. Taking it from there has the same effect as a late
-  /// proposal of the coordinator.
+  /// The register comes from another owner, which has accepted it. This owner treats it as if the
+  /// coordinator's proposal had arrived late.
   owner,
   /// Another owner has accepted the register, and it replaces a damaged local one. Until the
   /// partition has a new configuration, the register takes no part in votes, because it may have

@@ -259,7 +259,7 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
   RequestId put;
   if constexpr (std::is_same_v<Request, wire::Put>) put = request.id;
   // This may be a repeated put. Before this node became an owner, it may have passed the first try
-  // on to another node, and only that node knows the put.
+  // on to another node, and only that node can recognize the repetition.
   const bool is_elsewhere =
       place.asked.is_put && !request.forwarded && forwards_.has_passed_on(put);
   const bool is_owner = std::is_same_v<Request, wire::Apply>
@@ -436,7 +436,7 @@ void Service::refuse(const Incoming& in, const Error& error) {
 }
 
 void Service::send(ClientHandle handle, const Client& client, Bytes answer, Ending ending) {
-  // The released slot keeps its contents until the next request is admitted.
+  // `client` stays valid after this: a released slot is overwritten only by the next request.
   clients_.release(handle.value);
   if (client.patience.value != 0) parts_.timers.cancel(client.patience);
   auto& protocol = protocol_of(client);
@@ -454,7 +454,7 @@ void Service::send(ClientHandle handle, const Client& client, Bytes answer, Endi
 
 void Service::measure(const Client& client, Ending ending) {
   const activity::Timing& timing = client.timing;
-  // If another shard has made the answer, that shard has measured the request.
+  // If another shard has served the request, that shard has already added it to the metrics.
   const bool is_measured = timing.route == activity::Route::other_shard && ending.error == nullptr;
   if (timing.is_watch || (is_measured && client.latency == nullptr)) return;
   const Instant end = parts_.clock.now();

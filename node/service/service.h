@@ -53,7 +53,7 @@ class Service {
     std::uint16_t shards = 1;
     std::uint64_t value_bytes = limits::value_bytes_default;
     coordinator::Admission::Limits admission;
-    Duration slow{0};  ///< see activity::RequestMeter
+    Duration slow{0};  ///< requests that take longer count as slow; with 0, none does
   };
   struct Counters {
     std::uint64_t gets = 0;
@@ -144,12 +144,12 @@ class Service {
     Histogram* latency = nullptr;
     TimerId patience;  // the timer that ends the request if another shard does not answer in time
     activity::Timing timing;
-    void reset() {}  // admit() sets all members
+    void reset() {}  // nothing to do, because admit() overwrites all members
   };
-  /// The facts of an answer that the meter needs.
+  /// The details of an answer that activity::RequestMeter records.
   struct Ending {
     const Error* error = nullptr;
-    std::size_t siblings = 0;  // at least 1 if the answer tells the number
+    std::size_t siblings = 0;  // at least 1 for a successful get or put, otherwise 0
   };
   struct Incoming {
     Call call;
@@ -158,7 +158,7 @@ class Service {
     /// a new request.
     std::optional<ClientHandle> client = {};
   };
-  /// The bucket of a request, and its place on the ring.
+  /// The bucket, token and partition of a request.
   struct Place {
     const Bucket* bucket = nullptr;
     Token token;
