@@ -23,14 +23,15 @@ void Accounts::log_in(const Credentials& credentials, const Origin& origin,
   const auto users = table();
   if (users == nullptr) return done(std::unexpected(users_unknown()));
   const User* user = users->find(credentials.user);
-  // Each text is cut one byte beyond its limit, so that a longer one matches nothing.
+  // The name and the password are cut one byte after their limits. If one was too long, it is then
+  // still too long and cannot match.
   PasswordChecks::Attempt attempt{
       .host = counted_host(origin.from.host),
       .user = Bytes(credentials.user.substr(0, limits::user_name_bytes + 1)),
       .password = Bytes(credentials.password.substr(0, limits::password_bytes + 1)),
       .may_wait = may_wait};
   if (user != nullptr && user->is_enabled) attempt.hashes = user->password_hashes;
-  // An unknown name stays out of the audit log, because it may be a password in the wrong place.
+  // An unknown user name is not logged, because it may be a password typed into the wrong field.
   const std::string known = user == nullptr ? "" : user->name;
   parts_.passwords.check(std::move(attempt), [this, known, origin, tell = std::move(done)](
                                                  const Result<std::string>& hash) mutable {

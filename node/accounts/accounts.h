@@ -15,7 +15,7 @@
 
 namespace coterie::accounts {
 
-/// Says as which user a client has logged in. It is valid while the user has this password.
+/// The result of a successful log-in. It stays valid while the user still has this password.
 struct Proof {
   std::string user = {};
   std::string password_hash = {};  ///< empty if the client has shown a certificate

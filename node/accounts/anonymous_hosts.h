@@ -17,7 +17,7 @@ class AnonymousHosts {
   /// For each pair of a host and a door, the time of its last request.
   using List = std::map<std::pair<std::string, std::string_view>, Instant>;
 
-  /// Returns true if the list did not have the origin yet.
+  /// Records a request. Returns true if its pair of host and door was not listed yet.
   bool note(const Origin& origin, Instant now) {
     const std::scoped_lock lock(mutex_);
     const bool is_new = list_.insert_or_assign({origin.from.host, origin.door}, now).second;

@@ -29,19 +29,20 @@ class Audit {
     std::string user = {};
     Origin origin = {};
     std::map<std::string, std::string> details = {};
-    std::string result = "ok";  ///< or the name of an error code
+    std::string result = "ok";  ///< "ok", or the name of an error code
   };
 
-  /// If `path` is empty, the lines go to `log`. So do the lines that the file does not take.
+  /// Writes to the file at `path`. Writes to `log` instead if `path` is empty or a write fails.
   Audit(std::string path, const Clock& clock, Log& log);
 
-  /// Opens the file, at the start or after it was moved away. After an error the old one stays
-  /// open.
+  /// Opens the audit file. Call this at startup and after log rotation. If it fails, the previous
+  /// file stays open.
   [[nodiscard]] Result<void> open();
   void record(const Entry& entry);
-  /// Records an event that anybody can cause. Beyond limits::audit_refusals, it is only counted.
+  /// Records an event that anybody can cause, such as a failed log-in. Events above the rate limit
+  /// (limits::audit_refusals) are only counted.
   void record_limited(const Entry& entry);
-  /// Once in each period, records how many events were only counted.
+  /// Logs how many events record_limited() has left out, once in each period of the rate limit.
   void on_time();
 
  private:

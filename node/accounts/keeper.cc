@@ -11,8 +11,8 @@ namespace coterie::accounts {
 namespace {
 
 constexpr BytesView table_record = "table";
-/// An empty record that is written with the table. Its revision shows a change without the cost of
-/// reading the table.
+/// The key of an empty record that is written together with the users. Nodes poll its revision to
+/// notice changes, which is cheaper than reading all users.
 constexpr BytesView stamp_record = "stamp";
 constexpr int edit_tries = 10;
 /// The node warns if it could not read the system bucket for this long.
@@ -72,7 +72,7 @@ void Keeper::change(Edit edit, Accounts::Changed done) {
 void Keeper::run() {
   name_thread("accounts");
   for (bool is_last = false; !is_last;) {
-    // Nobody can log in before the first read, so the thread hurries until then.
+    // Nobody can log in until the users have been read once, so poll more often until then.
     const auto pause = limits::accounts_look / (accounts_.version() == 0 ? 10 : 1);
     std::unique_lock lock(mutex_);
     changed_.wait_for(lock, pause, [this] { return is_stopping_ || !jobs_.empty(); });
@@ -98,7 +98,8 @@ void Keeper::work(std::vector<Job>& jobs) {
     return accounts_.table()->redis_buckets.contains(bucket);
   };
   if (followed && revision_ != 0 && !std::ranges::all_of(redis_buckets_, is_listed)) {
-    // Every change adds this node's Redis databases. After a failure the next round tries again.
+    // Even an empty edit adds this node's Redis buckets to the UserTable. If the edit fails, the
+    // next poll tries again.
     (void)carry_out({.apply = [](UserTable&) { return Result<void>(); }});
   }
 }
@@ -108,7 +109,8 @@ Result<void> Keeper::follow() {
   const auto stamp = first_record(store_, {.steps = {{.sort_key = stamp_record}}});
   if (!stamp) return std::unexpected(stamp.error());
   if (stamp->revision == 0) {
-    // If the cluster has lost the table, the known users stay. The next change stores them again.
+    // The system bucket holds no users. If this node knows some, it keeps them, and the next edit
+    // stores them again.
     if (accounts_.table() == nullptr) accounts_.publish({});
     revision_ = 0;
   }

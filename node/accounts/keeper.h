@@ -12,14 +12,14 @@
 
 namespace coterie::accounts {
 
-/// The places in which a node stores the users. All calls block.
+/// Stores the users in the system bucket and in a local file. All calls block.
 class UserStore {
  public:
   virtual ~UserStore() = default;
   /// Applies a batch to the register of the users, and returns the encoded wire::BatchReply. If the
   /// system bucket is missing, a batch that writes creates it, and any other gets `unknown_bucket`.
   [[nodiscard]] virtual Result<Bytes> apply(const wire::Batch& batch) = 0;
-  /// Replaces the copy in this node's data directory.
+  /// Replaces the file of users in this node's data directory.
   [[nodiscard]] virtual Result<void> keep_copy(BytesView table) = 0;
   [[nodiscard]] virtual bool has_other_members() const = 0;
 };
@@ -38,9 +38,10 @@ class Keeper {
   /// change, on any thread. All threads may call this.
   void change(Edit edit, Accounts::Changed done);
 
-  // The thread calls these two functions. Tests call them instead of start().
+  // Reads the users from the system bucket if they have changed. The Keeper's thread calls this and
+  // carry_out(). Tests call both directly instead of start().
   [[nodiscard]] Result<void> follow();
-  /// Call follow() first.
+  /// Applies the edit to the users and stores the result. Call follow() first.
   [[nodiscard]] Result<void> carry_out(const Edit& edit);
 
  private:
@@ -60,7 +61,8 @@ class Keeper {
   UserStore& store_;
   Log& log_;
   const std::vector<std::string> redis_buckets_;
-  std::uint64_t revision_ = 0;  // of the stored table that was published last; 0 if there is none
+  // The revision of the users that were last given to Accounts::publish(); 0 if none are stored.
+  std::uint64_t revision_ = 0;
   bool is_copy_old_ = false;
   Instant followed_at_;
   bool is_cut_off_ = false;

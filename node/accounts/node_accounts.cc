@@ -131,7 +131,8 @@ void NodeAccounts::audit_settings(const Config& config) {
     const std::string& before = former[setting.name];
     if (before != setting.value) entry.details[setting.name] = before + " -> " + setting.value;
   }
-  // The long line of the first start would only be noise in the node's own log.
+  // At the first start, all settings count as changed. That long entry is written only if there is
+  // an audit file, because it would clutter the node's normal log.
   const bool is_wanted = !stored.empty() || !config.log.audit_file.empty();
   if (is_wanted && !entry.details.empty()) audit_.record(entry);
   // If the disk is full, the node still starts, and records these changes again next time.

@@ -14,7 +14,7 @@ Result<void> replace_private_file(PosixFileSystem& files, const std::string& nam
                                   BytesView content) {
   const std::string fresh = name + ".new";
   (void)files.remove(fresh);
-  // FileSystem::open() would create the file with a wider mode.
+  // FileSystem::open() is not used, because it would create the file with wider permissions.
   const FileDescriptor created(
       ::open((files.root() + "/" + fresh).c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600));
   if (created.get() < 0) return fail(ErrorCode::io, "cannot create a file in " + files.root());
@@ -28,7 +28,7 @@ Result<void> replace_private_file(PosixFileSystem& files, const std::string& nam
 
 Result<void> NodeUserStore::keep_copy(BytesView table) {
   auto kept = replace_private_file(files_, users_file, table);
-  // After a restart, the old copy would give back rights that have been revoked.
+  // Remove the outdated file. Otherwise a restart would load it and restore revoked rights.
   if (!kept) (void)files_.remove(users_file);
   return kept;
 }
@@ -40,7 +40,7 @@ Result<Bytes> NodeUserStore::apply(const wire::Batch& batch) {
   auto reply = send(batch);
   if (!lacks_bucket(reply) || batch.only_reads()) return reply;
   const auto created = create_bucket();
-  // The batch is sent even after a failure, because another node may have created the bucket.
+  // Send the batch even if creating the bucket failed, because another node may have created it.
   reply = send(batch);
   return lacks_bucket(reply) && !created ? created : reply;
 }

@@ -137,7 +137,8 @@ void PasswordChecks::run() {
     const Instant began = clock_.now();
     const bool was_right = check_next();
     lock.lock();
-    // With this pause, wrong passwords can take only half of one core.
+    // After a wrong password, pause for as long as the check took. So guessing passwords can use
+    // only half of one core.
     if (!was_right) changed_.wait_for(lock, clock_.now() - began, [this] { return is_stopping_; });
   }
 }

@@ -30,9 +30,9 @@ class PasswordChecks {
     std::string user;
     Bytes password;
     std::vector<std::string> hashes;  ///< empty if the user is unknown
-    bool may_wait = true;             ///< if false, the queue counts as full
+    bool may_wait = true;             ///< if false, the attempt is refused instead of queued
   };
-  /// Gets the hash that matches. Errors: unauthenticated, overloaded.
+  /// Receives the stored hash that matches the password. Errors: unauthenticated, overloaded.
   using Done = std::move_only_function<void(Result<std::string>)>;
 
   explicit PasswordChecks(const Clock& clock) : clock_(clock) {}
@@ -55,7 +55,8 @@ class PasswordChecks {
     std::vector<Done> waiting = {};
   };
 
-  /// Returns nullopt if it has queued the attempt and taken `done`.
+  /// Returns the result if it is known at once. Otherwise queues the attempt together with `done`,
+  /// and returns nullopt.
   [[nodiscard]] std::optional<Result<std::string>> decide(Attempt& attempt, Done& done);
   [[nodiscard]] bool enqueue(Attempt& attempt, const Bytes& print, Done& done);
   /// Refuses the last job of the host that has most, if it has more than `jobs`.
@@ -67,8 +68,10 @@ class PasswordChecks {
   const std::string secret_ = random_secret();
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::list<Job> jobs_;                  // sorted by turn; the first one may be in progress
-  std::map<std::string, Bytes> proven_;  // for each hash, the fingerprint of its password
+  // The queued checks, sorted by Job::turn. The first check may already be running.
+  std::list<Job> jobs_;
+  // Caches correct passwords: maps a stored hash to the fingerprint() of its password.
+  std::map<std::string, Bytes> proven_;
   // For each user, the hosts that have found the queue full in this second. They may not use
   // `proven_`, because its quick answers would let them try passwords at no cost.
   std::map<std::string, std::set<std::string>> paused_;

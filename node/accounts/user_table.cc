@@ -111,7 +111,7 @@ Result<UserTable> decode_user_table(BytesView bytes) {
   for (auto left = reader.varint(); left > 0 && reader.ok(); --left) {
     table.redis_buckets.emplace(reader.sized());
   }
-  // A table has only one encoding, so this also compares the checksum.
+  // Equal users always encode to equal bytes, so this comparison also verifies the checksum.
   if (encode(table) != bytes) return damaged();
   return table;
 }

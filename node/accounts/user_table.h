@@ -12,8 +12,9 @@ namespace coterie::accounts {
 /// The content of the system bucket.
 struct UserTable {
   std::map<std::string, User, std::less<>> users = {};
-  /// The buckets that any node has served as Redis databases. In a linearizable one, a partition
-  /// key holds Redis keys with any prefix, so it does not show who may use the records.
+  /// The buckets that any node has served as Redis databases. If such a bucket is linearizable, one
+  /// partition key can hold Redis keys with any prefix. So a grant's prefix cannot be checked
+  /// against the partition key.
   std::set<std::string, std::less<>> redis_buckets = {};
 
   /// Returns null if there is no such user.
@@ -21,9 +22,9 @@ struct UserTable {
   bool operator==(const UserTable&) const = default;
 };
 
-/// A change of the table.
+/// A change of the UserTable.
 struct Edit {
-  /// Runs again on the newer table if another node has changed it meanwhile.
+  /// Changes the users. If another node has changed them meanwhile, it runs again on the new state.
   std::function<Result<void>(UserTable&)> apply;
   bool may_remove_last_administrator = false;
 };

@@ -11,13 +11,14 @@ namespace coterie::accounts {
 /// Knows the user of one connection, and follows the changes of that user. Used by one thread.
 class Visitor {
  public:
-  /// Says what a change has taken from the connection.
+  /// Says what a connection has lost because its user's account was changed.
   enum class Loss : std::uint8_t { nothing, some_rights, log_in };
 
   /// `certificate_user` is the name in the client's verified certificate, or empty.
   Visitor(Accounts& accounts, Origin origin, std::string certificate_user);
 
-  /// Takes over the newest users. Call this before each request, and regularly while there is none.
+  /// Applies any changes of the user's account. Call this before each request, and regularly while
+  /// the connection is idle.
   [[nodiscard]] Loss refresh() { return is_up_to_date() ? Loss::nothing : look_up(); }
   [[nodiscard]] bool is_up_to_date() const { return version_ == accounts_.version(); }
   [[nodiscard]] Loss accept(Proof proof);
@@ -38,7 +39,8 @@ class Visitor {
   [[nodiscard]] bool count_early_request() { return ++early_requests_ <= limits::log_in_requests; }
   /// Returns true if the client has not logged in within its time.
   [[nodiscard]] bool is_overdue() const { return user_ == nullptr && accounts_.now() >= due_; }
-  /// Call this for each request except a log-in. It shows operators who comes without one.
+  /// Call this for each request except a log-in. It records clients that have not logged in, so
+  /// that operators can find them.
   void note_request();
 
   [[nodiscard]] Accounts& accounts() const { return accounts_; }

@@ -30,7 +30,8 @@ void HotKeys::sample(const Subject& subject, Instant now) {
   current_.partitions[subject.partition.value] += weight_;
   if (!subject.key.view().empty()) count_key(subject);
   weight_ = 1 + ++current_.samples / samples_a_step;
-  // The distance is random, because a client may use its keys in a fixed order.
+  // The gap between samples is random. A fixed gap could always hit the same key if a client uses
+  // its keys in a fixed order.
   until_sample_ = 1 + static_cast<std::uint32_t>(random_.below(2 * weight_ - 1));
 }
 

@@ -8,8 +8,8 @@
 
 namespace coterie::activity {
 
-/// Estimates which partition keys and partitions of a shard get the most requests. It looks at a
-/// sample of the requests, which gets thinner as their number grows.
+/// Estimates which partition keys and partitions of a shard get the most requests. It samples the
+/// requests. The more requests arrive, the lower the sampling rate becomes.
 class HotKeys {
  public:
   void set_partitions(std::uint32_t partitions);

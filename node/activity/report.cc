@@ -8,7 +8,8 @@
 namespace coterie::activity {
 namespace {
 
-/// For each number of bits, the index of the lowest bound that a duration of that width can meet.
+/// Maps the bit width of a duration in microseconds to the first histogram entry that such a
+/// duration can fall into.
 constexpr auto first_bounds = [] {
   std::array<std::uint8_t, 64> out{};
   for (std::size_t bits = 1; bits < out.size(); ++bits) {
@@ -31,7 +32,7 @@ void keep_greatest(std::vector<Entry>& list, std::size_t most, Field field) {
 void Latencies::add(Duration duration) {
   const auto us = static_cast<std::uint64_t>(std::max<std::int64_t>(duration.count(), 0)) / 1000;
   std::size_t index = first_bounds[static_cast<std::size_t>(std::bit_width(us))];
-  // Each bound is at least twice the one before it, so one more step is enough.
+  // Each histogram bound is at least twice the previous one, so `index` is at most one too low.
   if (index < bounds_us.size() && static_cast<std::int64_t>(us) > bounds_us[index]) ++index;
   ++counts[index];
   sum_us += us;

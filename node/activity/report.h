@@ -36,7 +36,8 @@ struct Latencies {
       50,     100,     250,     500,     1'000,     2'500,     5'000,     10'000,    25'000,
       50'000, 100'000, 250'000, 500'000, 1'000'000, 2'500'000, 5'000'000, 10'000'000};
 
-  /// A duration counts for the lowest bound that it does not exceed, or else in the last entry.
+  /// counts[i] counts the durations up to bounds_us[i] that fit no earlier entry. The last entry
+  /// counts those above all bounds.
   std::array<std::uint64_t, bounds_us.size() + 1> counts{};
   std::uint64_t sum_us = 0;
 

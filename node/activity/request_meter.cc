@@ -64,7 +64,8 @@ void RequestMeter::note_slow(const Timing& request, const SlowEnd& end, Instant 
     slow.owners = now - request.admitted - slow.disk;
     slow.owner = end.forwarded_to;
   } else if (end.waits != nullptr) {
-    // A repeated put joins its first try, which may have waited longer than this request exists.
+    // A retried put shares the waiting times of its first attempt. They can exceed the retry's own
+    // duration, so they are capped.
     slow.disk = std::min(slow.disk + end.waits->disk, slow.total);
     slow.owners = std::min(end.waits->owners, slow.total - slow.disk);
     slow.owner = end.waits->slowest;

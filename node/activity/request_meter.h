@@ -26,7 +26,8 @@ struct Timing {
   Duration parked{0};
   Route route = Route::here;
   Operation operation = Operation::get;
-  bool is_watch = false;      ///< the client waits for a change, so the time says nothing
+  /// True if the client waits for data to change. A long duration then does not mean slowness.
+  bool is_watch = false;
   bool is_from_node = false;  ///< another node has forwarded the request, and counts its latency
   Subject subject;
 
@@ -61,7 +62,7 @@ struct Timing {
 /// Measures the client requests of one shard. Used by one thread.
 class RequestMeter {
  public:
-  /// Requests that take longer than `slow` are slow. With 0, none is.
+  /// A request counts as slow if it takes longer than `slow`. A value of 0 turns this off.
   RequestMeter(Log& log, Duration slow)
       : slow_(slow == Duration{0} ? Duration::max() : slow), slow_log_(log) {}
 

@@ -38,8 +38,9 @@ class SiblingKeys {
   void update(const Subject& subject, std::size_t siblings, Instant now);
   void prune(Instant now);
 
-  std::uint64_t listed_ = 0;  // has bit_of() of each listed key, so most requests need no search
-  std::size_t fewest_ = 1;    // a key needs more siblings than this to enter the list
+  // A filter with the bit_of() of each remembered key. If a key's bit is 0, no search is needed.
+  std::uint64_t listed_ = 0;
+  std::size_t fewest_ = 1;  // a key needs more siblings than this to enter the list
   Instant first_expiry_ = Instant::max();
   std::vector<Key> keys_;
 };

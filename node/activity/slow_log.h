@@ -24,8 +24,9 @@ class SlowLog {
   Log& log_;
   std::vector<SlowRequest> last_;
   std::uint64_t total_ = 0;
-  std::uint64_t skipped_ = 0;           // slow requests without a line since the last line
-  Instant next_line_ = Instant::min();  // the earliest time for the next line
+  // The number of slow requests that were not logged since the last log line.
+  std::uint64_t skipped_ = 0;
+  Instant next_line_ = Instant::min();  // the earliest time for the next log line
 };
 
 }  // namespace coterie::activity

@@ -34,7 +34,8 @@ constexpr std::string_view monitor_paths[] = {
     "/v1/members", "/v1/repair",   "/v1/ring",    "/v1/scrub",  "/v1/status",  "/v1/transfers"};
 /// The administrator of a bucket may POST these actions to /v1/changes.
 constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
-/// The audit log shows the texts in these fields of an order. Any other text may be a secret.
+/// The audit log shows the text values of only these fields of an order. Other fields may hold
+/// secrets.
 constexpr std::string_view shown_fields[] = {
     "action",    "address",        "bucket", "by",       "change",   "durability", "hash",
     "id",        "kind",           "lost",   "member",   "name",     "names",      "node",
@@ -52,7 +53,8 @@ std::optional<Error> objection(const User& user, const HttpRequest& request) {
     return user.may(need) ? std::nullopt : std::optional(lacks(user, need));
   };
   if (!request.is_post) {
-    if (request.path == "/v1/explain") return std::nullopt;  // the route checks the key
+    // The handler of /v1/explain checks for itself whether the user may read the key.
+    if (request.path == "/v1/explain") return std::nullopt;
     if (std::ranges::count(monitor_paths, request.path) > 0) return unless({.role = Role::monitor});
   } else if (request.path == "/v1/changes") {
     const Order order = read_order(request).value_or(Order());
@@ -126,7 +128,8 @@ class Guard {
   HttpAnswer serve(HttpRequest request, const accounts::Visitor& visitor, const User& user) {
     if (request.path == "/v1/users") {
       if (accounts_.mode() == AccountsMode::off) return refusal(accounts::accounts_off());
-      // Otherwise anybody could make an account in the mode `optional`, and use it later.
+      // Managing users needs a log-in even in the mode `optional`. Otherwise anybody could create
+      // an account now, and use it once log-ins are required.
       if (user.name.empty()) return refusal(visitor.must_log_in());
       auto document =
           request.is_post ? act_on_users(accounts_, request) : users_document(accounts_);
@@ -217,7 +220,8 @@ HttpDoor::Handler guarded(HttpDoor::Handler routes, accounts::Accounts& accounts
   const auto shared = std::make_shared<guard::Guard>(std::move(routes), accounts, local_password);
   return [shared](const HttpRequest& request) {
     HttpAnswer answer = shared->answer(request);
-    // This header makes a browser ask for a password. The console has a form of its own for that.
+    // WWW-Authenticate makes a browser show its password dialog. The console has its own log-in
+    // form, so its requests do not get that header.
     if (answer.status == 401 && !request.headers.contains("x-requested-with")) {
       answer.headers["WWW-Authenticate"] = R"(Basic realm="Coterie", charset="UTF-8")";
     }

@@ -35,7 +35,7 @@ std::string bucket_named(const NodeStatus& status, BucketId id) {
 void add_key_start(Json& to, const std::string& field, const activity::KeyStart& key) {
   const BytesView bytes = key.view();
   if (bytes.empty()) return;
-  // The cut may have split a character, of which up to three bytes are left.
+  // A truncated key may end within a UTF-8 character, so try dropping up to three final bytes.
   for (std::size_t split = 0; split <= (key.is_cut() ? 3U : 0U); ++split) {
     const BytesView text = bytes.substr(0, bytes.size() - split);
     if (!is_utf8(text)) continue;
@@ -166,7 +166,8 @@ Json embedded_documents(const NodeStatus& status, WallTime now) {
   }
   Json own = parse(status_document(alone, judge(facts_of(status)), now));
   if (own.is_object()) own["cluster"].erase("epoch_agreed");
-  // hide_keys() does not recognize the keys that a comparison lists, so they are left out.
+  // Leave out the keys that a repair or verify command lists. hide_keys() does not recognize them,
+  // so it could not hide them from users who may not read them.
   Json repair = parse(repair_document(status, now));
   if (repair.is_object() && repair["command"].is_object()) repair["command"]["keys"].clear();
   return {{"status", std::move(own)},

@@ -19,7 +19,7 @@ struct ThinPartitions {
   /// How many more nodes each of these partitions can lose and still have its quorum. Empty if the
   /// quorum is missing already.
   std::optional<std::uint32_t> spare;
-  /// Some of these partitions: the first limits::partitions_named of them.
+  /// The first limits::partitions_named of the partitions that are closest to losing their quorum.
   std::vector<PartitionId> first;
   struct Lacking {
     NodeId node;

@@ -97,7 +97,7 @@ Json scrub_report(const NodeStatus& status) {
           {"left_s", scrub.walk->left ? Json(scrub.walk->left->count()) : Json()}};
 }
 
-/// Describes the parts of a node's state that only the node itself knows.
+/// Lists this node's TLS certificates and when they expire.
 Json certificates_of(const TlsStatus& tls) {
   Json out = Json::array();
   for (const auto& [what, expires] : tls.certificates) {
@@ -120,6 +120,7 @@ Json refusals_between_nodes(const TlsStatus& tls) {
   return out;
 }
 
+/// Describes the parts of a node's state that only the node itself knows.
 Json report_of(const NodeStatus& status, WallTime now) {
   const Totals totals = totals_of(status.shards);
   Json shards = Json::array();

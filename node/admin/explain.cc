@@ -91,7 +91,8 @@ void describe_register(Json& out, BytesView key, BytesView bytes, BytesView sort
   const bool is_there = entry != found->entries.end();
   const bool is_expired = is_there && entry->expires_ms != 0 && entry->expires_ms <= now_ms;
   out["state"] = is_expired ? "expired" : is_there ? "value" : "deleted";
-  if (found->height > 0) out["state"] = "paged";  // The record would lie in one of the pages.
+  // A large register keeps its records in separate pages, which are not read here.
+  if (found->height > 0) out["state"] = "paged";
   out["revision"] = found->revision;
   out["record_revision"] = is_there ? Json(entry->revision) : Json();
   out["records_of_partition_key"] = records_in(*found);

@@ -36,7 +36,7 @@ Json user_json(const accounts::User& user) {
           {"grants", std::move(grants)}};
 }
 
-/// Each user is a part of its own, so that each part fits into the body of an import.
+/// Exports the users. Each user is encoded separately, so that it fits into one import request.
 Result<std::string> export_document(const accounts::UserTable* table) {
   if (table == nullptr) return std::unexpected(accounts::users_unknown());
   Json parts = Json::array();

@@ -43,8 +43,8 @@ struct ShardFacts {
   std::string reason;
   bool is_behind = false;
   std::size_t copies_in_doubt = 0;  // copies that may lack data after a loss of power
-  // Refilled copies that do not vote on linearizable keys, because they may have forgotten
-  // promises.
+  // Copies that were filled again from other owners. They do not vote on changes of registers,
+  // because they may have forgotten which ballots they promised.
   std::size_t copies_without_votes = 0;
   std::size_t damaged_records = 0;  // records with a bad checksum that are not repaired yet
   std::uint64_t unreadable = 0;     // ranges of keys that a scrub could not read

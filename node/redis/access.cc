@@ -101,7 +101,8 @@ bool Access::log_in(const Command& command, Words words, Done& done) {
   accounts::Accounts& shared = visitor_.accounts();
   if (shared.mode() == AccountsMode::optional && given.user == "default" &&
       !visitor_.is_logged_in()) {
-    // Without accounts, a node takes any password for this name. Clients may still rely on that.
+    // A node without accounts accepts any password for the user "default". Clients may rely on
+    // that, so it still works until a user with that name exists.
     const auto table = shared.table();
     if (table == nullptr || table->find(given.user) == nullptr) return false;
   }

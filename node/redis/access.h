@@ -18,7 +18,8 @@ class Access : public std::enable_shared_from_this<Access> {
   /// `caller` must outlive this object.
   Access(Context& context, Caller& caller);
 
-  /// Takes over the newest users. Returns what the connection has lost since the last call.
+  /// Applies any changes of the user's account. Returns whether the connection has lost rights or
+  /// its log-in since the last call.
   [[nodiscard]] Loss refresh();
   /// Returns the error for the client if it may not use the command, or else no text.
   [[nodiscard]] BytesView objection(const Command& command, Words words);

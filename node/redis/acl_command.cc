@@ -40,7 +40,7 @@ void describe_acl_user(Reply& reply, const accounts::User* user,
   reply.array(0);
 }
 
-/// One ACL SETUSER or ACL DELUSER. It belongs to the Keeper's thread until its outcome is known.
+/// One ACL SETUSER or ACL DELUSER. Until it has ended, only accounts::Keeper's thread may use it.
 struct AclChange {
   bool deletes = false;
   std::vector<Bytes> arguments;

@@ -72,7 +72,8 @@ class RuleReader {
     return {};
   }
 
-  /// Lowers the grants to the categories. A grant needs both a pattern and a category.
+  /// Reduces the user's grants to what the command categories, such as +@read, allow. A grant needs
+  /// both a category and a pattern of keys or channels.
   Result<void> finish() {
     const Categories had = categories_of(before_, databases_);
     const bool gains_keys = (may_.reads && !had.reads) || (may_.writes && !had.writes);
@@ -184,7 +185,7 @@ Result<void> apply_acl_rules(accounts::User& user, std::span<const Bytes> rules,
     if (rules[i].starts_with('>') || rules[i].starts_with('<')) {
       if (auto done = reader.add_or_remove_password(rules[i]); !done) return done;
     } else if (!reader.take(rules[i])) {
-      // The message does not repeat the rule, which may be a password without its sign.
+      // The error does not quote the rule, because it may be a password that lacks the leading ">".
       return fail(
           ErrorCode::invalid_argument,
           "rule " + std::to_string(i + 1) +

@@ -75,7 +75,8 @@ bool Batch::advance(Bytes& out) {
     for (Part& part : command) reply_bytes_ -= std::exchange(part.reply, {}).size();
     written_ += command.size();
   }
-  // If the buffered answers are too large, only the lane with the first unanswered part may send.
+  // If too many answer bytes are buffered, send only for the partition key of the oldest unanswered
+  // command. The buffered answers cannot go to the client before that command's answer.
   while (!ready_.empty() && in_flight_ < limits::redis_batch_requests &&
          (reply_bytes_ < limits::redis_waiting_reply_bytes || ready_.front()->first == answered_)) {
     std::ranges::pop_heap(ready_, std::greater(), &Lane::first);
@@ -124,7 +125,7 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
     for (const BytesView reply : answer->replies) answer_first(lane, reply);
     lane.most = 2 * answer->replies.size();
   } else if (!answer && answer.error().code == ErrorCode::too_large && lane.sent > 1) {
-    // Nothing was executed, and each command alone may be small enough.
+    // The request was too large and nothing was executed, so retry with half as many commands.
     lane.most = lane.sent / 2;
   } else {
     const Bytes error =
@@ -148,8 +149,8 @@ void Batch::end_request(Lane& lane) {
   on_progress_();
 }
 
-/// Fails the remaining commands of all ready lanes. Otherwise a long pipeline would wait for absent
-/// owners many times in a row.
+/// Fails the remaining commands of each partition key that has no request in progress. Otherwise a
+/// long pipeline would wait for absent owners many times in a row.
 void Batch::refuse_ready_lanes() {
   const Bytes error = error_reply(
       "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "

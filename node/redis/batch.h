@@ -28,8 +28,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
   void add_refused(BytesView error);
   [[nodiscard]] bool is_full() const;
 
-  /// Appends the answers whose turn has come to `out`, and sends further requests. Returns true
-  /// once all commands are answered.
+  /// Appends finished answers to `out` in the order of the commands, and sends further requests.
+  /// Returns true once all commands are answered.
   [[nodiscard]] bool advance(Bytes& out);
   [[nodiscard]] std::size_t held_bytes() const;
 
@@ -38,9 +38,9 @@ class Batch : public std::enable_shared_from_this<Batch> {
 
   /// A whole command or, if the command was split by key, the piece for one key.
   struct Part {
-    std::size_t at = 0;  // its offset in commands_
+    std::size_t at = 0;  // the offset of this Part in commands_
     std::size_t size = 0;
-    std::size_t next = none;  // the next part of its lane
+    std::size_t next = none;  // the index of the next Part with the same partition key
     std::size_t shares = 1;   // the number of parts that the command has
     Split split = Split::never;
     bool only_reads = true;
@@ -48,7 +48,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
   };
   struct Lane {
     BytesView partition_key;
-    std::size_t first = none;  // the first part without an answer
+    std::size_t first = none;  // the index of this Lane's first unanswered Part
     std::size_t last = none;
     std::size_t sent = 0;     // the number of parts in the current request
     std::size_t most = none;  // the most parts that the next request may have
@@ -70,7 +70,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
   Bytes commands_;  // all parts, written by append_command()
   std::vector<Part> parts_;
   std::map<Bytes, Lane> lanes_;
-  std::vector<Lane*> ready_;  // a heap of the lanes that can send, the earliest part on top
+  // The Lanes that can send a request, as a heap. The top one has the oldest unanswered command.
+  std::vector<Lane*> ready_;
   std::size_t in_flight_ = 0;
   std::size_t answered_ = 0;  // all parts before this one have an answer
   std::size_t written_ = 0;   // the first part whose answer advance() has not handed out

@@ -22,10 +22,11 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
 
   /// Calls `done` exactly once, during this call or after it.
   void start(const Command& command, Words words, Done done);
-  /// Stops waiting. `done` gets empty bytes, unless a try that is under way finds data.
+  /// Stops waiting. The callback of start() gets empty bytes, unless a request in progress finds
+  /// data.
   void interrupt();
-  /// Like interrupt(), for a client that has gone. If the current try takes an element from a list,
-  /// the element is put back.
+  /// Like interrupt(), for a client that has disconnected. If a request in progress takes an
+  /// element from a list, the element is put back.
   void abandon();
   [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
 

@@ -11,14 +11,15 @@
 
 namespace coterie::redis {
 
-/// Numbers the changes that a shard sends. To a register, all its connections are one client.
-/// A register keeps a change's outcome until that change and all with lower numbers are answered.
-/// With a single counter, one slow change would make all registers keep their outcomes. So the
-/// partition keys are divided into groups, each with its own counter.
+/// Numbers the register changes that a shard sends. Registers treat all connections of a shard as
+/// one client. A register stores a change's answer until the client has received it and all answers
+/// with lower numbers. With a single counter, one slow change would make all registers keep their
+/// answers. So the partition keys are divided into groups, each with its own counter.
 class ChangeNumbers {
  public:
-  /// Returns the next number, or nullopt if the group's oldest open change is too far behind.
-  /// Without this limit, newer outcomes could fill the register and leave no room to retry it.
+  /// Returns the number for a new change. Returns nullopt if the key's counter is too far ahead of
+  /// its oldest unfinished change. Otherwise the stored answers of newer changes could fill the
+  /// register, and leave no room to retry that old change.
   [[nodiscard]] std::optional<std::uint64_t> take(BytesView partition_key) {
     const std::size_t index = hash64(partition_key) % group_count;
     Group& group = groups_[index];

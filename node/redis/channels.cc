@@ -25,7 +25,7 @@ void confirm_subscription(Reply& reply, BytesView verb, std::optional<BytesView>
 
 Bytes counts_reply(Broadcasts::Topic topic, const std::vector<Bytes>& names,
                    const Broadcasts::Counts& counts) {
-  Reply reply(Version::resp2);  // these answers are the same in both versions
+  Reply reply(Version::resp2);  // these answers are the same in RESP2 and RESP3
   if (topic == Broadcasts::Topic::publish) {
     reply.integer(counts.of(""));
   } else if (topic == Broadcasts::Topic::patterns) {

@@ -69,7 +69,8 @@ struct alignas(64) Counters {
   std::atomic<std::uint64_t> connected = 0;
   std::atomic<std::uint64_t> blocked = 0;
   std::atomic<std::uint64_t> accepted = 0;
-  std::atomic<std::uint64_t> cut_off = 0;  ///< connections that were closed at a limit
+  /// The number of connections that were closed because they exceeded a limit.
+  std::atomic<std::uint64_t> cut_off = 0;
   std::atomic<std::uint64_t> commands = 0;
   std::atomic<std::uint64_t> bytes_in = 0;
   std::atomic<std::uint64_t> bytes_out = 0;
@@ -87,7 +88,8 @@ struct Context {
   Random random;
   /// Returns this shard's view of the ring. It is valid until the current event has been handled.
   std::function<const RingView&()> view;
-  /// Sends a client bytes that answer no command. No connection ends within this call.
+  /// Sends a client bytes that it did not request, such as a published message. This call never
+  /// closes a connection.
   std::function<void(ConnectionId, BytesView)> push = {};
   /// Sends the messages in Answer::published.
   std::function<void(BytesView)> publish = [](BytesView) {};

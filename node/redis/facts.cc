@@ -87,7 +87,8 @@ void Facts::info(Words sections, const Caller& caller, Reply& reply) const {
            {"evicted_clients", total(&Counters::cut_off)},
            {"evicted_keys", "0"}});
   section("replication", "Replication", {{"role", "master"}, {"connected_slaves", "0"}});
-  // A node serves plain clients, which read redis_mode, and cluster clients, which read this field.
+  // Cluster clients check cluster_enabled, and other clients check redis_mode. Each field has the
+  // value that its readers expect, so both kinds of client can connect.
   section("cluster", "Cluster", {{"cluster_enabled", "1"}});
   reply.bulk(text);
 }

@@ -84,8 +84,8 @@ void PartitionWalk::go_on() {
   page_cursor_ && !gives_up ? read_page() : end();
 }
 
-/// Returns true if the walk ends before `stretch`. It never ends between two registers of one
-/// stretch, because a cursor cannot tell them apart.
+/// Returns true if the scan must stop before the tokens whose upper half is `stretch`. It never
+/// stops between registers whose tokens share that half, because a cursor cannot tell them apart.
 bool PartitionWalk::stops_before(std::uint64_t stretch) const {
   if (stretch == current_.stretch) return false;
   if (outcome_.is_too_large()) return true;

@@ -41,13 +41,13 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     std::size_t bytes = 0;  ///< the total size of `keys`
     /// The number of keys visited, matching or not. With Purpose::page it is only an estimate.
     std::size_t seen = 0;
-    std::uint64_t next = 0;  ///< the cursor at which a page has stopped; 0 at the partition's end
+    std::uint64_t next = 0;  ///< the cursor at which SCAN continues; 0 at the partition's end
     Bytes failure;           ///< an error, encoded in RESP
 
     [[nodiscard]] bool is_too_large() const;
   };
 
-  /// `task` must outlive the walk. `ended` is called once, in a later event than start().
+  /// `task` must outlive this object. `ended` is called once, in a later event than start().
   PartitionWalk(Context& context, const Task& task, PartitionId partition,
                 std::function<void()> ended)
       : context_(context), task_(task), partition_(partition), ended_(std::move(ended)) {}

@@ -153,7 +153,7 @@ Reader::Progress Reader::read_inline() {
     const std::size_t at = read_ - line.size();
     const auto word = take_inline_word(line);
     if (!word) return protocol_error("unbalanced quotes in request");
-    // A word is never longer than its quoted form, so it can take the place of that form.
+    // Unquoting never makes a word longer, so the result can overwrite the quoted text.
     std::ranges::copy(*word, buffer_.data() + begin_ + at);
     places_.push_back({.at = at, .size = word->size()});
   }

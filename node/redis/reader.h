@@ -28,7 +28,7 @@ class Reader {
   }
 
  private:
-  /// The place of a word, counted from the beginning of its command.
+  /// The position of a word, in bytes from the beginning of its command.
   struct Place {
     std::size_t at = 0;
     std::size_t size = 0;

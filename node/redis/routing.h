@@ -19,8 +19,8 @@ namespace coterie::redis {
 
 /// Says where the keys of a command lie.
 struct Route {
-  /// The first key. If there is none, or the number of keys is wrong, the command runs on the empty
-  /// key's register. Its function then gives the answer or the error.
+  /// The command's first key. If it has none, or a wrong number of keys, the command is sent to the
+  /// register of the empty key. The answer or error is then produced there.
   std::optional<BytesView> key;
   bool is_spread = false;  ///< true if the keys lie in several registers
 };

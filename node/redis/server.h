@@ -33,7 +33,7 @@ class Server final : public PortServer {
   struct Connection {
     std::shared_ptr<Session> session;  // null once the connection is being closed
     std::size_t held_bytes = 0;
-    Duration silence = {};  // for how long the rest of a command has been missing
+    Duration silence = {};  // how long the server has waited for the rest of a command
     bool is_within_command = false;
     bool is_due = false;  // true if the connection is in due_
     bool has_lost_message = false;

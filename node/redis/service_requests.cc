@@ -89,7 +89,7 @@ void ServiceRequests::serve(std::uint64_t id, const Pending& pending) {
   const Call& call = pending.call;
   const Instant now = parts_.turns.began();
   const Duration age = now - pending.began;
-  // The first tries are short, so that a frozen owner does not use up all the time.
+  // The first attempts have short timeouts, so that time is left to retry if an owner hangs.
   const Duration patience =
       call.until_revision != 0
           ? limits::redis_watch_time
@@ -123,8 +123,8 @@ void ServiceRequests::serve(std::uint64_t id, const Pending& pending) {
   const BytesView body = BytesView(call.arguments).substr(wire::header_bytes);
   if (pending.kind == wire::Kind::get) return hand_on(wire::decode<wire::Get>(body));
   if (pending.kind == wire::Kind::scan) return hand_on(wire::decode<wire::Scan>(body));
-  // Only the owner that got a put knows its id. Each try is therefore a new put, which any owner
-  // can take. The bucket keeps the last one.
+  // Only the owner that received a put can recognize a retry by its id. So each attempt gets a new
+  // id and may go to any owner. If several attempts succeed, the last write wins.
   auto write = wire::decode<wire::Put>(body);
   if (write) write->id.low = ++puts_;
   hand_on(write);
@@ -175,7 +175,8 @@ void ServiceRequests::on_error(std::uint64_t id, Error error) {
     pending.pause = parts_.timers.start(pause, [this, id] { try_once(id); });
     return;
   }
-  // too_large is a certain outcome: a register returns it only if no earlier try was executed.
+  // If an earlier attempt may have run, the client must learn that the result is unknown. The
+  // exception is too_large: a register returns it only if no earlier attempt was executed.
   if (pending.may_have_run && error.code != ErrorCode::too_large) {
     error.code = ErrorCode::unknown_outcome;
   }

@@ -105,7 +105,8 @@ void Session::pop_command() {
 void Session::dispatch(Words words) {
   const Command* command = accepted_command(words);
   if (command == nullptr) {
-    // A web page can make a browser send commands in the body of an HTTP request.
+    // Disconnect HTTP clients. Otherwise a web page could make a browser send Redis commands in the
+    // body of an HTTP request.
     if (is_word(words[0], "post") || is_word(words[0], "host:")) return stop();
     return refuse(*refusal(words));
   }

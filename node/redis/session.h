@@ -58,7 +58,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void dispatch(Words words);
   /// Like may_go_on(), but it also counts a command that comes before the log-in.
   [[nodiscard]] bool may_take_command();
-  /// Answers with an error, which also spoils a transaction that is being queued.
+  /// Answers with an error. If the client is between MULTI and EXEC, its EXEC will fail too.
   void refuse(BytesView error);
   /// Returns false unless the command is ACL or a log-in.
   [[nodiscard]] bool run_on_accounts(const Command& command, Words words);

@@ -32,7 +32,7 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   void execute(const Database& database, Version version, Done done);
   /// Returns the next command that the connection must execute, or no words if none is left.
   [[nodiscard]] std::vector<BytesView> next_command();
-  /// Takes the answer to next_command().
+  /// Stores the answer to the command that next_command() has returned.
   void add_answer(Bytes answer);
   /// Returns the answer to EXEC, once no command is left.
   [[nodiscard]] Bytes answer() const;

@@ -31,7 +31,7 @@ class Waits {
   };
   struct Watch {
     std::uint64_t request = 0;  // the number of the latest request; earlier ones are ignored
-    std::uint64_t seen = 0;     // that request waits for a revision after this one
+    std::uint64_t seen = 0;     // the latest request waits for a revision above this one
     std::map<std::uint64_t, Waiter> waiters;
   };
 

@@ -42,7 +42,7 @@ Refusable<std::vector<PartitionWalk::Task>> WholeDatabase::plan(std::string_view
     return std::vector{task};
   }
   if (name == "randomkey") {
-    // If no key follows the random place, the search goes on at the beginning.
+    // Search from a random cursor. If no key follows it, search again from the database's start.
     task.search.count = 1;
     std::vector both{task, task};
     both.back().search.cursor =
@@ -78,8 +78,8 @@ void WholeDatabase::begin_task(Tour& tour) {
   start_walks(tour);
 }
 
-/// Starts twice as many walks as last time, because the number needed is unknown. One partition
-/// fills a page in a large database, but a small database needs hundreds.
+/// Starts to scan the next partitions, twice as many as last time. The number needed is unknown:
+/// one partition fills a SCAN answer in a large database, but a small database needs hundreds.
 void WholeDatabase::start_walks(Tour& tour) {
   const Task& task = tour.tasks.back();
   const auto width = std::clamp<std::size_t>(2 * tour.walks.size(), 1, limits::redis_walks);

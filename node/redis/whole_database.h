@@ -9,8 +9,8 @@
 
 namespace coterie::redis {
 
-/// SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB and FLUSHALL. They walk the partitions in the order of
-/// the ring, several at a time, and stop if their client disconnects.
+/// Serves SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB and FLUSHALL. These commands scan the partitions
+/// in the order of the ring, several at a time, and stop if their client disconnects.
 class WholeDatabase final : public Extension {
  public:
   explicit WholeDatabase(Context& context) : context_(context) {}
@@ -26,8 +26,8 @@ class WholeDatabase final : public Extension {
     const Caller* caller = nullptr;
     bool draws_key = false;  // true for RANDOMKEY
     Done done = {};
-    std::vector<Task> tasks = {};  // the last one is in progress
-    std::uint32_t partition = 0;   // the first partition whose outcome is not in `sum`
+    std::vector<Task> tasks = {};  // the command's remaining scans; tasks.back() is running
+    std::uint32_t partition = 0;   // the first partition whose result is not yet added to `sum`
     std::vector<std::shared_ptr<PartitionWalk>> walks = {};
     std::size_t walking = 0;
     PartitionWalk::Outcome sum = {};

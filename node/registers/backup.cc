@@ -8,12 +8,13 @@
 namespace coterie::registers {
 namespace {
 
-/// Walks through a register's tree, and makes the patch for the asker's list of its records.
+/// Builds the patch that brings a backup's list of a register's records up to date.
 class ChangedPages {
  public:
   ChangedPages(Draft& draft, const wire::ChangesRead& read)
       : draft_(draft),
-        // A register that is behind the asker's version has been erased since.
+        // If the backup knows a higher page version than the register, the register was erased
+        // after that backup. All pages then count as changed.
         known_version_(read.page_version <= draft.page_counter() ? read.page_version : 0),
         bytes_(std::min<std::uint64_t>(read.bytes, limits::backup_answer_bytes_most)),
         first_(draft.position(read.from)) {}
@@ -39,7 +40,7 @@ class ChangedPages {
       append_record(patch_, entry);
     }
     for (const PageLink& link : page.links) {
-      // The walk goes on after a missing page, so that many are fetched in one round trip.
+      // Continue after a missing page, so that many missing pages are fetched in one round trip.
       if (!next_.empty() || draft_.pages().missing().size() >= limits::register_step) return;
       if (index + link.records > first_) follow(page, link, index);
       index += link.records;
@@ -48,7 +49,7 @@ class ChangedPages {
 
   void follow(const Page& page, const PageLink& link, std::size_t index) {
     if (index >= first_ && link.page.version <= known_version_) {
-      // The first link of a page has no lower bound, so its first key must be read.
+      // A page stores no lower bound for its first child, so read that child's first key.
       const BytesView from = &link == page.links.data() ? draft_.at(index).sort_key : link.from;
       return wire::append_step(patch_, {.kept = link.records, .key = from});
     }

@@ -70,9 +70,9 @@ bool Calls::run(Draft& draft) {
   std::size_t answer_bytes = 0;
   for (std::size_t i = 0; i < in_round_ && !draft.is_stuck(); ++i) {
     const Call& call = calls_[i];
-    // If the register holds too many pages, a change waits for the next round. The pages can be
-    // stored separately only after a proposal. A read waits too if the draft has changed, because
-    // removing expired records could add more pages.
+    // Changed pages stay inside the register's record until the owners have accepted it. If they
+    // take too many bytes, further changes wait for the next proposal. A read waits too if the
+    // draft has changed, because a read can remove expired records and so change more pages.
     const bool holds_too_much = draft.pages().held_bytes() > limits::register_round_bytes &&
                                 (!call.only_reads || draft.is_changed());
     must_propose = must_propose || holds_too_much || call.repairs;

@@ -38,8 +38,8 @@ struct Answer {
   Result<Bytes> result;
 };
 
-/// The calls on one register that have no answer yet, in the order of their arrival. The first
-/// ones belong to the current round, and the others wait for the next.
+/// The unanswered calls on one register, in the order of their arrival. A *round* is one attempt to
+/// decide several calls together. The first calls are in the current round, and the others wait.
 class Calls {
  public:
   void add(Call call) { calls_.push_back(std::move(call)); }
@@ -49,14 +49,15 @@ class Calls {
   /// Returns the bucket's default time to live, taken from the newest call that may write.
   [[nodiscard]] std::uint64_t default_time_to_live_ms() const;
 
-  /// Takes all calls into a new round.
+  /// Selects all waiting calls to be decided together.
   void begin_round() { in_round_ = calls_.size(); }
-  /// Runs the calls of the round, and keeps their answers. Calls that find the round full wait for
-  /// the next one. Returns true if the owners must accept the draft before anybody is answered.
+  /// Runs the calls that begin_round() selected, and keeps their answers. At a size limit, the
+  /// remaining calls wait for the next begin_round(). Returns true if the owners must accept the
+  /// draft before any call is answered.
   [[nodiscard]] bool run(Draft& draft);
   /// Call this when the result of the last run() is sent to the owners.
   void on_proposed();
-  /// Ends the round, and returns the answers of the last run().
+  /// Removes the calls that the last run() executed, and returns their answers.
   [[nodiscard]] std::vector<Answer> end_round();
   void describe(ByteWriter& writer) const;
 

@@ -53,7 +53,7 @@ class Draft {
   bool remove(BytesView sort_key);
   /// Removes the records from `from` up to but not including `to`. This takes logarithmic time.
   void remove_range(BytesView from, BytesView to);
-  /// Removes all records. This reads no page, so it also works if pages are lost.
+  /// Removes all records. This reads no page, so it works even if a page is missing at all owners.
   void clear();
   /// Returns how often a record was looked up.
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
@@ -76,14 +76,14 @@ class Draft {
 
   // The methods below are for the caller of a `Function`, not for the function itself.
 
-  /// Adds the Bucket::revision_base to the floor of revisions.
+  /// Sets Bucket::revision_base, which is added to Options::floor when a revision is computed.
   void set_revision_base(std::uint64_t base) { revision_base_ = base; }
   /// Returns true if a record was written or removed, or a new answer must be remembered.
   [[nodiscard]] bool is_changed() const;
   /// Returns true if the current change has written anything.
   [[nodiscard]] bool has_written() const { return has_written_; }
   /// Checks whether the current change may be finished. `reply_bytes` is the size of the answer
-  /// that is stored with it. Errors: too_large, corrupt (a page is lost).
+  /// that is stored with it. Errors: too_large, corrupt (no owner has a needed page).
   [[nodiscard]] Result<void> check_change(std::size_t reply_bytes) const;
   /// Ends the current change. All its writes get one revision.
   void finish();
@@ -103,7 +103,7 @@ class Draft {
   std::uint64_t floor_;
   std::uint64_t revision_base_ = 0;
   std::uint64_t default_time_to_live_ms_;
-  Register register_;  // pages_ has its tree until close()
+  Register register_;  // the register without its B-tree, which is in pages_ until close()
   Pages pages_;
   PageTree tree_;
   Outcomes outcomes_;

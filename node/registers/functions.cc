@@ -60,7 +60,8 @@ std::uint64_t expiry(const Draft& draft, std::uint64_t time_to_live_ms) {
   return draft.now_ms() + std::min(time_to_live_ms, ~draft.now_ms());  // the sum cannot overflow
 }
 
-/// A plain `clear` reads nothing, so that it also works if pages are lost.
+/// Returns the record that a step names. A plain `clear` reads nothing, so that it works even if a
+/// page is missing at all owners.
 std::optional<RegisterEntry> record_of(Draft& draft, const wire::Step& step) {
   const bool is_blind =
       step.action == wire::Action::clear && step.condition == wire::Condition::none;

@@ -8,9 +8,9 @@
 
 namespace coterie::registers {
 
-/// A function that reads and changes the records of one partition key, atomically. It sees the
-/// records through the draft, and must depend on nothing but the draft and its arguments. It may
-/// run several times for one call, and must end without harm when the draft is stuck.
+/// A function that reads and changes the records of one partition key, atomically. It must depend
+/// only on the Draft and its arguments, because it may run several times for one call. It must also
+/// end safely if reads suddenly return nothing (see Draft::is_stuck()).
 struct Function {
   std::string_view name;
   /// Returns the answer for the client. If it returns an error, the caller drops the writes of this

@@ -25,15 +25,16 @@ class Outcomes {
   /// Works on `clients`, which must outlive this object.
   Outcomes(std::vector<RegisterClient>& clients, std::uint64_t now_ms);
 
-  /// Returns the outcome of a change that was executed before.
+  /// Returns the stored answer if this change was executed before.
   [[nodiscard]] std::optional<Outcome> find(RequestId id) const;
-  /// Forgets the outcomes up to and including this number, because the client has received them.
+  /// Forgets the client's stored answers up to and including this number. It has received them.
   void forget(std::uint64_t client, std::uint64_t answered_through);
   void forget_silent_clients();
-  /// Returns true if the client already has the answer to this change. The request is then a late
-  /// copy, and must not be executed.
+  /// Returns true if the client already has the answer to this change. The request is then a
+  /// delayed duplicate, and must not be executed.
   [[nodiscard]] bool is_answered(RequestId id) const;
-  /// Returns false if a limit is reached: on clients, on this client's outcomes, or on bytes.
+  /// Returns false if no further answer can be stored. There are limits on the number of clients,
+  /// the answers of each client, and the total bytes.
   [[nodiscard]] bool has_room(RequestId id) const;
   void remember(RequestId id, std::uint64_t revision, const Result<Bytes>& result);
   /// Returns true if remember() was called.

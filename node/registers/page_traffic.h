@@ -11,8 +11,8 @@
 #include "node/registers/pages.h"
 #include "ring/transition/place_quorum.h"
 
-/// The pages of one register on their way between a coordinator and the owners. Pages travel in
-/// steps of limited size. An answer names its page by the page's index in the step.
+/// Transfers the pages of one register between a coordinator and the owners. Pages are sent in
+/// batches of limited size, called steps. An answer names its page by the index in the batch.
 namespace coterie::registers {
 
 /// A page that all owners shall send or store.
@@ -33,7 +33,8 @@ class PageFetch {
                               BytesView record);
   [[nodiscard]] State on_refused(std::size_t place);
   /// Returns a fetched page, or empty bytes. Errors: corrupt, if no owner has this version. A newer
-  /// version may just have replaced it, so the error counts only if another round needs it too.
+  /// version may just have replaced it, so the error is final only if a retry needs the same
+  /// version.
   [[nodiscard]] Result<Bytes> find(const PageName& page) const;
   void describe(ByteWriter& writer) const;
 
@@ -51,16 +52,16 @@ class PageFetch {
   std::set<PageName> gone_;
 };
 
-/// Makes the owners store a register's held pages as separate records. Each page overwrites its
-/// earlier version, so the register's contents must already be chosen.
+/// Makes the owners store the pages in Register::held as separate records. Each page overwrites its
+/// earlier version, so a majority must already have accepted the register's new contents.
 class PageStoring {
  public:
   PageStoring() = default;
   PageStoring(BytesView key, const Register& contents);
 
-  /// Returns the pages of the next step, or none if all are stored.
+  /// Returns the next batch of pages to store, or none if all are stored.
   [[nodiscard]] std::vector<PageOrder> next_step();
-  /// Returns true if this owner has now stored all pages of the step.
+  /// Returns true if this owner has now stored all pages from the last next_step().
   [[nodiscard]] bool on_stored(std::size_t place, std::size_t index);
   /// Returns an upper bound for the versions of these pages.
   [[nodiscard]] std::uint64_t through() const { return through_; }
@@ -68,7 +69,8 @@ class PageStoring {
 
  private:
   std::vector<PageOrder> left_;
-  std::vector<transition::Places> stored_at_;  // for each page of the step
+  // For each page from the last next_step(), the owners that have stored it.
+  std::vector<transition::Places> stored_at_;
   std::uint64_t through_ = 0;
 };
 

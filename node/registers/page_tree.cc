@@ -12,7 +12,7 @@ auto nth(std::vector<Item>& items, std::size_t index) {
   return items.begin() + static_cast<std::ptrdiff_t>(index);
 }
 
-/// Returns the index of the link under which a record with this sort key belongs.
+/// Returns the index of the child page in which a record with this sort key belongs.
 std::size_t link_for(const Page& page, BytesView sort_key) {
   const auto second = page.links.begin() + 1;
   return static_cast<std::size_t>(
@@ -78,7 +78,8 @@ RegisterEntry PageTree::at(std::size_t index) {
     }
     const Page* next = below(*page, link);
     if (next == nullptr) {
-      // The caller probably reads on. So the following pages are fetched in the same round trip.
+      // The page is missing. The caller will probably need the following pages too, so ask for them
+      // in the same round trip.
       while (++link < page->links.size()) {
         (void)pages_.read(page->links[link].page, height_below(*page));
       }
@@ -172,7 +173,7 @@ void PageTree::remove(Page& page, Bound from, Bound to) {
     remove(pages_.change(page.links[link].page.number), low, high);
     mend_link(page, link);
   };
-  // The links from `first` up to but not including `end` lie wholly within the range.
+  // The child pages from `first` up to but not including `end` lie wholly within the range.
   const std::size_t first = from ? link_for(page, *from) + 1 : 0;
   const std::size_t end = to ? link_for(page, *to) : page.links.size();
   if (first > end) return remove_below(end, from, to);
@@ -197,7 +198,7 @@ void PageTree::undo() {
   pages_.undo();
 }
 
-/// Brings a link up to date after its page has changed. Splits or erases that page if necessary.
+/// Updates a page's entry for a child that has changed. Splits or erases the child if necessary.
 void PageTree::mend_link(Page& page, std::size_t link) {
   const std::uint64_t number = page.links[link].page.number;
   Page& child = pages_.change(number);

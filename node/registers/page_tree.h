@@ -8,9 +8,10 @@
 
 namespace coterie::registers {
 
-/// The records of a register as a B-tree. Each link counts the records below it, so a record is
-/// found by its index as fast as by its sort key. A page is split when it grows too large, and
-/// erased when it is empty. While the pages are stuck, the tree looks empty and ignores writes.
+/// The records of a register as a B-tree. A page counts the records below each child, so a record
+/// is found by its index as fast as by its sort key. A page is split when it grows too large, and
+/// erased when it is empty. After a missing page or an error (Pages::is_stuck()), the tree looks
+/// empty and ignores writes.
 class PageTree {
  public:
   PageTree(Pages& pages, std::size_t page_bytes) : pages_(pages), page_bytes_(page_bytes) {}

@@ -112,7 +112,9 @@ void Pages::erase_dropped() {
     const DroppedPage next = dropped_.back();
     const Page* page = next.height == 0 ? nullptr : read(next.page, next.height);
     if (!missing_.empty()) return;
-    error_.reset();  // A lost page must not block the register. Its children stay unerased.
+    // Ignore an unused page that no owner has, so that it does not block the register. Its children
+    // are unknown, so they are not erased.
+    error_.reset();
     dropped_.pop_back();
     for (std::size_t below = 0; page != nullptr && below < page->links.size(); ++below) {
       drop({.page = page->links[below].page, .height = static_cast<std::uint8_t>(next.height - 1)});

@@ -33,14 +33,15 @@ class Pages {
   struct Options {
     BytesView key;            ///< the register's stored key
     std::uint64_t floor = 0;  ///< new pages get numbers and versions above this
-    /// A majority has stored the held pages up to this version, so the register stops holding them.
+    /// A majority of the owners has stored the pages up to this version as separate records. So
+    /// these pages are removed from Register::held.
     std::uint64_t stored_through = 0;
     PageSource source;
   };
 
   /// Takes the tree out of `from`.
   Pages(Register& from, Options options);
-  /// Moves the tree into `to`. Changed pages become its held pages. Call nothing else afterwards.
+  /// Moves the B-tree into `to`, with the changed pages in `to.held`. Call nothing else afterwards.
   void move_into(Register& to);
 
   [[nodiscard]] const Page& root() const { return root_.page; }
@@ -60,7 +61,8 @@ class Pages {
   void erase_dropped();
   /// The version that all changed pages get.
   [[nodiscard]] std::uint64_t version() const { return version_; }
-  /// Returns a copy that lives as long as this object. It counts towards the work of the change.
+  /// Returns a copy of `bytes` that lives as long as this object. Its size counts towards the
+  /// memory limit of the current change.
   [[nodiscard]] BytesView keep(BytesView bytes);
 
   /// Ends the current change.
@@ -77,7 +79,7 @@ class Pages {
 
   /// Returns the size of the pages that the current change has touched.
   [[nodiscard]] std::size_t change_bytes() const;
-  /// Returns the size of the pages that the register would hold after the finished changes.
+  /// Returns the size that Register::held would have after the finished changes.
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
   /// Returns how many bytes the finished changes have loaded and written.
   [[nodiscard]] std::size_t work_bytes() const { return earlier_work_; }
@@ -86,7 +88,7 @@ class Pages {
   struct Slot {
     Page page;
     bool is_changed = false;
-    bool is_saved = false;  // whether saved_ has its state from before the current change
+    bool is_saved = false;  // whether saved_ has this page as it was before the current change
   };
 
   [[nodiscard]] Slot& slot(std::uint64_t number) { return number == 0 ? root_ : slots_[number]; }

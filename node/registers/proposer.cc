@@ -39,8 +39,8 @@ Orders Proposer::begin(Situation situation) {
   auto ours = contents_of(key_, base_);
   base_ballot_ = ours ? ours->accepted : Ballot{};
   ballot_ = base_ballot_.successor();
-  // An owner that accepts a ballot also promises the next one to the same coordinator. So any other
-  // new ballot must be higher than that.
+  // An owner that accepts a ballot also promises the following ballot (`ballot_`) to the same
+  // coordinator. So prepare() must choose a ballot above `ballot_`.
   highest_ = std::max({highest_, ballot_.counter, situation_.floor});
   if (!ours) return prepare();
   if (ours->promised.configuration == situation_.configuration) {
@@ -57,7 +57,8 @@ Orders Proposer::begin(Situation situation) {
 
 Orders Proposer::on_read(std::size_t place, std::uint64_t digest) {
   if (phase_ != Phase::reading) return {};
-  // If one owner differs, do not wait for the others: they might agree, but they might be dead.
+  // If one owner's digest differs from this node's, start a ballot at once. The other owners might
+  // still form a matching majority, but they might also be dead.
   if (digest != (base_.empty() ? 0 : digest_of_encoded(base_))) return prepare();
   if (!take_answer(place)) return {};
   return has_answers_ ? finish() : decide(Basis::read);
@@ -103,7 +104,8 @@ Orders Proposer::on_refused(std::size_t place, const Ballot& promised) {
   if (phase_ == Phase::fetching) return after_fetch(fetch_.on_refused(place));
   highest_ = std::max(highest_, promised.counter);
   refused_ |= transition::Places{1} << place;
-  // A higher ballot is quicker than waiting for the remaining owners, which might be dead.
+  // Keep waiting only if a quorum is still possible and this owner named no higher ballot. If it
+  // named one, a retry is quicker than waiting for the other owners, which might be dead.
   if (promised.is_none() && quorum_.is_reachable_without(refused_)) return {};
   return phase_ == Phase::reading ? prepare() : give_up();
 }
@@ -123,7 +125,8 @@ Orders Proposer::decide(Basis basis) {
   if (must_propose) draft.pages().erase_dropped();
   const bool may_be_old = basis == Basis::guessed || basis == Basis::leased;
   if (draft.is_stuck()) {
-    // Check first that the contents are the newest. Pages of outdated contents may be gone.
+    // Before fetching pages, check that this node has the newest version of the register. The pages
+    // of an older version may no longer exist.
     if (may_be_old) return read(false);
     await(Phase::fetching);
     const auto owners = situation_.groups.old_owners | situation_.groups.new_owners;
@@ -161,8 +164,9 @@ Orders Proposer::propose(const Register& contents, std::uint64_t now_ms) {
   std::size_t held_bytes = 0;
   for (const HeldPage& held : contents.held) held_bytes += held.record.size();
   storing_.reset();
-  // Store the held pages separately if they are too large, or if the register needs tidying.
-  // Tidying stops if no page is held: this round made no progress, and neither would the next.
+  // Store the pages in `contents.held` as separate records if they are too large, or if cleanup is
+  // due (needs_tidying()). If there are no such pages, the cleanup stops: this proposal made no
+  // progress with it, and neither would the next.
   if (held_bytes > (needs_tidying(contents, now_ms) ? 0 : situation_.held_bytes)) {
     storing_.emplace(key_, contents);
   }
@@ -199,7 +203,8 @@ Orders Proposer::finish() {
 Orders Proposer::give_up() {
   if (phase_ == Phase::idle) return {};
   phase_ = Phase::idle;
-  is_tidying_ = false;  // The next change resumes the tidying.
+  // The next change resumes the cleanup of expired records and unused pages.
+  is_tidying_ = false;
   return {.ask = Orders::Ask::rest};
 }
 

@@ -23,8 +23,8 @@ struct Situation {
   std::uint64_t floor = 0;  ///< replica::register_floor() of this node's copy
   WallTime now;
   Bytes local;  ///< empty if this node has no such register, or cannot read it
-  /// The ballot of this coordinator's last change of the register. None if it is unknown whether
-  /// that change was chosen.
+  /// The ballot of this coordinator's last change of the register. None if it is unknown whether a
+  /// majority accepted that change.
   Ballot last;
   /// Returns the record that this node has stored under the key of a page, or empty bytes.
   std::function<Bytes(BytesView key)> stored_page;
@@ -71,11 +71,11 @@ class Proposer {
   /// may still be executed.
   bool drop(RequestNumber request) { return calls_.drop(request); }
 
-  /// Begins a round for all waiting calls. Must be called only while the proposer is idle.
+  /// Begins an attempt to decide all waiting calls. Call this only while is_idle() is true.
   [[nodiscard]] Orders begin(Situation situation);
   /// Call this when an owner has sent the digest of its register. `place` is the owner's bit in
-  /// Situation::groups. Like the other on_ functions, this is only for answers to the last order.
-  /// Ignore answers to earlier ones.
+  /// Situation::groups. All on_ functions take only answers to the latest `Orders`. The caller must
+  /// drop answers to earlier ones.
   [[nodiscard]] Orders on_read(std::size_t place, std::uint64_t digest);
   /// Call this when an owner has promised the ballot. `record` is the owner's register, or empty if
   /// it has none.
@@ -86,20 +86,21 @@ class Proposer {
   [[nodiscard]] Orders on_page(std::size_t place, std::size_t index, BytesView record);
   /// Call this when an owner has stored the page with this index in Orders::pages.
   [[nodiscard]] Orders on_stored(std::size_t place, std::size_t index);
-  /// Call this when an owner has refused the order, or does not answer. `promised` is the higher
+  /// Call this when an owner has refused a request, or does not answer. `promised` is the higher
   /// ballot that it named, if any.
   [[nodiscard]] Orders on_refused(std::size_t place, const Ballot& promised = {});
 
-  /// Call this when the ring has changed, or when a round takes too long. The calls of this round
-  /// take part in the next one.
+  /// Aborts the current attempt. Its calls take part in the next one. Call this when the ring has
+  /// changed, or when the attempt takes too long.
   [[nodiscard]] Orders give_up();
 
-  /// Returns true if no round is under way.
+  /// Returns true if no attempt to read or change the register is in progress.
   [[nodiscard]] bool is_idle() const { return phase_ == Phase::idle; }
-  /// Returns true if calls wait, or if the register is being tidied.
+  /// Returns true if calls wait, or if a cleanup of the register's records or pages is unfinished.
   [[nodiscard]] bool has_work() const { return !calls_.empty() || is_tidying_; }
-  /// Returns the ballot of the last change if it was chosen, else none. The next begin() for this
-  /// key needs it as Situation::last, even if the coordinator has made a new Proposer by then.
+  /// Returns the ballot of the last change if a majority accepted it, else none. The next begin()
+  /// for this key needs it as Situation::last, even if the coordinator has made a new Proposer by
+  /// then.
   [[nodiscard]] const Ballot& chosen() const { return chosen_; }
   /// Returns a short description of this object. If two proposers have equal descriptions, they
   /// behave alike from now on. Tests that explore all states use this to skip those that they know.
@@ -115,9 +116,9 @@ class Proposer {
     /// the next ballot without asking for promises. If other owners have newer contents, they
     /// refuse that ballot.
     leased,
-    read,      ///< most owners have these contents, so they are chosen
-    agreed,    ///< most owners have these contents and have promised the ballot
-    promised,  ///< the newest contents of the owners that have promised; perhaps not chosen yet
+    read,      ///< a majority of the owners has these contents, so they are decided
+    agreed,    ///< a majority of the owners has these contents and has promised the ballot
+    promised,  ///< the newest contents among the owners that promised; perhaps not decided yet
   };
 
   [[nodiscard]] Orders decide(Basis basis);
@@ -135,7 +136,7 @@ class Proposer {
   RunId self_;
   Calls calls_;
   Phase phase_ = Phase::idle;
-  Situation situation_;  // as it was when this round began
+  Situation situation_;  // the argument of the last begin()
   transition::PlaceQuorum quorum_;
   Ballot ballot_;
   std::uint64_t highest_ = 0;  // the highest ballot counter that this proposer has heard of
@@ -145,11 +146,16 @@ class Proposer {
   Bytes base_;
   Ballot base_ballot_;
   Basis basis_ = Basis::guessed;
-  bool has_answers_ = false;  // whether the calls have run on base_ before the owners were read
+  // True if the calls have already run on base_. Their answers can then be sent once the owners
+  // confirm that base_ is the newest version.
+  bool has_answers_ = false;
   PageFetch fetch_;
-  std::optional<PageStoring> storing_;  // set if the proposed contents need tidying
-  std::uint64_t stored_through_ = 0;    // most owners have stored the held pages up to this version
-  bool is_tidying_ = false;  // whether new contents are due even if no call changes anything
+  // Set if pages of the proposed contents must be stored as separate records afterwards.
+  std::optional<PageStoring> storing_;
+  // A majority of the owners has stored the pages up to this version as separate records.
+  std::uint64_t stored_through_ = 0;
+  // True if a cleanup of records or pages needs another proposal, even if no call changes anything.
+  bool is_tidying_ = false;
   Ballot chosen_;
 };
 

@@ -67,7 +67,7 @@ void bitpos(Invocation& call) {
     if (bit_at(present->text, at) == (bit == 1)) return call.reply.count(at);
     at += present->text[at / 8] == skipped ? 8 - at % 8 : 1;
   }
-  // Without a given end, the zeros after the string count too.
+  // If the command names no end, the string counts as followed by zero bits.
   bit == 0 && !has_stop && bits.count != 0 ? call.reply.count(bits.end()) : call.reply.integer(-1);
 }
 
@@ -90,7 +90,8 @@ void bitop(Invocation& call) {
   }
   if (call.has_failed) return;
   const auto [shortest, longest] = std::ranges::minmax(sources, {}, &BytesView::size);
-  // NOT is XOR with ones. AND gives zeros after the shortest source.
+  // NOT is computed as XOR with all bits set. The result of AND is zero beyond the end of the
+  // shortest input.
   Bytes result(is_and || is_not ? shortest.size() : 0, '\xff');
   result.resize(longest.size());
   for (const BytesView source : sources) {

@@ -19,7 +19,7 @@ constexpr BytesView negative_limit = "ERR LIMIT can't be negative";
 /// Computes one union, intersection or difference. The members of a plain set have the score 1.
 class Combiner {
  public:
-  /// Sets are always accepted as sources, sorted sets only if that is the `type`.
+  /// The keys may always hold plain sets. They may hold sorted sets only if `type` is that type.
   Combiner(Invocation& call, Words keys, Type type) : call_(call) {
     for (const BytesView key : keys) {
       const auto present = call.data.find(key);
@@ -48,8 +48,8 @@ class Combiner {
     if (call_.has_failed) return {};
     Order order;
     for (const Source& source : sources_) order.push_back(&source);
-    // Sort by size, so that an intersection walks only the smallest source. Redis adds scores in
-    // this order too, so sums are rounded alike.
+    // Sort by size, so that an intersection iterates only over the smallest set. Redis adds scores
+    // in this order too, so sums are rounded alike.
     if (combination != Combination::subtract) std::ranges::stable_sort(order, {}, &Source::size);
     if (combination == Combination::unite) return unite(order);
     return filter(order, combination == Combination::intersect, limit);

@@ -84,7 +84,7 @@ struct Keys {
 /// Says how a command on keys with different partition keys is executed. Each partition key then
 /// gets a command of its own.
 enum class Split : std::uint8_t {
-  never,   ///< it is refused
+  never,   ///< the command is refused
   sum,     ///< the answer is the sum of the parts' answers
   values,  ///< the answer is an array with one value for each key
   ok,      ///< the answer is OK if all parts have succeeded
@@ -99,7 +99,7 @@ enum Flags : std::uint32_t {
   noscript = 16,     ///< not allowed in scripts
   admin = 32,        ///< for operators
   pubsub = 64,       ///< about channels
-  movablekeys = 128  ///< first, last and step do not tell all keys
+  movablekeys = 128  ///< `Keys::first`, `last` and `step` do not find all keys
 };
 
 struct Command {
@@ -137,7 +137,7 @@ struct Group {
   std::span<const Command> commands;
 };
 
-// Each function is in the file of its group.
+// Each function returns one group of commands, and is defined in the file that implements them.
 [[nodiscard]] Group key_commands();
 [[nodiscard]] Group string_commands();
 [[nodiscard]] Group bit_commands();

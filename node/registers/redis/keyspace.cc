@@ -26,7 +26,8 @@ Bytes head_key(BytesView key) {
   return head_prefix(Keyspace::key_hash(key)).append(key);
 }
 
-/// Returns the sort key without its prefix. Accepts the empty sort keys of a stuck draft.
+/// Returns the sort key without its prefix. The sort key may be empty, as it is when a page is
+/// missing (Draft::is_stuck()).
 BytesView without_prefix(BytesView sort_key, std::size_t prefix_bytes) {
   return sort_key.substr(std::min(prefix_bytes, sort_key.size()));
 }

@@ -67,7 +67,7 @@ class Elements {
   Bytes head_;  // the value of the record that stands for the whole collection
   std::uint64_t expires_ms_ = 0;
   Bytes prefix_;      // the sort keys of all elements begin with this
-  Bytes prefix_end_;  // the least sort key after them
+  Bytes prefix_end_;  // the least sort key after all elements
   // The indexes of the elements among all records, and Draft::writes() when they were found.
   mutable std::size_t begin_ = 0;
   mutable std::size_t end_ = 0;

@@ -16,9 +16,9 @@ struct CommonRun {
   std::size_t length = 0;
 };
 
-/// Returns the runs from the last to the first.
+/// Returns the contiguous parts of the longest common subsequence, from the last to the first.
 std::vector<CommonRun> common_runs(BytesView left, BytesView right) {
-  // A length is at most the square root of the number of cells.
+  // A subsequence's length is at most the square root of the matrix size, so it fits into 16 bits.
   static_assert(limits::redis_lcs_cells < 1ULL << 32);
   std::vector<std::uint16_t> cells((left.size() + 1) * (right.size() + 1));
   const auto best = [&](std::size_t i, std::size_t j) -> std::uint16_t& {

@@ -10,8 +10,8 @@ namespace {
 
 /// Returns an element key between two others. No key ends with the digit 0, so there always is one.
 Bytes list_key_between(BytesView before, BytesView after) {
-  // If only one neighbour has a digit at this position, stay close to that digit. This leaves room
-  // for further insertions at the same pivot.
+  // Keys are sequences of 64-bit digits. If only one of `before` and `after` has a digit at some
+  // position, the new digit stays close to it. This leaves room for more insertions there.
   constexpr std::uint64_t short_step = 1ULL << 32;
   ByteReader lows(before);
   ByteReader highs(after);

@@ -140,7 +140,8 @@ void scan_members(Invocation& call, Type type) {
     }
   }
   const std::size_t first = members->position(cursor);
-  // Members with the same cursor must be in the same answer.
+  // A cursor is a hash of a member's name, so a scan cannot resume between members with equal
+  // hashes. They must be in the same answer.
   const std::size_t end =
       first + count >= size ? size : members->position(members->at(first + count - 1).cursor + 1);
   std::vector<Members::Entry> found;

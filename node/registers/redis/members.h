@@ -10,7 +10,8 @@
 
 namespace coterie::redis {
 
-/// Returns the element key of a member: its cursor, then its name. The first byte is always 0.
+/// Returns the key under which a member is stored: a hash of its name (its scan cursor), then the
+/// name. The first byte is always 0.
 [[nodiscard]] Bytes member_key(BytesView name);
 
 /// The fields of a hash, or the members of a set or a sorted set, in the order of their hashes.

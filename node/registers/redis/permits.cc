@@ -46,7 +46,8 @@ bool may_use_channels(BytesView permits, BytesView name, Words words) {
 }
 
 bool may_use_keys(BytesView permits, const Command& command, Words words) {
-  // Each command that a script calls is checked, so a script may name keys that it only reads.
+  // EVAL itself needs only read access to its keys. Each command that the script calls is checked
+  // separately.
   const bool writes = (command.flags & write) != 0 && !command.name.starts_with("eval");
   const auto allows = [&](BytesView key) { return is_permitted(permits, {key, writes}); };
   if (allows("")) return true;

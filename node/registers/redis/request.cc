@@ -10,7 +10,8 @@ namespace coterie::redis {
 namespace {
 
 constexpr std::uint8_t format = 1;
-/// An older node would ignore a new bit, but it refuses this format.
+/// Requests with permits have their own format number, so that older nodes refuse them. Older nodes
+/// would ignore a new flag bit, and run the commands unchecked.
 constexpr std::uint8_t format_with_permits = 2;
 constexpr std::uint8_t transaction_bit = 1;
 constexpr std::uint8_t only_reads_bit = 2;

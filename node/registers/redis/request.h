@@ -62,7 +62,7 @@ struct Answer {
   /// Pairs of a channel and a message, each text with its size. The caller must publish them.
   BytesView published = {};
 
-  /// Fills `replies`. Returns false if the sizes do not fit `reply`.
+  /// Splits the end of `reply` into `replies` with these sizes. Returns false if they do not fit.
   [[nodiscard]] bool cut_replies(std::span<const std::size_t> sizes);
 };
 

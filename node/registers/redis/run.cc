@@ -65,7 +65,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
     }
     if (request->is_transaction) continue;
     answer.must_wait = call.must_wait;
-    // After long scripts, other clients get their turn.
+    // End the request early after long scripts, so that other clients are not kept waiting.
     const bool has_run_long = effects.script_steps > limits::redis_script_steps / 16;
     if (has_run_long || reply.bytes().size() >= limits::redis_batch_reply_bytes) break;
   }

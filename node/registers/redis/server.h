@@ -6,8 +6,8 @@
 
 #include "node/registers/redis/command.h"
 
-/// The commands on a whole database work on one register here. node/redis joins the answers of all
-/// registers. This file has what both need.
+/// Commands on a whole database, such as SCAN, run on each register separately, and node/redis
+/// joins the answers. This file declares what both steps need.
 namespace coterie::redis {
 
 /// The width of a cursor within a register. The cursor holds the top bits of the next key's hash.
@@ -22,7 +22,7 @@ struct KeySearch {
   Bytes pattern = "*";
   std::optional<Bytes> type = {};
 
-  /// The error is a text for the client.
+  /// Parses the arguments of SCAN. An error is a text for the client.
   [[nodiscard]] static std::expected<KeySearch, BytesView> read(Words words);
   [[nodiscard]] bool wants(BytesView key, Type held) const;
 };

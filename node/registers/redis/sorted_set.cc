@@ -31,7 +31,8 @@ Bytes rank_key(const Scored& member) {
 double decode_score(BytesView bytes) {
   const std::uint64_t bits = ByteReader(bytes).u64_sorted();
   const auto score = std::bit_cast<double>((bits & score_sign) != 0 ? bits ^ score_sign : ~bits);
-  return std::isnan(score) ? 0 : score;  // a missing record must not break the order
+  // The empty bytes of a missing record decode as NaN, which cannot be sorted. Use 0 instead.
+  return std::isnan(score) ? 0 : score;
 }
 
 std::optional<double> SortedSet::score(BytesView name) const {

@@ -19,7 +19,7 @@ constexpr std::uint64_t steps_a_call = 8;
 constexpr std::uint64_t steps_a_number = 40;  // the cost of printing one number
 constexpr std::uint64_t steps_an_error = 1000;
 
-// A price is the number of steps that a function will need for the arguments on the stack.
+// Returns how many Sandbox steps a library function will need for the arguments on the Lua stack.
 using Price = std::uint64_t (*)(lua_State* state);
 
 /// Reads a number as Lua's library does, which cuts it to 32 bits.
@@ -61,8 +61,8 @@ std::uint64_t by_moves(lua_State* state) {
       std::abs(static_cast<std::int64_t>(size) - int_at(state, 2, size)));
 }
 
-/// The price of a function on a range of a Lua table. A range whose size would overflow costs too
-/// much, and so is refused.
+/// Returns the Sandbox steps for a function on a range of a Lua table. A range whose size would
+/// overflow in Lua exceeds the step limit, and so is refused.
 template <int First>
 std::uint64_t by_range(lua_State* state) {
   const auto size = int_at(state, First + 1, size_at(state, 1)) - int_at(state, First, 1);
@@ -148,7 +148,8 @@ int limited_pcall(lua_State* state) {
   return lua_gettop(state);
 }
 
-/// Replaces Lua's xpcall, which may run the handler within the hook, where no steps are counted.
+/// Replaces Lua's xpcall. The original may run the script's error handler inside the debug hook
+/// that counts instructions, so the handler could run without limit.
 int limited_xpcall(lua_State* state) {
   luaL_checkany(state, 2);
   lua_settop(state, 2);

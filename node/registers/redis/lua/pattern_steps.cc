@@ -100,7 +100,7 @@ class Rehearsal {
     return !is_spent() && at < text_.size() && is_in_item(text_[at], item);
   }
 
-  /// `rest` begins with the sign that repeats the item.
+  /// Matches a repeated item of the pattern. `rest` begins with the quantifier, such as "*".
   End repeat(std::size_t at, BytesView item, BytesView rest, std::size_t depth) {
     const char sign = rest[0];
     rest.remove_prefix(1);

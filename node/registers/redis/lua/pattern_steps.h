@@ -11,7 +11,7 @@ struct Search {
   BytesView pattern;
   std::size_t from = 0;
   bool may_anchor = true;     ///< false for gmatch, where "^" is an ordinary character
-  std::uint64_t matches = 1;  ///< the search ends after this many
+  std::uint64_t matches = 1;  ///< the search ends after this many matches
 };
 
 /// Returns the steps that Lua will need for a search. The result is above `most` if the search is

@@ -12,7 +12,8 @@ struct lua_State;
 namespace coterie::redis::lua {
 
 /// An empty Lua interpreter with limits on its memory and its work. Work is counted in steps,
-/// because this room has no clock. A step takes about as long as a simple instruction.
+/// because register functions cannot measure time. A step takes about as long as a simple
+/// instruction.
 class Sandbox {
  public:
   /// Copying this many bytes counts as one step.
