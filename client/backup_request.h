@@ -14,7 +14,7 @@ class Client;
 struct BackupRequest {
   std::string bucket;
   PartitionId partition;  ///< the partition to scan, if there is no partition key
-  Bytes partition_key;    ///< the register whose function `backup` or `restore` is called
+  Bytes partition_key;    ///< the register to back up or restore; empty for a scan
   bool is_restore = false;
   Bytes arguments;
 

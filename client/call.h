@@ -54,7 +54,7 @@ struct BackupCall {
 /// A call in progress, from its start to its callback.
 struct Call {
   enum class State : std::uint8_t {
-    queued,   // waits until the ring is known and a call may start
+    queued,   // waits until the ring is known and Options::in_flight allows another call
     waiting,  // waits until the connection to its node has room for it
     sent,
     pausing,  // waits for the time of its next try
@@ -93,8 +93,8 @@ struct Call {
 
   /// True if an earlier try of this write may have been executed.
   bool is_in_doubt = false;
-  /// The number of a change in a linearizable bucket (see ChangeNumbers), or 0 for other calls.
-  /// Every owner recognises this number if the change is sent again, so each try may go to any
+  /// The number that this client gave to a change of a register (see ChangeNumbers), or 0 for other
+  /// calls. Every owner recognises a repeated change by this number, so a retry may go to any
   /// owner.
   std::uint64_t change = 0;
   Instant first_sent;  // when the first try was sent; set only if `change` is not 0
@@ -105,8 +105,8 @@ struct Call {
     return std::holds_alternative<WriteCall>(request) ||
            (apply != nullptr && !only_reads(apply->batch));
   }
-  /// Returns true for a write without a change number. If such a write is sent again, only the node
-  /// that got the first try can recognise it.
+  /// Returns true for a write whose field `change` is 0, as in buckets that are not linearizable.
+  /// Only the node that got the first try can recognise a retry of such a write.
   [[nodiscard]] bool is_bound() const { return is_write() && change == 0; }
   /// Returns true for a read that waits for a change. The node answers it when the partition key
   /// has changed, or shortly before the deadline.

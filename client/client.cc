@@ -283,7 +283,7 @@ namespace {
 template <class T>
 using ManyResults = std::vector<Result<T>>;
 
-/// Reads many keys. It has the form of a single call, so that wait() can run it.
+/// Reads many keys and passes all results to one callback, which is the form that wait() needs.
 void get_batch(ClientCore& core, std::vector<Key> keys, const GetOptions& options,
                Callback<ManyResults<GetResult>> done) {
   using Run = ManyCalls<Key, GetResult>;

@@ -85,8 +85,8 @@ Callback<GetResult> ClientCore::resolving(const Key& key, const GetOptions& opti
     const PutOptions put{.deadline = std::max(left, std::chrono::milliseconds(1))};
     write(std::move(back), put,
           [read = std::move(*read), done = std::move(done)](Result<PutResult> written) mutable {
-            // If this write fails, the caller still gets the merged value, and the next read merges
-            // the siblings again.
+            // If writing the merged value back has failed, the caller still gets this value. The
+            // next read merges the siblings again.
             if (written) read.context = std::move(written->context);
             done(std::move(read));
           });
@@ -314,8 +314,8 @@ void ClientCore::finish(Call& call, Error error) {
                         "); read the key before writing it again"};
   } else if (error.code == ErrorCode::io || error.code == ErrorCode::closed ||
              error.code == ErrorCode::unknown_outcome) {
-    // These codes say how a single try failed, which does not help the caller. `unavailable` says
-    // what matters: nothing was executed.
+    // These error codes say how one try failed, which does not help the caller. Report
+    // `unavailable`, which tells the caller that nothing was executed.
     error.code = ErrorCode::unavailable;
   }
   fail_with(take_out(call), std::move(error));

@@ -202,8 +202,8 @@ void ClientCore::note_late_error(const Call& call, ErrorCode code, Instant now) 
   links_.on_late_error(call.target, call.is_write(), now - call.sent, now);
 }
 
-/// Returns true if a call has waited long for its turn, and its answer would probably come after
-/// its deadline. Such a call is not sent, because it would only delay other calls.
+/// Returns true if an unsent call has used up over half of its time, and its answer would probably
+/// come after its deadline. Such a call is not sent, because it would only delay other calls.
 bool ClientCore::comes_too_late(const Call& call, Instant now) const {
   const Duration left = call.deadline - now;
   return call.asked.empty() && now - call.began > left && left < 2 * links_.latency(call.target);
@@ -303,7 +303,7 @@ void ClientCore::try_again(Call& call, NextTry where, bool was_sent) {
   const auto pause = next_pause(call, was_sent);
   if (!pause) return finish(call, reason(call));
   if (was_sent) ++counters_.retries;
-  // Only tries at the same node are counted here. route() counts the others.
+  // Count the retry here only if it must go to the same node. route() counts all other tries.
   if (where == NextTry::same_node) ++call.tries;
   try_after(call, *pause);
 }
@@ -368,8 +368,8 @@ std::optional<Duration> ClientCore::next_pause(const Call& call, bool was_sent) 
   const Duration pause = pause_before(call, was_sent);
   // If the next try would begin after the deadline, it is useless.
   if (env_.clock.now() + pause >= call.deadline) return std::nullopt;
-  // A try after `overloaded` costs nothing from the retry budget, because the link's window already
-  // slows such tries down.
+  // A retry after `overloaded` does not use the retry budget, because the link already sends fewer
+  // requests after this error (see Window).
   const bool has_price = was_sent && call.last_error->code != ErrorCode::overloaded;
   if (has_price && !budget_.take()) {
     ++counters_.retries_denied;

@@ -31,8 +31,8 @@ struct ChangeName {
   /// them again.
   std::uint64_t answered_through = 0;
   std::uint32_t age_ms = 0;  ///< the time since the first try of the request; 0 in the first try
-  /// True if the node that was asked before has not answered. The next owner must then coordinate
-  /// the request itself, and not pass it on to that node.
+  /// True if the node that got the previous try has not answered. The owner that gets this try must
+  /// then coordinate the request itself, and not forward it to that node.
   bool follows_silence = false;
 };
 /// Encodes a request for a linearizable bucket. A scan must name a partition key.
@@ -50,8 +50,8 @@ void succeed(Call::Request request, Reply reply);
 /// Calls the request's callback with the error.
 void fail_with(Call::Request request, Error error);
 
-/// The place that a scan has reached. A client's Cursor encodes it as: u8 version, u32 partition,
-/// the server's cursor.
+/// The position at which a scan continues. A client's Cursor encodes it as: u8 version, u32
+/// partition, the server's cursor.
 struct ScanPlace {
   PartitionId partition;
   Bytes cursor;

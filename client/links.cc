@@ -14,8 +14,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Backoff dial_backoff{.least = 50ms, .most = 2s};
-/// How long a node that the ring calls dead must be silent before the client closes a connection
-/// with unanswered requests. The client waits because the node may still answer it.
+/// A node that is reported dead may still answer. So the client keeps a connection with unanswered
+/// requests open until such a node has sent nothing for this long.
 constexpr Duration silence_of_dead = 1s;
 
 bool is_gone(const Ring::Node* node) {
@@ -66,8 +66,8 @@ void Links::set_ring(const Ring& ring) {
   for (auto& [target, link] : links_) {
     const auto* was = before.node(target.node);
     const auto* is = ring_.node(target.node);
-    // If the ring contains no address for the node, the address has not necessarily changed. The
-    // node that sent the ring may just not know it.
+    // A missing address does not mean that the node has moved. The node that sent the ring may just
+    // not know the address.
     const bool has_moved =
         is != nullptr && is->address && link->dialled != Address{} && link->dialled != *is->address;
     if (has_moved) link->was_open = false;
@@ -103,8 +103,8 @@ void Links::withdraw(const Target& target, CallId call) {
 }
 
 void Links::pump() {
-  // The loop works through `touched`, while new entries go to `touched_`. Both vectors keep their
-  // memory for the next call.
+  // The loop works on the links in `touched`, while links that get new work are added to
+  // `touched_`. Both vectors keep their memory for the next call.
   auto touched = std::exchange(pumped_, {});
   while (!touched_.empty()) {
     touched.clear();
@@ -285,8 +285,8 @@ void Links::on_go_away(ConnectionId connection, std::uint32_t retry_after_ms) {
   part(link);
 }
 
-/// Closes the connection to a stopping node if no request on it waits for an answer. The node waits
-/// for its clients to do this.
+/// Closes the connection to a stopping node if all requests on it are answered. A stopping node
+/// waits until its clients have closed their connections.
 void Links::part(Link& link) {
   if (!link.is_leaving || !link.unanswered.empty()) return;
   transport_->close(link.connection);

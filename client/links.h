@@ -21,8 +21,8 @@
 
 namespace coterie::client {
 
-/// The interface through which the class `Links` reports to its user. The functions are called on
-/// the loop's thread, sometimes from within Links::pump().
+/// The callbacks through which `Links` reports events to ClientCore. They run on the event loop's
+/// thread, sometimes from within Links::pump().
 class LinkUser {
  public:
   virtual ~LinkUser() = default;
@@ -37,7 +37,7 @@ class LinkUser {
   virtual void on_not_sent(CallId call, const Error& why) = 0;
   /// Called when the connection was lost before the request was answered.
   virtual void on_lost(CallId call, TryId id, const Error& why) = 0;
-  /// Called when a link that had to pause may send again. The user must then call Links::pump().
+  /// Called when a link that had to pause may send again. The callee must then call Links::pump().
   virtual void on_link_due() = 0;
 };
 
@@ -80,7 +80,7 @@ class Links {
   /// Sends all requests that can be sent. Call this at the end of each event.
   void pump();
 
-  /// Describes one link. The user compares the links to several owners to choose one of them.
+  /// The state of one link. ClientCore compares these states to choose the owner that it asks.
   struct Prospect {
     /// False if the node cannot be reached at present, is stopping or has asked for a pause.
     bool is_usable = true;
@@ -120,11 +120,11 @@ class Links {
   struct Link {
     Target target;
     ConnectionId connection;  // zero if there is no connection
-    Address dialled;          // the address that was dialled last; empty before the first time
+    Address dialled;          // the address of the last connection attempt; empty before the first
     bool is_open = false;
     bool is_leaving = false;  // the node is stopping, so it gets no new requests
     bool is_touched = false;  // true if touched_ contains this link
-    bool was_open = false;    // true after a first connection to the node's current address
+    bool was_open = false;    // true if a connection to the node's current address was ever open
     RunId run;
     std::uint32_t losses = 0;
     Instant retry_at;

@@ -19,7 +19,7 @@ namespace {
 using namespace std::chrono_literals;
 using std::chrono::milliseconds;
 
-/// The longest time that a waiter watches the lock with one request.
+/// The longest time for which one request waits for a change of the lock's records.
 constexpr milliseconds longest_watch = 10s;
 constexpr milliseconds shortest_watch = 200ms;
 /// The pause after a request that has failed.
@@ -46,8 +46,8 @@ Result<void> check_lock(const LockOptions& options) {
   return {};
 }
 
-/// Returns the Batch that takes the lock. It is applied only if the lock's records have not changed
-/// since the waiter saw them.
+/// Returns the Batch that takes the lock. It is applied only if the lock's records still have the
+/// revisions that `waiter` remembers.
 Batch taking(const LockOptions& options, const Waiter& waiter, const Lease& lease) {
   const Bytes lease_key(lease_sort_key);
   return {
@@ -101,8 +101,8 @@ class Acquisition {
       } else if (takes && found->is_applied) {
         const Tenure tenure(options_.time_to_live, now);
         if (after < tenure.warns_at()) return Taken{found->records[0].revision, tenure};
-        // The answer came so late that somebody else may have the lock already. So the waiter
-        // begins again. If it finds its own lease, it takes the lock again at once.
+        // The request took the lock, but its answer came so late that somebody else may have taken
+        // over. So start again. If nobody has, this process takes the lock again at once.
         waiter_ = Waiter(lease_);
       } else {
         revision_ = found->revision;
@@ -283,8 +283,8 @@ std::uint64_t Lock::token() const {
 }
 
 Change Lock::guard() const {
-  // A moved-from `Lock` has the token 0, which would match a free lock. So it uses a revision that
-  // never matches.
+  // A moved-from `Lock` has the fencing token 0, and a condition on revision 0 holds while the lock
+  // is free. So such a `Lock` uses a revision that no record has.
   constexpr auto never = std::numeric_limits<std::uint64_t>::max();
   return Change::read({}).when(Condition::revision(holder_ == nullptr ? never : token()));
 }

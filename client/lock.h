@@ -24,8 +24,8 @@ struct LockOptions {
   Bytes name{};
   /// A text that tells others who holds the lock. It is the value of the lock's record.
   Bytes holder{};
-  /// If the holder dies, the next one gets the lock after about this time. It must be at least a
-  /// second and at most a day.
+  /// If the holder dies, another process can take the lock after about this time. It must be at
+  /// least a second and at most a day.
   std::chrono::milliseconds time_to_live{15'000};
   /// How long Lock::acquire() waits for the lock. If it is zero, acquire() tries only once. If it
   /// is nullopt, acquire() waits for ever. Only a waiter that waits longer than the time to live

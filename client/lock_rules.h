@@ -31,7 +31,8 @@ inline constexpr std::chrono::milliseconds lock_time_to_live_most = std::chrono:
          error.code == ErrorCode::expired;
 }
 
-/// The value of the lease record. Its text is "TIME_TO_LIVE_MS ID".
+/// The value of the record that a lock's holder rewrites to show that it is alive. Its text is
+/// "TIME_TO_LIVE_MS ID".
 struct Lease {
   std::chrono::milliseconds time_to_live{0};
   std::uint64_t id = 0;  ///< a random number, by which a holder recognises its own lease

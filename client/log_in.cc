@@ -17,7 +17,8 @@ void LogIns::stop() {
 }
 
 void LogIns::on_open(ConnectionId connection, const wire::Hello& theirs) {
-  // An older node has no accounts. It would close the connection at a frame that it does not know.
+  // Do not log in at a node whose version has no accounts. It would close the connection when it
+  // gets the unknown log-in frame.
   if (account_.user.empty() || (theirs.features & wire::accounts_feature) == 0) {
     return handler_.on_open(connection, theirs);
   }

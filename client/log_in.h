@@ -9,8 +9,8 @@
 
 namespace coterie::client {
 
-/// Stands between a transport and its handler, and logs in on each new connection. The handler sees
-/// a connection as open only after that. It sees a refused log-in as a connection that failed.
+/// Sits between a transport and its handler, and logs in on each new connection. It reports a
+/// connection as open only after the log-in. It reports a refused log-in as a failed connection.
 class LogIns final : public TransportHandler {
  public:
   LogIns(Account account, Timers& timers, TransportHandler& handler);

@@ -32,8 +32,8 @@ class ManyCalls final : public std::enable_shared_from_this<ManyCalls<Item, T>> 
   void run() { fill(); }
 
  private:
-  /// This is a loop and not a recursion. A closed client ends each call inside the function that
-  /// starts it, so a recursion could become very deep.
+  /// Starts further calls. It uses a loop, because a closed client runs each callback at once. If
+  /// each callback started the next call, the recursion could become very deep.
   void fill() {
     if (is_filling_) return;
     is_filling_ = true;

@@ -24,9 +24,10 @@ enum class NextTry : std::uint8_t {
 
 /// Decides where a call may be tried again after a failure.
 /// - A read may go to any owner if another try can help.
-/// - A write may go to any owner if it is certain that no earlier try was executed. Once the
-///   outcome of a try is unknown, the write may go only to the node that remembers its request id.
-/// `was_in_doubt` is true if the outcome of an earlier try is unknown.
+/// - A write may go to any owner if it is certain that no earlier try was executed.
+/// - A write that may have been executed may go only to the node that remembers its request id.
+///
+/// `was_in_doubt` is true if an earlier try may have been executed.
 [[nodiscard]] NextTry next_try(bool is_write, bool was_in_doubt, const TryFailure& failure);
 
 /// Returns true if a write that failed in this way may have been executed.

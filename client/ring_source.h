@@ -81,11 +81,12 @@ class RingSource {
   bool is_leaving_ = false;  // the node has said that it is stopping
   std::uint64_t request_id_ = 0;
   TimerId timer_;
-  // The addresses that are still to be tried in this search. The next one is the last element.
+  // The addresses that have not been asked for the ring yet. The last element is tried next.
   std::vector<Address> untried_;
   std::optional<Address> address_;
   std::vector<std::string> failures_;  // why each address tried so far did not work
-  std::optional<Error> denial_;        // set if a node in this search has refused the log-in
+  // Set if a node has refused the log-in during the current search for the ring.
+  std::optional<Error> denial_;
   std::uint32_t rounds_failed_ = 0;
 };
 

@@ -6,8 +6,8 @@
 namespace coterie::client {
 namespace {
 
-/// For this long, the client trusts its own experience with a node more than the node's state in
-/// the ring. After that time, gossip has normally noticed a failure, too.
+/// After a node has answered or failed, the client trusts this observation more than the state that
+/// gossip reports, but only for this long. By then, gossip has normally noticed a failure, too.
 constexpr Duration memory = std::chrono::seconds(1);
 
 bool is_recent(Instant when, Instant now) {

@@ -20,9 +20,9 @@ class Standing {
   void on_failure(NodeId node, ErrorCode code, Instant now);
 
   static constexpr int doubt_most = 2;
-  /// Returns how likely `node` is to fail: 0 if it seems fine, 1 if there is some doubt, 2 if it is
-  /// dead or has just failed. `told` is the node's state in the ring. `is_usable` is false if the
-  /// link to the node cannot be used at present.
+  /// Returns how likely a request to `node` is to fail, from 0 (the node seems fine) to 2 (it is
+  /// dead or has just failed). `told` is the node's state as the cluster reported it. `is_usable`
+  /// is false if the link to the node cannot be used at present.
   [[nodiscard]] int doubt(NodeId node, wire::Liveness told, bool is_usable, Instant now) const;
 
  private:

@@ -6,9 +6,9 @@
 namespace coterie::client {
 namespace {
 
-// The smallest window, in requests. With a window below 1, the link waits for
-// pause / (2 * window), where `pause` is what the shard asked for. So this value limits the wait to
-// 8 pauses. hold_most limits it, too.
+// The smallest window, in requests. If the window is below 1, the link sends nothing for pause / (2
+// * window), where `pause` is the time that the overloaded shard asked for. So the link waits at
+// most 8 times that long, and never longer than hold_most.
 constexpr double least_size = 1.0 / 16;
 constexpr int latency_weight = 8;
 constexpr std::chrono::seconds hold_most(1);

@@ -43,7 +43,7 @@ class Window {
   void on_silence(const Answer& so_far, Instant now);
   /// Notes that the shard reported a timeout after the time `error.took`. A real answer would have
   /// taken longer. The error may concern only one partition, so it counts only if no answer in the
-  /// interval was faster.
+  /// current limits::queue_delay_interval was faster.
   void on_late_error(const Answer& error, Instant now);
   /// Notes the answer to a scan. Its latency does not count, because it depends on how much was
   /// read.
@@ -56,7 +56,8 @@ class Window {
   /// The latencies of reads, or those of writes. They are kept apart because even the fastest write
   /// takes longer than the fastest read.
   struct Kind {
-    Duration least = Duration::max();  // the lowest latency in this interval
+    // The lowest latency in the current interval, which lasts limits::queue_delay_interval.
+    Duration least = Duration::max();
     /// The lowest latency in the current period, and in the previous one. A period lasts
     /// limits::client_latency_memory.
     Duration best = Duration::max();
@@ -64,8 +65,8 @@ class Window {
   };
 
   [[nodiscard]] static bool is_known(const Kind& kind);
-  /// Returns the longest latency that is not a sign of a queue. Call it only if is_known(kind) is
-  /// true.
+  /// Returns the highest normal latency. A slower answer suggests that requests wait in a queue.
+  /// Call it only if is_known(kind) is true.
   [[nodiscard]] static Duration allowed(const Kind& kind);
   void grow(std::size_t under_way);
   void shrink(double to, Instant now);

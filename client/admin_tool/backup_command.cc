@@ -77,7 +77,8 @@ std::expected<std::string, int> wait_for_fallbacks(const Options& options,
   }
 }
 
-/// Returns one text for each account, or null if the user may not read the accounts.
+/// Returns a JSON array with one encoded string for each account. Returns JSON null if the user may
+/// not read the accounts.
 Result<Json> export_accounts(const Members& members) {
   const auto answer =
       post_patiently(members.access, members.doors.front(), "/v1/users", R"({"action":"export"})");
@@ -198,7 +199,8 @@ int run_backup(const Options& options, const BackupOptions& own) {
   if (!cluster) return cluster.error();
 
   umask(S_IRWXG | S_IRWXO);
-  (void)std::signal(SIGXFSZ, SIG_IGN);  // A limit on the size of files then acts like a full disk.
+  // Ignore SIGXFSZ, so that a write beyond the file size limit fails and does not kill the process.
+  (void)std::signal(SIGXFSZ, SIG_IGN);
   const auto files = PosixFileSystem::open(own.directory);
   if (!files) return backup_error(options, files.error());
   const auto lock = DirectoryLock::take(own.directory);

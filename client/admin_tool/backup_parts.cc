@@ -60,7 +60,7 @@ std::expected<client::Client, int> connect_client(const Options& options) {
 
 std::expected<Backups, int> find_backups(const Options& options, const std::string& directory) {
   const Error none{.code = ErrorCode::not_found, .message = "there is no backup in " + directory};
-  // PosixFileSystem::open() would create a missing directory.
+  // Check first that the directory exists, because PosixFileSystem::open() would create it.
   if (std::error_code error; !std::filesystem::exists(directory, error) && !error) {
     return std::unexpected(backup_error(options, none));
   }

@@ -11,11 +11,11 @@
 #include "client/backup/pace.h"
 #include "client/client.h"
 
-/// What the commands backup, restore and verify-backup share. A function that returns an exit code
-/// as its error has printed the reason.
+/// Helpers for the commands `backup`, `restore` and `verify-backup`. If a helper returns an exit
+/// code as its error, it has already printed the reason.
 namespace coterie::admin_tool {
 
-/// The path of a short document with the cluster's id, its replicas and its buckets.
+/// The URL path of a short document with the cluster's id, number of replicas and buckets.
 inline constexpr const char* buckets_path = "/v1/ring?partition=0";
 
 /// Prints the error, and returns the exit code that fits it.
@@ -36,7 +36,7 @@ struct Backups {
 };
 [[nodiscard]] std::expected<Backups, int> find_backups(const Options& options,
                                                        const std::string& directory);
-/// Checks the blocks of all files that the backup needs.
+/// Verifies the checksums in all files that the backup needs.
 [[nodiscard]] Result<void> verify_files(const backup::Chain& chain);
 
 [[nodiscard]] std::int64_t wall_clock_ms();

@@ -32,7 +32,7 @@ struct Holder {
   std::string key;
 };
 
-/// What a certificate says.
+/// The fields that were read from a certificate.
 struct CertificateFacts {
   std::string cluster;
   std::vector<std::string> hosts;

@@ -20,7 +20,7 @@ namespace {
 constexpr int authority_days = 3650;
 constexpr int certificate_days = 730;
 constexpr int certificate_days_most = 36500;
-constexpr std::size_t certificate_name_bytes = 64;  // the limit of X.509
+constexpr std::size_t certificate_name_bytes = 64;  // X.509 allows no longer names
 
 struct CertificatesOptions {
   std::string action;
@@ -28,7 +28,7 @@ struct CertificatesOptions {
   std::string cluster;
   std::string directory = "certificates";
   std::vector<std::string> hosts;
-  int days = 0;  // 0 stands for the default
+  int days = 0;  // how long the certificate is valid; 0 means the default
   bool renews = false;
 
   [[nodiscard]] bool is_for_authority() const { return action == "init"; }
@@ -67,7 +67,8 @@ std::string mistake_in(const CertificatesOptions& own) {
   return "`" + own.action + "` needs a NAME of 1 to 64 letters, digits and the signs . - _ @";
 }
 
-/// The time begins a day ago, so that machines with a slow clock accept a new certificate.
+/// Returns the period in which a new certificate is valid. The period begins a day ago, so that
+/// machines whose clock is behind accept the certificate.
 Validity validity_of(const CertificatesOptions& own) {
   constexpr std::time_t day = 86400;
   const std::time_t now = std::time(nullptr);

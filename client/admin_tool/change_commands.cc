@@ -55,8 +55,8 @@ std::expected<std::uint64_t, int> change_of(const Options& options, const std::s
       usage_error(options, "several changes are in progress; give the number of one: " + all));
 }
 
-/// Tells a node to abort, pause or resume a change, as the running command says. Returns the number
-/// of the change.
+/// Tells a node to abort, pause or resume a change of owners, depending on which command the user
+/// typed. Returns the number of the change.
 std::expected<std::uint64_t, int> tell_change(const Options& options, const ChangeOptions& own) {
   const auto change = change_of(options, own.change);
   if (!change) return change;

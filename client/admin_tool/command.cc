@@ -32,7 +32,8 @@ CLI::Option& OptionList::add(const std::string& name, int& value, const std::str
 
 CLI::Option& OptionList::add(const std::string& name, std::vector<std::string>& values,
                              const std::string& meaning, const OptionRule& rule) {
-  // An option takes one value each time, so that it does not swallow an argument after it.
+  // Each use of the option takes only one value. Otherwise CLI11 would read a following positional
+  // argument as a further value.
   return ruled(*command_.add_option(name, values, meaning)->allow_extra_args(name[0] != '-'), rule);
 }
 

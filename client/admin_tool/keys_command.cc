@@ -12,7 +12,8 @@
 namespace coterie::admin_tool {
 namespace {
 
-/// The old keys stay valid for this long, because packets made with them may still be on their way.
+/// A key rotation keeps the old gossip keys valid for this long, because packets that were sealed
+/// with them may still be on their way.
 constexpr auto old_keys_grace = std::chrono::milliseconds(500);
 
 struct KeysOptions {
@@ -38,7 +39,8 @@ Result<Rendered> keys_view(const std::string& text, bool use_color) {
   return Rendered{.text = out, .is_well = true};
 }
 
-/// Gives one order of a rotation, and prints that the nodes now do `what`.
+/// Sends the order for one step of a gossip key rotation, and prints how many nodes confirmed it.
+/// `what` describes the step in that message.
 std::expected<nlohmann::ordered_json, int> rotation_step(const Options& options,
                                                          const nlohmann::ordered_json& order,
                                                          const char* what) {

@@ -12,7 +12,7 @@
 namespace coterie::admin_tool {
 namespace {
 
-/// This file marks a directory as a local cluster. Commands also take their lock on it.
+/// This file marks a directory as a local cluster. A command locks it while it uses the cluster.
 constexpr const char* local_mark_file = "local-cluster";
 constexpr auto local_stop_patience = std::chrono::seconds(60);
 
@@ -44,7 +44,7 @@ Result<LocalCluster> LocalCluster::open(const std::filesystem::path& directory, 
   if (!cluster.lock_.is_open() || ::flock(cluster.lock_.get(), LOCK_EX) < 0) {
     return directory_failure(mark, {errno, std::generic_category()});
   }
-  // The user may have deleted a node's folder. The nodes after it must still be found.
+  // Search down from the highest node number, because a folder that the user deleted leaves a gap.
   std::size_t count = local_nodes_most;
   while (count > 0 && !std::filesystem::exists(cluster.folder_of(count), error)) --count;
   while (cluster.nodes_.size() < count) cluster.read_next_node();
@@ -88,7 +88,8 @@ Result<void> LocalCluster::erase() {
     std::filesystem::remove_all(nodes_.back().directory, error);
     if (error) return directory_failure(nodes_.back().directory, error);
   }
-  // If the user keeps files here, the mark stays, so that a new cluster may use the directory.
+  // Remove the directory only if the file `local-cluster` is all that is left. If the user has
+  // other files here, keep that file, because a new cluster would otherwise refuse the directory.
   if (std::distance(std::filesystem::directory_iterator(directory_, error), {}) == 1) {
     std::filesystem::remove(directory_ / local_mark_file, error);
     std::filesystem::remove(directory_, error);

@@ -17,7 +17,8 @@ inline constexpr std::size_t local_nodes_most = 32;
 struct LocalNode {
   std::size_t number = 0;  ///< the first node is 1
   std::filesystem::path directory;
-  Result<LocalConfig> config;           ///< a node with a broken file can still be stopped
+  /// The node's settings, or why they cannot be read. The node can be stopped in both cases.
+  Result<LocalConfig> config;
   std::optional<LocalProcess> process;  ///< nullopt if the node does not run
 
   [[nodiscard]] std::string name() const { return "node " + std::to_string(number); }
@@ -27,8 +28,9 @@ struct LocalNode {
 /// on. While this object lives, other commands for the same directory wait.
 class LocalCluster {
  public:
-  /// With `may_create`, a missing or empty directory becomes a cluster without nodes. Otherwise the
-  /// error is then `not_found`. A directory with other contents is `refused`.
+  /// Opens the cluster in a directory. A missing or empty directory becomes a cluster without nodes
+  /// if `may_create` is true, and gives `not_found` if not. Returns `refused` if the directory has
+  /// files but no cluster.
   [[nodiscard]] static Result<LocalCluster> open(const std::filesystem::path& directory,
                                                  bool may_create);
 

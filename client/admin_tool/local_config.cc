@@ -24,8 +24,8 @@ namespace {
 constexpr std::size_t usual_client_port = 7400;
 constexpr std::size_t usual_redis_port = 6379;
 constexpr std::size_t ports_between_nodes = 10;
-// Linux gives ports above this range to outgoing connections. One of those could take the port of
-// a node while the node is down.
+// The range from which free ports are chosen. Linux gives higher ports to outgoing connections, so
+// such a connection could take a node's port while the node is down.
 constexpr std::size_t free_port_least = 10'000;
 constexpr std::size_t free_port_most = 32'767;
 constexpr int free_port_tries = 1000;
@@ -50,7 +50,7 @@ bool is_port_taken(const Address& address) {
   if (::inet_pton(AF_INET, address.host.c_str(), &place.sin_addr) != 1) return false;
   return std::ranges::any_of(std::array{SOCK_STREAM, SOCK_DGRAM}, [&place](int type) {
     const FileDescriptor probe(::socket(AF_INET, type, 0));
-    // Without this option, the closed connections of a killed node would block its port.
+    // Without SO_REUSEADDR, the closed connections of a killed node would make its port seem taken.
     const int reuse = type == SOCK_STREAM ? 1 : 0;
     ::setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
     return ::bind(probe.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place) < 0 &&
@@ -88,7 +88,7 @@ Result<LocalConfig> with_usual_ports(std::size_t index, std::set<Address>& chose
     return fail(ErrorCode::refused, checked.error().message + ", or add --free-ports");
   }
   config.redis = on_loopback(usual_redis_port + index);
-  // Many machines run a Redis server. That should not keep the cluster from starting.
+  // A Redis server on this machine may already use the port. The cluster must start anyway.
   if (is_port_taken(*config.redis)) {
     const auto drawn = draw_free_address(chosen);
     if (!drawn) return std::unexpected(drawn.error());
@@ -109,7 +109,7 @@ Result<void> plan_local_nodes(std::vector<LocalConfig>& nodes, std::size_t count
   for (const auto& node : nodes) {
     for (const auto& address : listening_addresses(node)) chosen.insert(address);
   }
-  // With a name of its own, a cluster ignores other clusters that used its ports earlier.
+  // A new cluster gets a random name, so that it ignores nodes of earlier clusters on these ports.
   const std::string name =
       is_new ? "local-" + std::to_string(std::random_device()() % 1'000'000) : nodes[0].cluster;
   while (nodes.size() < count) {

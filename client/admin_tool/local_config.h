@@ -19,12 +19,13 @@ struct LocalConfig {
   Address gossip;
   Address admin;
   std::optional<Address> redis;
-  std::vector<std::string> initial_members;  ///< empty if the node was added later
-  bool has_tls = false;                      ///< true if the user has added a certificate
+  /// The cluster's first members. Empty if this node was added to an existing cluster.
+  std::vector<std::string> initial_members;
+  bool has_tls = false;  ///< true if the user has added a certificate
 };
 
-/// Adds nodes to `nodes` until they are `count`. If there were none, they make a new cluster.
-/// Otherwise the new nodes wait to be joined.
+/// Adds settings to `nodes` until it has `count` entries. If `nodes` was empty, the new nodes form
+/// a new cluster. Otherwise they wait until the user lets them join.
 [[nodiscard]] Result<void> plan_local_nodes(std::vector<LocalConfig>& nodes, std::size_t count,
                                             bool wants_free_ports);
 /// Fails if a program listens at one of the node's addresses.
@@ -32,7 +33,7 @@ struct LocalConfig {
 
 [[nodiscard]] Result<void> write_local_config(const std::filesystem::path& directory,
                                               const LocalConfig& config);
-/// Reads the file in a node's directory. The user may have edited it.
+/// Reads the configuration file in a node's directory. The user may have edited it.
 [[nodiscard]] Result<LocalConfig> read_local_config(const std::filesystem::path& directory);
 
 }  // namespace coterie::admin_tool

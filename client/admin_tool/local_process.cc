@@ -40,7 +40,8 @@ Result<int> spawn_node(const std::filesystem::path& directory) {
   posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, local_log_file,
                                    O_WRONLY | O_CREAT | O_APPEND, 0640);
   posix_spawn_file_actions_adddup2(&files, STDOUT_FILENO, STDERR_FILENO);
-  // If the node inherited a pipe, the caller of cluster-admin could wait for its end for ever.
+  // The node must not inherit other descriptors. If it kept a pipe open, the caller of
+  // cluster-admin could wait for ever for end-of-file on that pipe.
   posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
@@ -92,7 +93,7 @@ std::optional<LocalProcess> LocalProcess::find(const std::filesystem::path& dire
   int id = 0;
   std::ifstream(directory / local_process_file) >> id;
   LocalProcess process(id);
-  // The file outlives the node, so another process may have this id by now.
+  // The pid file stays after the node has ended, so another process may have this id by now.
   if (!process.handle_.is_open() || !is_node_in(id, directory)) return std::nullopt;
   return process;
 }

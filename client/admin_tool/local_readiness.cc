@@ -54,11 +54,12 @@ std::string why_unready(const Options& options, const LocalConfig& config,
   const auto asked = fetch(options.access, config.admin, "/v1/status");
   if (!asked) return asked.error().message;
   std::string unhealthy = health->status == 200 ? "" : error_text(health->body);
-  // With accounts, only users who log in get the status.
+  // A cluster with accounts refuses /v1/status without a log-in. Then only the health check is
+  // left.
   if (asked->status != 200) return config.initial_members.empty() ? "" : unhealthy;
   const auto status = nlohmann::ordered_json::parse(asked->body);
   if (status.at("verdict").at("level") == "forming") {
-    // A node that was added later stays in this state until the user lets it join.
+    // A node added to an existing cluster reports "forming" until it joins, so it counts as ready.
     return config.initial_members.empty() ? "" : status.at("verdict").at("text").get<std::string>();
   }
   for (const auto& node : status.at("nodes")) {

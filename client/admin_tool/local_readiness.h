@@ -8,8 +8,9 @@
 namespace coterie::admin_tool {
 
 /// Waits until the running nodes serve requests and see each other. If all members run, also waits
-/// until all is well, so that the next node may fail. Prints progress on standard error.
-/// Errors: `unavailable` after a minute; `refused` if a node has ended, with the end of its log.
+/// until the cluster is healthy, so that the user can safely stop a node. Prints progress on
+/// standard error. Errors: `unavailable` after a minute; `refused` if a node has ended (the message
+/// has the last lines of its log).
 [[nodiscard]] Result<void> wait_for_local_nodes(const Options& options,
                                                 std::span<const LocalNode> nodes);
 

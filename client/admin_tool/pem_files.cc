@@ -28,7 +28,7 @@ Result<void> write_pem_file(const std::filesystem::path& path, const std::string
   const int file = ::mkstemp(temporary.data());
   if (file < 0) return pem_file_failure("write", path);
   Result<void> out;
-  errno = ENOSPC;  // A short write sets no error number.
+  errno = ENOSPC;  // A partial write does not set errno. Report it as a full disk.
   if (::write(file, text.data(), text.size()) != std::ssize(text) || ::fchmod(file, mode) != 0 ||
       ::fsync(file) != 0 || publish(temporary.c_str(), path.c_str()) != 0) {
     out = pem_file_failure("write", path);

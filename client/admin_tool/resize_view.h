@@ -7,8 +7,9 @@
 
 namespace coterie::admin_tool {
 
-/// Says what a plan makes of the number of copies, and of R and W of each bucket. Returns an empty
-/// string if they stay. The type of `plan` is a parameter to keep the JSON library out of headers.
+/// Describes how a plan changes the number of copies, and each bucket's R and W. Returns an empty
+/// string if the plan is not a resize. `Json` is a template parameter, so that this header need not
+/// include the library.
 template <class Json>
 std::string resize_lines(const Json& plan) {
   const Json resize = plan.value("resize", Json());
@@ -24,7 +25,7 @@ std::string resize_lines(const Json& plan) {
   return out;
 }
 
-/// Returns how many copies a plan moves. In a resize, the owners that stay receive copies, too.
+/// Returns how many copies a plan transfers. A resize sends copies to existing owners, too.
 template <class Json>
 std::uint64_t copies_to_move(const Json& plan) {
   std::uint64_t copies = 0;

@@ -324,7 +324,7 @@ class RestoreSteps {
   // This part of the staging buckets' names keeps two restores from writing to the same bucket.
   std::string run_ = to_hex(random_bits()) + "-";
   std::vector<Json> buckets_;
-  std::vector<std::string> names_;  // one for each of buckets_
+  std::vector<std::string> names_;  // the final name of each bucket in buckets_
   std::uint64_t records_ = 0;
   std::vector<std::string> added_users_;
 };

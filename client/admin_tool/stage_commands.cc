@@ -17,14 +17,14 @@ using Json = nlohmann::ordered_json;
 constexpr const char* yes_help = "show the plan and commit it at once, if it has no problem";
 constexpr const char* newcomer_help = "address of the new node: its doors.gossip, HOST:PORT";
 
-/// Returns the JSON command that tells a node to stage a change. The kind of the change is the name
-/// of the running command, such as "join".
+/// Returns the order that tells a node to stage a change. The kind of the change is the name of the
+/// command that the user typed, such as "join".
 Json stage_order(const Options& options) {
   return {{"action", "stage"}, {"what", options.command}};
 }
 
-/// Returns the JSON command that tells a node to stage a change of one member. If it is unclear
-/// which member is meant, prints an error and returns the exit code.
+/// Returns the order that tells a node to stage a change of one member. If it is unclear which
+/// member is meant, prints an error and returns the exit code.
 std::expected<Json, int> stage_order(const Options& options, const std::string& node) {
   const auto members = members_of(options);
   if (!members) return std::unexpected(members.error());

@@ -165,7 +165,7 @@ std::string background_lines(const Json& status) {
   return out;
 }
 
-/// Returns an empty string if no linearizable bucket has been used.
+/// Returns a line about contention in linearizable buckets, or an empty string if none was used.
 std::string contention_line(const Json& status) {
   std::uint64_t applies = 0;
   std::uint64_t lost = 0;
@@ -181,8 +181,8 @@ std::string contention_line(const Json& status) {
          "; rounds of votes lost to contention or silence: " + with_commas(lost) + "\n";
 }
 
-/// Shows the nodes' TLS modes, the next expiry of a certificate, and refusals between nodes.
-/// Returns an empty string if no node has a certificate.
+/// Shows the nodes' TLS modes, the certificate that expires first, and TLS connections between
+/// nodes that were refused. Returns an empty string if no node has a certificate.
 std::string tls_lines(const Json& status) {
   std::map<std::string, std::uint64_t> modes;
   std::map<std::int64_t, std::string> by_seconds_left;

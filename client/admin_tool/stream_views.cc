@@ -55,8 +55,8 @@ std::string rate_text(std::uint64_t bytes, bool is_moving) {
   return is_moving ? "measuring" : "";
 }
 
-/// Returns the phase of a stream. The phase is "starting" instead of "held" if the source holds the
-/// stream only because it has not heard of the new change yet.
+/// Returns the phase to show for a stream. Nodes report "held" if the source does not send yet. If
+/// the source has just not learned of the change yet, this function returns "starting" instead.
 std::string phase_of(const Json& stream) {
   const auto phase = stream.at("phase").get<std::string>();
   const auto why = stream.at("why").get<std::string>();
@@ -65,8 +65,8 @@ std::string phase_of(const Json& stream) {
   return phase == "held" && is_early ? "starting" : phase;
 }
 
-/// Returns true if the change needs no help: some of its streams move data or are starting, or it
-/// has no streams yet.
+/// Returns true if the change of owners is not blocked: some of its streams move data or are
+/// starting, or it has no streams yet.
 bool is_going_on(const Json& merged, std::uint64_t change) {
   bool is_any = false;
   for (const auto& node : merged.at("nodes")) {
@@ -186,8 +186,8 @@ std::string moved_text(const Json& stream) {
   return bytes_text(bytes) + " (" + std::to_string(percent) + " %)";
 }
 
-/// Returns the rank of a stream in the output. Active streams come first and held streams next,
-/// because people look for these.
+/// Returns the rank of a stream in the output. Active streams come first and blocked ("held")
+/// streams next, because people look for these.
 int order_of(const Json& stream) {
   const auto phase = phase_of(stream);
   if (phase == "streaming" || phase == "starting") return 0;

@@ -54,7 +54,7 @@ Result<std::string> new_password(const UserOptions& own) {
       "give the new password on standard input or with --new-password-file, or say --no-password");
 }
 
-/// The node checks which fields the action takes.
+/// Builds the order from all options that the user gave. The node checks that they fit the action.
 Json user_order(const UserOptions& own) {
   Json order = {{"action", own.action}};
   for (const auto& [key, text] : {std::pair{"name", own.name},
@@ -87,7 +87,8 @@ int list_users(const Options& options) {
   if (!asked) return asked.error();
   Json out = Json::parse(asked->body);
   out["silent"] = Json::array();
-  // The password from a data directory is valid only at that node.
+  // Ask the other members, too, unless the tool logged in with the password from a node's data
+  // directory. Only that node accepts this password.
   if (options.access.account.user != local_user) {
     const auto members = members_of(options);
     if (!members) return members.error();
@@ -141,7 +142,7 @@ void declare_user(OptionList& list, UserOptions& own) {
   list.add("NAME", own.name, "the user");
   list.add("ROLE", own.role, "for create, grant and revoke",
            {.choices = {"read", "write", "admin", "monitor"}});
-  // With an unset variable, a script would otherwise give far more rights than it meant to.
+  // Refuse empty values. Otherwise `--prefix "$UNSET"` in a script would give rights to all keys.
   const OptionRule filled{.may_be_empty = false};
   list.add("--bucket", own.bucket, "the role is for this bucket", filled);
   list.add_flag("--all-buckets", own.all_buckets, "the role is for all buckets, also future ones");

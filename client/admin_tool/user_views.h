@@ -6,7 +6,7 @@
 
 namespace coterie::admin_tool {
 
-/// Formats the users, and the hosts that still come without a log-in.
+/// Formats the list of users, and of hosts that still connect without logging in.
 [[nodiscard]] Result<Rendered> users_view(const std::string& document, bool use_color);
 /// Formats the answer to a change of one user.
 [[nodiscard]] Result<Rendered> changed_user_view(const std::string& document, bool use_color);

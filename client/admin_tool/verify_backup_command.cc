@@ -11,14 +11,14 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// Verifies one backup. `before` is the verdict on the backup before it.
+/// Verifies one backup. `before` is the result of verifying the previous backup.
 Result<void> verify_one(const backup::Directory& directory, const backup::Chain& chain,
                         const Result<void>& before) {
   if (chain.summary.builds_on > 0 && !before) return before;
   const backup::Blocks& own = chain.patches.back();
   if (auto fine = backup::verify_blocks(own, progress_of("reading " + own.name)); !fine)
     return fine;
-  // Putting the items together reads the whole chain, so it is done only for its last backup.
+  // verify_items() reads the whole chain, so it runs only for the last backup of a chain.
   const auto next = directory.open(chain.summary.number + 1);
   if (next && next->summary.builds_on > 0) return {};
   return backup::verify_items(chain, progress_of("verifying " + own.name));
@@ -49,7 +49,8 @@ int run_verify_backup(const Options& options, const std::string& path) {
     }
     const backup::Summary& summary = chain->summary;
     Json entry = Json::parse(summary.description);
-    entry["accounts"] = entry.at("accounts").size();  // The accounts have hashes of passwords.
+    // Show only the number of accounts, because the accounts contain password hashes.
+    entry["accounts"] = entry.at("accounts").size();
     entry.update({{"number", each},
                   {"error", nullptr},
                   {"full", summary.builds_on == 0},

@@ -10,7 +10,7 @@ namespace coterie::admin_tool {
 namespace {
 
 constexpr auto look_again = std::chrono::milliseconds(300);
-/// The command gives up if some node is silent in more than this many polling rounds in a row.
+/// The command gives up if more than this many polls in a row lack the answer of some node.
 constexpr int silences_most = 20;
 
 /// A line on the terminal that shows the progress. Each new text replaces the one before it.

@@ -17,8 +17,8 @@ bool is_register_record(const std::optional<Item>& item) {
   return item && wire::has_kind(item->value, wire::ItemKind::register_record);
 }
 
-/// The items of the backup before. A scan names the next ones before they are used, so this class
-/// reads ahead.
+/// Reads the items of the previous backup. It can read ahead, because a scan request lists the
+/// hashes of the next items, so that the node need not send unchanged ones.
 class KnownItems final : public Items {
  public:
   explicit KnownItems(Items& source) : source_(source) {}
@@ -33,10 +33,10 @@ class KnownItems final : public Items {
   struct Next {
     std::vector<Bytes> keys;
     std::vector<std::uint64_t> hashes;
-    Bytes end;  // where the items end; empty if they reach the last token
+    Bytes end;  // the key before which these items end; empty if they go up to the token `last`
   };
-  /// Describes at most a page of items between the key `from` and the token `last`. The records of
-  /// large registers are left out, because a scan returns only their heads.
+  /// Returns the keys and hashes of the items from the key `from` to the token `last`, at most one
+  /// page. Records of large registers are left out, because a scan returns only a register's head.
   Next look_ahead(BytesView from, Token last) {
     for (seek(from); is_register_record(current());) advance();
     Next out;
@@ -111,7 +111,8 @@ class Copier {
                from);
   }
 
-  /// Returns the key at which the next page begins, or no bytes at the end of the partition.
+  /// Copies one page of a scan into the backup. Returns the key at which the next page begins, or
+  /// an empty key at the end of the partition.
   Result<Bytes> copy_page(PartitionId partition, BytesView from, Token last) {
     const KnownItems::Next known = known_.look_ahead(from, last);
     if (auto fine = known_.status(); !fine) return std::unexpected(fine.error());
@@ -125,7 +126,8 @@ class Copier {
     copy_.pace.count(page->bytes_read);
     copied_.generation = std::max(copied_.generation, page->generation);
 
-    std::map<BytesView, std::optional<BytesView>> values;  // nullopt for an unchanged item
+    // The page's values by key. nullopt means that the item is the same as in the previous backup.
+    std::map<BytesView, std::optional<BytesView>> values;
     ByteReader added(page->added);
     while (added.ok() && added.left() > 0) {
       const wire::PatchStep step = wire::read_step(added);
@@ -144,7 +146,8 @@ class Copier {
     return page->next.empty() ? known.end : Bytes(page->next);
   }
 
-  /// Passes on an unchanged item. If it is the head of a register, its records follow.
+  /// Copies an unchanged item from the previous backup to `sink_`. If the item is the head of a
+  /// large register, also copies the register's records.
   Result<void> keep(BytesView key) {
     auto item = known_.seek(key);
     if (!item) return fail(ErrorCode::corrupt, "a node does not match the backup before");

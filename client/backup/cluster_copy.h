@@ -13,7 +13,7 @@ namespace coterie::backup {
 struct ClusterCopy {
   client::Client& client;
   std::vector<Bucket> buckets;  ///< ascending by id
-  Items& known;                 ///< the items of the backup before, which the nodes need not send
+  Items& known;                 ///< the items of the previous backup; nodes do not send these again
   Blocks scratch;
   Pace pace;
   Progress progress;

@@ -29,7 +29,7 @@ Result<void> check_head(const Blocks& blocks) {
                                                   ", which needs a newer cluster-admin");
 }
 
-/// Adds the head, the summary and the tail to a file that has its patch, and syncs it.
+/// Completes a backup file whose patch is written: adds header, summary and trailer, then syncs.
 Result<void> complete_file(Blocks& blocks, const Summary& summary) {
   Bytes head(file_magic);
   ByteWriter(head).u16(file_format);
@@ -115,7 +115,7 @@ Result<Chain> Directory::open(std::uint64_t number) const {
 }
 
 Result<Blocks> Directory::create(const std::string& name) {
-  // An interrupted backup may have left the file.
+  // An interrupted backup may have left a file with this name.
   if (auto gone = files_.remove(name); !gone && gone.error().code != ErrorCode::not_found) {
     return std::unexpected(gone.error());
   }

@@ -9,11 +9,12 @@
 
 namespace coterie::backup {
 
-/// What the end of a backup's file says about the backup.
+/// Describes a backup. It is stored at the end of the backup's file.
 struct Summary {
   std::uint64_t number = 0;
-  std::uint64_t builds_on = 0;  ///< how many backups before it are needed; 0 for a full backup
-  std::uint64_t base_hash = 0;  ///< the Tally::hash of the backup before it, if it needs that one
+  std::uint64_t builds_on = 0;  ///< how many earlier backups this one needs; 0 for a full backup
+  /// The Tally::hash of the previous backup, if this one builds on it.
+  std::uint64_t base_hash = 0;
   Tally tally;
   std::string description;  ///< JSON: the cluster, the time, buckets and accounts
   std::uint64_t file_bytes = 0;
@@ -25,10 +26,10 @@ struct Chain {
   std::vector<Blocks> patches;
 };
 
-/// Is told from time to time which part of some work is done, from 0 to 1.
+/// A callback that gets the fraction of the work that is done, from 0 to 1.
 using Progress = std::function<void(double)>;
 
-/// The backups in one directory. Each is one file, which never changes once it has its name.
+/// The backups in one directory. Each is one file, which never changes once it is complete.
 class Directory {
  public:
   explicit Directory(FileSystem& files) : files_(files) {}
@@ -38,8 +39,9 @@ class Directory {
   /// Errors: not_found, corrupt, unsupported_version, io.
   [[nodiscard]] Result<Chain> open(std::uint64_t number) const;
 
-  /// Passes all items of a new backup to `sink`, and returns the backup's description. `known` are
-  /// the items of the backup before it. `scratch` is an empty file that is removed afterwards.
+  /// A function that passes all items of a new backup to `sink`, and returns the backup's
+  /// description. `known` has the items of the previous backup. `scratch` is an empty temporary
+  /// file.
   using Source =
       std::function<Result<std::string>(Items& known, const Blocks& scratch, const ItemSink& sink)>;
   /// Writes the next backup. `base` is the newest backup, or empty for a full one. The caller must

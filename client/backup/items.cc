@@ -7,7 +7,7 @@
 namespace coterie::backup {
 namespace {
 
-/// The result of one patch.
+/// The items that result from applying one patch to an older list of items.
 class Patched final : public Items {
  public:
   Patched(Blocks patch, Items* base) : patch_(std::move(patch)), base_(base) {}
@@ -65,7 +65,7 @@ class Patched final : public Items {
   std::unique_ptr<Items> owned_base_;
   Bytes block_;
   ByteReader steps_{BytesView()};
-  std::uint64_t kept_ = 0;  // how many more items the current step takes from base_
+  std::uint64_t kept_ = 0;  // how many more items the patch's current step copies from base_
   std::optional<Item> item_;
   Result<void> status_;
 };
@@ -74,7 +74,7 @@ class Patched final : public Items {
 
 ItemKey split_key(const Item& item) {
   ByteReader reader(item.key);
-  (void)reader.u64();  // the token
+  (void)reader.u64();  // skip the token
   ItemKey out{.bucket = BucketId{reader.u32_sorted()},
               .partition_key = reader.raw(reader.u16_sorted())};
   if (wire::has_kind(item.value, wire::ItemKind::register_record)) (void)reader.u8();
@@ -87,7 +87,8 @@ double share_before(BytesView key) {
 }
 
 Bytes record_key(BytesView register_key, BytesView sort_key) {
-  // The zero byte keeps a record with an empty sort key apart from the register's head.
+  // Without the zero byte, a record with an empty sort key would get the key of the register's
+  // head.
   return (Bytes(register_key) + '\0').append(sort_key);
 }
 

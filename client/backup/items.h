@@ -24,12 +24,12 @@ struct ItemKey {
   BytesView sort_key;
 };
 [[nodiscard]] ItemKey split_key(const Item& item);
-/// Returns the part of the ring that lies before the key, from 0 to 1.
+/// Returns the fraction of the ring that lies before the key's token, from 0 to 1.
 [[nodiscard]] double share_before(BytesView key);
 /// Returns the key of the item for one record of a register.
 [[nodiscard]] Bytes record_key(BytesView register_key, BytesView sort_key);
 
-/// Sums up a list of items.
+/// The number of records in a list of items, and a hash of the list.
 struct Tally {
   std::uint64_t records = 0;
   std::uint64_t hash = 0;
@@ -58,7 +58,7 @@ class Items {
 /// applies to `base`, or to an empty list if `base` is null. One block of each patch is in memory.
 [[nodiscard]] std::unique_ptr<Items> patched(std::vector<Blocks> patches, Items* base = nullptr);
 
-/// Takes a new list of items, and writes the patch that makes it from `base`.
+/// Takes a new list of items, and writes the patch that turns the list `base` into the new list.
 class Differ {
  public:
   Differ(Items& base, Blocks& out) : base_(base), patch_(out) {}
@@ -73,7 +73,8 @@ class Differ {
   PatchWriter patch_;
   Tally tally_;
   Bytes last_key_;
-  // The last items were unchanged neighbours in `base`. One step will keep them all.
+  // The first key and the number of the latest consecutive items that are unchanged from `base`. A
+  // single step of the patch will cover them all.
   Bytes kept_from_;
   std::uint64_t kept_ = 0;
 };

@@ -9,7 +9,7 @@
 
 namespace coterie::backup {
 
-/// Keeps a backup or a restore below a rate.
+/// Limits the bytes per second that a backup or a restore transfers.
 class Pace {
  public:
   /// 0 means that there is no limit.
@@ -19,7 +19,7 @@ class Pace {
     if (bytes_a_second_ != 0)
       ready_ += std::chrono::microseconds(bytes * 1'000'000 / bytes_a_second_);
   }
-  /// Sleeps until the counted bytes have had their time. Unused time is not saved for later.
+  /// Sleeps until the bytes passed to count() fit the rate limit. Idle time allows no later burst.
   void wait() {
     std::this_thread::sleep_until(ready_);
     ready_ = std::chrono::steady_clock::now();
@@ -30,7 +30,7 @@ class Pace {
   std::chrono::steady_clock::time_point ready_ = std::chrono::steady_clock::now();
 };
 
-/// Calls `attempt` until it succeeds, fails for good, or limits::backup_patience has passed.
+/// Calls `attempt` until it succeeds, has a permanent error, or limits::backup_patience has passed.
 template <class Attempt>
 [[nodiscard]] auto patiently(const Attempt& attempt) {
   const auto until = std::chrono::steady_clock::now() + limits::backup_patience;

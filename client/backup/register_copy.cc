@@ -8,7 +8,7 @@
 namespace coterie::backup {
 namespace {
 
-/// The state of a register at the first and at the last call of a pass.
+/// A register's head at the first and at the last request of one read through the whole register.
 struct Pass {
   wire::RegisterHead first;
   wire::RegisterHead last;
@@ -69,7 +69,8 @@ Result<void> copy_register(const RegisterCopy& copy, const ItemSink& sink) {
   std::vector<Blocks> patches;
   for (Blocks patch = copy.scratch; patches.size() < limits::backup_passes;
        patch.begin = patch.end) {
-    // Later passes must be faster than the writers. The backup waits for their bytes afterwards.
+    // Only the first read of the register waits for the rate limit, because repeated reads must
+    // catch up with the writers. Their bytes still count, so the backup pauses longer afterwards.
     const auto pass = read_pass(copy, read, patches.empty(), patch);
     if (!pass) return std::unexpected(pass.error());
     patches.push_back(patch);

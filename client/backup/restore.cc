@@ -45,7 +45,7 @@ class Restorer {
     return flush();
   }
 
-  /// Returns when all writes are acknowledged.
+  /// Sends the collected writes, and waits until all are acknowledged.
   Result<void> flush() {
     restore_.pace.wait();
     restore_.pace.count(std::exchange(bytes_, 0));
@@ -130,8 +130,8 @@ class Restorer {
   Tally tally_;
 };
 
-/// Returns true for a record with which others expire, such as the head of a Redis hash. If it
-/// expired before the others were written, they would stay for ever.
+/// Returns true for a record whose expiry also deletes other records, such as the head of a Redis
+/// hash. It must be restored after them: if it expired first, they would stay for ever.
 bool must_come_last(const Item& item) {
   if (!wire::has_kind(item.value, wire::ItemKind::register_record)) return false;
   const auto record = wire::decode_register_record(item.value);

@@ -24,8 +24,8 @@ struct Access {
 
 /// Adds the options for TLS and accounts, which are the same in all tools.
 void add_access_options(CLI::App& command, Access& access);
-/// Fills in from the environment what the user did not type, and reads the files. Call it after the
-/// command line was read. Error: invalid_argument.
+/// Takes options that the user did not type from environment variables, and reads the TLS and
+/// password files. Call it after the command line was read. Error: invalid_argument.
 [[nodiscard]] Result<void> complete_access(Access& access);
 /// Returns the first line of a file, which must pass check_secret_file().
 [[nodiscard]] Result<std::string> read_password_file(const std::string& path);

@@ -27,8 +27,8 @@ struct Run {
   int signal = 0;  // the signal that interrupted the command, or 0
 };
 
-/// Runs an import or a comparison until all its jobs have ended. If the source fails, the jobs in
-/// progress still go on to their end.
+/// Runs an import or a comparison to its end. If reading the file fails, it still finishes the
+/// records that are in progress.
 Run drive(RecordFlow& flow, client::Client& client, std::uint64_t total, Progress& progress,
           const Clock& clock) {
   const Interruption interruption;

@@ -10,7 +10,7 @@ enum class Exit : int {
   failed = 1,     // the request was refused, a condition did not hold, or compare found differences
   usage = 2,      // the command line, a file or an option is wrong
   not_found = 3,  // the key has no value
-  unknown = 4,    // the outcome of a write is unknown
+  unknown = 4,    // a write may or may not have been executed
   unavailable = 5,  // no node could be asked in time; nothing was executed
 };
 

@@ -15,7 +15,7 @@ void BucketReader::start() {
 }
 
 void BucketReader::ask(std::vector<Place> places, std::uint32_t failures) {
-  // Copy the place: the callback needs the original to ask for the page again after a failure.
+  // Copy the range and the cursor, because the callback needs them to repeat a failed request.
   Place place = places.back();
   scan_(std::move(place.range), std::move(place.cursor),
         [this, left = std::move(places), failures](Result<client::ScanPage> page) mutable {
@@ -39,7 +39,7 @@ void BucketReader::on_page(std::vector<Place>& places, client::ScanPage page) {
   if (page.is_last) places.pop_back();
   for (auto& record : page.records) {
     if (is_partition && record.siblings.empty()) {
-      // This partition key of a linearizable bucket must be read by itself (see Client::scan).
+      // A record without a value stands for a register that needs its own scan (see Client::scan).
       places.push_back({.range = {.bucket = options_.range.bucket,
                                   .partition_key = std::move(record.partition_key)}});
     } else {

@@ -55,7 +55,7 @@ class BucketReader {
     client::Range range;
     client::Cursor cursor;
   };
-  /// Reads what is left of one partition, beginning with the last element of `places`.
+  /// Reads the rest of one partition. `places` has the ranges still to scan; the last goes first.
   void ask(std::vector<Place> places, std::uint32_t failures);
   void on_page(std::vector<Place>& places, client::ScanPage page);
 

@@ -39,8 +39,8 @@ GuardedProgram::GuardedProgram(const std::vector<std::string>& words)
     exit_code_ = 126;
     return;
   }
-  // The new process makes the same call in become(). So the process group exists, no matter which
-  // of the two processes runs first.
+  // The child process calls setpgid(), too, in become(). So the process group exists no matter
+  // whether the parent or the child runs first.
   if (!has_terminal_) setpgid(process_, process_);
 }
 

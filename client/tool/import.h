@@ -7,9 +7,9 @@
 
 namespace coterie::tool {
 
-/// Writes the records of a source to the cluster. If the outcome of a write is unknown, it reads
-/// the key. If the value is there, the write counts as acknowledged. Otherwise it writes the record
-/// again.
+/// Writes the records of a file to the cluster. If it is unknown whether a write was executed, the
+/// import reads the key. If the value is there, the write counts as acknowledged. Otherwise the
+/// import writes the record again.
 class Import {
  public:
   struct Options {
@@ -36,7 +36,7 @@ class Import {
   RecordFlow flow_;
 };
 
-/// Reads the keys of a source's records from the cluster, and compares the values byte for byte.
+/// Reads each key of a file from the cluster, and compares the two values byte for byte.
 class Compare {
  public:
   Compare(std::string bucket, const RecordFlow::Options& options, RecordCalls& calls,

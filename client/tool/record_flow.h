@@ -21,9 +21,9 @@ namespace coterie::tool {
 
 /// Counts the records of an import or a comparison by their results.
 struct Tally {
-  std::uint64_t read = 0;  // records taken from the source
+  std::uint64_t read = 0;  // records read from the input
   // For `import`, the records that were written. For `compare`, the records that have the same
-  // value in the source and in the cluster.
+  // value in the input and in the cluster.
   std::uint64_t good = 0;
   std::uint64_t failed = 0;
   std::uint64_t unknown = 0;  // writes that may or may not have been executed
@@ -33,7 +33,7 @@ struct Tally {
   std::uint64_t expired = 0;
   /// Records that cannot be read. If there are any, the whole file is refused.
   std::uint64_t bad_lines = 0;
-  /// Writes that have succeeded, although the outcome of an earlier try was unknown.
+  /// Writes that succeeded in the end, after a try that may or may not have been executed.
   std::uint64_t settled = 0;
   /// Acknowledged writes that left their key with several concurrent values.
   std::uint64_t siblings = 0;
@@ -47,9 +47,9 @@ struct Tally {
   }
 };
 
-/// Takes records from a source and works on many of them at the same time. The classes `Import` and
-/// `Compare` both use it. The command calls step() and polls the client until is_done() returns
-/// true.
+/// Reads records from an input and works on many at the same time, for `Import` and `Compare`. The
+/// work on one record is a `Job`. The command calls step() and polls the client until is_done()
+/// returns true.
 class RecordFlow {
  public:
   struct Job {
@@ -74,7 +74,7 @@ class RecordFlow {
     /// - `in_flight` records have failed in spite of their retries.
     Duration retry_for = std::chrono::seconds(60);
     /// If true, records with the same key are processed one after another, in the order of the
-    /// source.
+    /// input.
     bool keeps_order = false;
   };
   struct Parts {
@@ -88,18 +88,18 @@ class RecordFlow {
 
   RecordFlow(const Options& options, Parts parts) : options_(options), parts_(std::move(parts)) {}
 
-  /// Starts new jobs, and repeats failed jobs whose pause has ended. Returns an error if the source
-  /// has failed, or if the bucket does not exist (`unknown_bucket`). Then no new jobs begin, but
-  /// jobs in progress go on.
+  /// Starts work on new records, and retries failed records whose pause has ended. Returns an error
+  /// if the input cannot be read, or if the bucket does not exist (`unknown_bucket`). After an
+  /// error, only the records in progress go on.
   [[nodiscard]] Result<void> step();
   [[nodiscard]] bool is_done() const { return is_at_end_ && jobs_.empty(); }
-  /// Takes no further records from the source, and does not try failed ones again. Jobs in progress
+  /// Reads no further records from the input, and does not retry failed ones. Records in progress
   /// end when their answers arrive.
   void stop();
   /// Returns true if stop() was called, or if the flow has stopped because the cluster stays
   /// unavailable.
   [[nodiscard]] bool is_stopped() const { return is_stopped_; }
-  /// Returns how many records at the beginning of the source are finished. If the command is
+  /// Returns how many records at the beginning of the input are finished. If the command is
   /// repeated, it can skip them.
   [[nodiscard]] std::uint64_t settled_records() const {
     return first_given_up_.value_or(last_id_ + 1) - 1;

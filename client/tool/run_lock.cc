@@ -35,8 +35,7 @@ void note_event(char event) {
 }
 
 void on_signal(int signal, siginfo_t* info, void*) {
-  // The signal comes from the terminal, which has also sent it to the program. So it need not be
-  // passed on.
+  // Do not forward a signal from the terminal, because the child program has received it, too.
   if (is_at_terminal != 0 && info->si_code == SI_KERNEL) return;
   note_event(static_cast<char>(signal));
 }
@@ -50,7 +49,7 @@ class SignalEvents {
     is_at_terminal = isatty(STDIN_FILENO);
     for (std::size_t i = 0; i < signals.size(); ++i) {
       sigaction(signals[i], nullptr, &before_[i]);
-      // If SIGCHLD stayed ignored, the end of the program would never be noticed.
+      // Ignored signals stay ignored, except SIGCHLD, which reports that the child has ended.
       if (before_[i].sa_handler == SIG_IGN && signals[i] != SIGCHLD) continue;
       struct sigaction action {};
       action.sa_sigaction = on_signal;

@@ -13,8 +13,8 @@ struct BundlePart {
   Result<std::string> text;  ///< a JSON document, or lines of metrics
 };
 
-/// Joins the parts into one JSON document, without the fields that hold users' keys. Parts with an
-/// error are listed under "missing".
+/// Joins the parts into one JSON document, and leaves out the fields that contain keys of records.
+/// Parts with an error are listed under "missing".
 [[nodiscard]] std::string bundle_document(const std::vector<BundlePart>& parts);
 
 }  // namespace coterie::admin_tool::doctor

@@ -29,7 +29,8 @@ struct DoctorOptions {
   std::string file;
 };
 
-/// A bundle has these routes of each node. None of them shows a secret or the value of a record.
+/// The command `bundle` collects the answers of each node to these URL paths. No answer contains a
+/// secret or the value of a record.
 constexpr std::string_view bundled_routes[] = {"/v1/status",  "/v1/config", "/v1/transfers",
                                                "/v1/handoff", "/v1/repair", "/v1/scrub",
                                                "/metrics"};
@@ -45,7 +46,8 @@ void say_progress(const std::string& text) {
   if (::isatty(STDERR_FILENO) == 1) std::fprintf(stderr, "%s ...\n", text.c_str());
 }
 
-/// Looks at the cluster twice, so that the rules can compute rates.
+/// Fetches the documents that `doctor` examines. It samples the activity counters twice, so that
+/// rates can be computed.
 std::expected<doctor::Documents, int> observe(const Options& options, const DoctorOptions& own) {
   auto status = status_of_all(options);
   if (!status) return std::unexpected(status.error());
@@ -103,11 +105,11 @@ std::string dated_bundle_name() {
   return name.data();
 }
 
-/// Writes a new file that only its owner may read. A file that is not complete is removed.
+/// Writes a new file that only its owner may read. Removes the file if writing fails.
 Result<void> write_bundle(const std::string& path, const std::string& text) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (file < 0) return fail(ErrorCode::io, "cannot make " + path + ": " + std::strerror(errno));
-  errno = ENOSPC;  // A short write sets no error number.
+  errno = ENOSPC;  // A partial write does not set errno. Report it as a full disk.
   const bool is_written = ::write(file, text.data(), text.size()) == std::ssize(text);
   if (::close(file) == 0 && is_written) return {};
   const std::string why = std::strerror(errno);

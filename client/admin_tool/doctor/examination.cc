@@ -29,7 +29,7 @@ const Json* with_id(const Json& list, const std::string& id) {
   return nullptr;
 }
 
-/// Describes a key in one line of ASCII, so that its bytes cannot steer a terminal.
+/// Describes a key in one line of ASCII, so that control characters in it never reach a terminal.
 std::string key_label(const Json& entry) {
   const auto escaped = [&entry](const char* field) { return entry.at(field).dump(-1, ' ', true); };
   std::string out = "bucket " + escaped("bucket");
@@ -115,7 +115,7 @@ void read_keys(const Json& activity, Examination& out) {
   }
 }
 
-/// The same part of a node's activity, at the first look and at the second.
+/// The same part of a node's activity counters in two samples, an earlier and a later one.
 struct TwoLooks {
   const Json& before;
   const Json& after;

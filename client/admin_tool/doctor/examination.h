@@ -19,7 +19,8 @@ struct Finding {
   std::string text;
   std::string remedy{};
   std::vector<std::string> commands{};
-  /// Users' keys stand only here and never in a text, so that a bundle can leave them out.
+  /// The record keys that this finding is about. They must not appear in the other fields, so that
+  /// the command `bundle` can leave them out.
   std::vector<std::string> keys{};
 };
 
@@ -31,7 +32,7 @@ struct Usage {
   }
 };
 
-/// The work of a node between two looks at it.
+/// A node's load, computed from two samples of its counters.
 struct Work {
   double cpu_share = 0;  ///< 1 means that all cores were busy
   double requests_a_second = 0;
@@ -43,7 +44,7 @@ struct ExaminedNode {
   std::string zone{};
   std::string build{};
   std::uint64_t partitions = 0;
-  /// How far its clock is ahead of the asked node's clock.
+  /// How far this node's clock is ahead of the clock of the node that --node names.
   std::optional<double> clock_ahead_ms{};
   double clock_error_ms = 0;
   /// The seconds until each certificate expires, by its kind: node, authority, client_authority.
@@ -54,7 +55,8 @@ struct ExaminedNode {
   Usage descriptors{};
   Usage connections{};
   Usage hints{};
-  std::optional<Work> work{};  ///< nullopt unless the same process answered both looks
+  /// The node's load. It is nullopt unless two samples came from the same run of the node.
+  std::optional<Work> work{};
 
   [[nodiscard]] std::string name() const { return id.substr(0, 8); }
 };
@@ -72,21 +74,21 @@ struct Comparison {
   std::vector<Timing> timings{};
 };
 
-/// The figures that the rules judge.
+/// The facts about a cluster that `doctor` checks for problems.
 struct Examination {
   std::vector<Finding> problems{};    ///< as `cluster-admin status` reports them
   std::vector<ExaminedNode> nodes{};  ///< the members that are alive
   std::uint64_t replicas = 0;
   std::uint64_t partitions = 0;
   std::uint64_t buckets = 0;
-  bool is_settled = true;  ///< all members are alive, and no owners change
+  bool is_settled = true;  ///< true if all members are alive and no change of owners is under way
   std::vector<Comparison> comparisons{};
   std::map<std::string, std::uint64_t> siblings_by_key{};
   std::map<std::string, double> requests_a_second_by_key{};
   std::vector<std::string> unchecked{};  ///< says which figures are missing, and why
 };
 
-/// The JSON documents of an examination. All but `status` may be empty.
+/// The JSON documents that `doctor` has fetched from the nodes. All but `status` may be empty.
 struct Documents {
   std::string status;  ///< the result of merge_status()
   std::string ring{};

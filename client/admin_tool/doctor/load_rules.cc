@@ -14,7 +14,7 @@
 namespace coterie::admin_tool::doctor {
 namespace {
 
-// The mean of fewer requests depends too much on chance.
+// A mean latency counts only if it covers this many requests. With fewer, it is too random.
 constexpr std::uint64_t timed_requests_least = 20;
 constexpr double slow_factor = 3;
 constexpr double slow_difference_ms = 5;
@@ -23,13 +23,16 @@ constexpr double cpu_warning_share = 0.9;
 // Differences between nodes do no harm while each uses less than this share of its CPU or disk.
 constexpr double uneven_least_share = 0.5;
 constexpr double uneven_factor = 1.5;
-// With fewer requests in the cluster, CPU time comes mostly from background work.
+// The nodes' CPU use is compared only if the cluster gets this many requests. Below this rate,
+// background work causes most of the CPU use.
 constexpr double busy_requests_a_second = 100;
 constexpr double hot_key_share = 0.2;
-// Weights are whole numbers. If the smallest is 10, rounding changes none by more than 5 %.
+// The smallest node weight that `doctor` proposes. Weights are whole numbers, so with at least 10,
+// rounding changes no weight by more than 5 %.
 constexpr double smallest_weight = 10;
 
-/// The mean times of one node and of its peers, with one entry for each comparison.
+/// The mean latencies of one node and of its peers. Each `Comparison` that includes the node adds
+/// one entry to both vectors.
 struct Speeds {
   std::vector<double> own_ms;
   std::vector<double> peers_ms;
@@ -54,14 +57,15 @@ struct Burden {
   double share;
 };
 
-/// Returns the greatest burden if it stands out from the others.
+/// Returns the most loaded node if its load is high, and much higher than the lowest load.
 std::optional<Burden> outlier_of(const std::vector<Burden>& burdens) {
   const auto [least, most] = std::ranges::minmax(burdens, {}, &Burden::share);
   if (most.share < std::max(uneven_least_share, least.share * uneven_factor)) return std::nullopt;
   return most;
 }
 
-/// Returns true if placement allows a node with a much lower burden to take partitions of `from`.
+/// Returns true if a much less loaded node could take over partitions from the node `from`. The
+/// rule that owners are spread over zones may prevent this.
 bool can_weights_help(const Examination& cluster, const std::vector<Burden>& burdens,
                       const Burden& from) {
   std::map<std::string, std::uint64_t> partitions_by_zone;
@@ -75,7 +79,8 @@ bool can_weights_help(const Examination& cluster, const std::vector<Burden>& bur
   });
 }
 
-/// Returns the commands that weigh each node by the partitions that it could carry at full use.
+/// Returns commands that give each node a weight in proportion to its capacity. The capacity is the
+/// number of partitions at which the node's CPU or disk would be fully used.
 std::vector<std::string> weight_commands(const std::vector<Burden>& burdens) {
   const auto capacity = [](const Burden& burden) {
     return static_cast<double>(burden.node->partitions) / std::max(burden.share, 0.01);
@@ -112,7 +117,8 @@ Finding uneven(const Examination& cluster, const std::vector<Burden>& burdens, c
   return out;
 }
 
-/// Looks for the reason why one node is busier: a key, the clients, or its share of the ring.
+/// Reports a node that uses much more CPU than others, with the likely cause: a hot key, clients
+/// that prefer this node, or too many partitions.
 void check_cpu_balance(const Examination& cluster, const std::vector<Burden>& burdens,
                        Diagnosis& out) {
   double requests = 0;
@@ -163,7 +169,8 @@ void check_speed(const Examination& cluster, Diagnosis& out) {
   }
   std::set<std::string> reported;
   for (const auto& [which, speeds] : all) {
-    // If only some peers find a node slow, the cause may be their distance from it.
+    // A node counts as slow only if it was slow in over 3/4 of the comparisons. If only some peers
+    // find it slow, they may just be far away from it.
     const bool is_slow = speeds.times_slower * 4 > speeds.own_ms.size() * 3;
     if (is_slow && reported.insert(which.first).second) {
       out.findings.push_back(slow_node(which.first, which.second, speeds));
@@ -197,7 +204,7 @@ void check_balance(const Examination& cluster, Diagnosis& out) {
   std::vector<Burden> disks;
   std::vector<Burden> cpus;
   for (const auto& node : cluster.nodes) {
-    // Weights are relative, so a proposal needs the figures of all nodes.
+    // A node's weight is relative to the others, so proposing weights needs every node's load.
     if (!node.work) return;
     if (node.partitions == 0) continue;
     const std::uint64_t free_bytes = node.disk.most - node.disk.used;
@@ -205,7 +212,8 @@ void check_balance(const Examination& cluster, Diagnosis& out) {
     cpus.push_back({&node, node.work->cpu_share});
   }
   if (disks.empty()) return;
-  // Two sets of weights would contradict each other, and a full disk is the greater danger.
+  // Propose weights for disk use or for CPU use, but not both, since they could contradict each
+  // other. Disk use comes first, because a full disk is the greater danger.
   if (const auto fullest = outlier_of(disks)) {
     out.findings.push_back(uneven(cluster, disks, *fullest, "disk space"));
   } else {

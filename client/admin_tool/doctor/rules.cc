@@ -15,7 +15,7 @@
 namespace coterie::admin_tool::doctor {
 namespace {
 
-// NTP keeps clocks much closer together than this.
+// Warn if a node's clock is off by more than this. With working NTP, it is off by much less.
 constexpr double clock_warning_ms = 100;
 constexpr std::int64_t day_s = 86400;
 constexpr std::int64_t certificate_warning_s = 30 * day_s;
@@ -27,7 +27,8 @@ constexpr std::size_t sibling_keys_named = 5;
 void check_clocks(const Examination& cluster, Diagnosis& out) {
   const auto is_about_clocks = [](const Finding& each) { return each.code.starts_with("clock"); };
   if (std::ranges::any_of(cluster.problems, is_about_clocks)) return;
-  // Each measurement has an error. A clock is wrong only if the errors cannot explain it.
+  // The measured clock offsets are not exact. Report a clock only if it differs from the others by
+  // more than the measurement errors.
   std::vector<double> earliest;
   std::vector<double> latest;
   for (const auto& node : cluster.nodes) {

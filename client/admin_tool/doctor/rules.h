@@ -9,10 +9,10 @@ namespace coterie::admin_tool::doctor {
 
 struct Diagnosis {
   std::vector<Finding> findings;       ///< the most severe first
-  std::vector<std::string> unchecked;  ///< says what the rules could not judge, and why
+  std::vector<std::string> unchecked;  ///< says which checks could not be made, and why
 };
 
-/// Applies all rules. A healthy cluster has no findings, whether it is busy or idle.
+/// Runs all checks of `doctor`. A healthy cluster has no findings, whether it is busy or idle.
 [[nodiscard]] Diagnosis diagnose(const Examination& cluster);
 
 }  // namespace coterie::admin_tool::doctor

@@ -37,8 +37,8 @@ std::string fields_of(std::size_t number) {
   return std::to_string(number) + (number == 1 ? " field" : " fields");
 }
 
-/// Returns a hint for a row with the wrong number of fields, if an open quotation mark may be the
-/// cause.
+/// Returns advice for a row with the wrong number of fields, if an unclosed quotation mark may be
+/// the cause.
 std::string quotes_help(const Row& row) {
   const bool is_open = !row.fields.empty() && row.fields.back().starts_with('"');
   return is_open ? ". If a field in quotation marks goes on in the next line, use --format csv"

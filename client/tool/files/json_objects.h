@@ -10,8 +10,8 @@
 
 namespace coterie::tool {
 
-/// Reads JSON text character by character. Knows how deeply the current place is nested, and
-/// whether it is inside a string.
+/// Reads JSON text character by character. Tracks the nesting depth, and whether the current
+/// character is inside a string.
 class JsonNesting {
  public:
   void take(char next) {

@@ -29,7 +29,7 @@ Result<std::optional<Lines::Line>> Lines::next() {
   }
 }
 
-/// Takes the next `size` characters from the piece and returns the line that ends there.
+/// Takes the next `size` characters from `piece_`, and returns the line that ends with them.
 std::optional<Lines::Line> Lines::cut(std::size_t size) {
   std::string_view whole = piece_.substr(0, size);
   if (!begun_.empty()) {

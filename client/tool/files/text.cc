@@ -34,8 +34,8 @@ constexpr std::array marks = {
 /// next to it, always on the same side. ASCII letters also have zero bytes between them, which they
 /// do not have in other encodings.
 std::string_view encoding_by_zeros(std::string_view head) {
-  // If the text begins with a line that is longer than this piece, `coterie export` may have
-  // written it. Its few tabs are then not enough to recognize UTF-16.
+  // If `head` has a tab but no line feed, it may be the start of a long binary record from `coterie
+  // export`. Zero bytes beside so few tabs do not prove that the file is UTF-16.
   const bool is_one_line = head.size() == piece_bytes && !head.contains('\n');
   if (is_one_line && head.contains('\t')) return {};
   for (std::size_t i = 0; i + 1 < head.size(); i += 2) {
@@ -132,8 +132,8 @@ Result<std::string_view> Text::convert() {
   char* to = converted_.data();
   std::size_t space = converted_.size();
   while (space == converted_.size()) {
-    // Read only a quarter of a piece, because conversion to UTF-8 may make the text longer. One
-    // byte of a code page, or two bytes of UTF-16, can become three bytes.
+    // Read only a quarter of `piece_bytes`, because conversion to UTF-8 may make the text longer.
+    // One byte of a code page, or two bytes of UTF-16, can become three bytes.
     auto got = source_.read(std::span(raw_).subspan(raw_size_, piece_bytes / 4));
     if (!got) return std::unexpected(got.error());
     char* from = raw_.data();

@@ -15,13 +15,13 @@ namespace {
 
 constexpr std::string_view mark = "\xef\xbb\xbf";
 
-/// The place of a field: the number of its line, and the beginning of its text.
+/// Identifies a field in messages: the number of its line, and the beginning of its text.
 struct Place {
   std::uint64_t line = 0;
   std::string text;
 };
 
-/// For each kind of ambiguous text: the first field of the file that contains it.
+/// Text in a TSV file that can be read in two ways. For each kind, the first such field is kept.
 struct Findings {
   bool has_windows_ends = false;
   std::optional<Place> lone_return;
@@ -32,8 +32,8 @@ struct Findings {
   std::optional<Place> quoted;
 };
 
-/// Looks for the first field of a line for which `test` returns true, and stores its place in
-/// `found`. `test` gets the field, and the rest of the line beginning with this field.
+/// Finds the first field of a line for which `test` returns true, and notes it in `found`. `test`
+/// gets the field, and the rest of the line beginning with this field.
 template <typename Test>
 void look(std::optional<Place>& found, const Lines::Line& line, const Test& test) {
   std::string_view rest = line.text;
@@ -70,7 +70,7 @@ void look_at(const Lines::Line& line, Findings& found) {
   if (!found.quoted && text.contains('"')) look(found.quoted, line, begins_quoted);
 }
 
-/// Decides from the findings how to read the text.
+/// Decides how to read a TSV file, given the ambiguous fields that were found in it.
 class Judge {
  public:
   Judge(const Text& text, const Findings& found, const TsvChoice& choice)
