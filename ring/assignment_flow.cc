@@ -105,9 +105,9 @@ AssignmentFlow::Arc AssignmentFlow::arc(Vertex vertex, std::uint32_t index) cons
           .open = owns(partition, node)};
 }
 
-/// Returns an arc that begins at a slot. It leads to a node of the slot's zone, or back to the
-/// partition if `index` is the last one. The order of a zone's nodes depends on the partition.
-/// Otherwise the first nodes would get all the first partitions.
+/// Returns arc number `index` of a slot, the vertex for one partition in one zone. The last arc
+/// leads back to the partition, and the others lead to the zone's nodes. Each partition starts at
+/// another node, so that the first nodes do not get all the first partitions.
 AssignmentFlow::Arc AssignmentFlow::slot_arc(std::uint32_t slot, std::uint32_t index) const {
   const std::uint32_t partition = slot / shape_.zones();
   const std::uint32_t zone = slot % shape_.zones();
@@ -119,7 +119,8 @@ AssignmentFlow::Arc AssignmentFlow::slot_arc(std::uint32_t slot, std::uint32_t i
   return node_arc(begin + place, cell(partition, begin + place));
 }
 
-/// Visits the same arcs as arc(), but computes the position of a slot's nodes only once.
+/// Calls `visit` for each arc that begins at `vertex`. This is faster than calling arc() for each
+/// index, because it looks up a zone's nodes only once.
 template <class Visit>
 void AssignmentFlow::visit_arcs(Vertex vertex, const Visit& visit) const {
   if (vertex < first_slot_ || vertex >= first_node_) {
@@ -139,8 +140,8 @@ void AssignmentFlow::visit_arcs(Vertex vertex, const Visit& visit) const {
   visit(slot_arc(slot, end - begin));
 }
 
-/// Lists each node's partitions. Fixed partitions are left out, so that fill() cannot take them
-/// from their owners.
+/// Lists each node's partitions. Partitions whose owners were set by fix() are left out, so that
+/// fill() cannot move them.
 void AssignmentFlow::list_owned() {
   for (auto& partitions : owned_) partitions.clear();
   for (std::uint32_t partition = 0; partition < shape_.partitions; ++partition) {
@@ -151,8 +152,8 @@ void AssignmentFlow::list_owned() {
   }
 }
 
-/// Computes the shortest distance from any vacancy to each vertex, with Dijkstra's algorithm. The
-/// distances use reduced costs, which are small integers.
+/// Computes the shortest distance to each vertex from any partition that still needs an owner, with
+/// Dijkstra's algorithm. The distances use reduced costs, which are small integers.
 void AssignmentFlow::measure_distances() {
   distances_.assign(potentials_.size(), unreached);
   std::vector<std::vector<Vertex>> buckets;
@@ -179,8 +180,9 @@ void AssignmentFlow::measure_distances() {
   }
 }
 
-/// Sets the potentials to the distances from the vacancies. After that, an arc is tight() exactly
-/// if it is on a shortest path. Returns false if no node with room can be reached.
+/// Sets each vertex's potential to its distance from the partitions that still need an owner. After
+/// that, tight() is true exactly for the arcs on shortest paths. Returns false if no path leads to
+/// a node that can take another partition.
 bool AssignmentFlow::raise_potentials() {
   list_owned();
   measure_distances();
@@ -202,7 +204,7 @@ bool AssignmentFlow::raise_potentials() {
 }
 
 /// Runs a breadth-first search that follows only shortest paths. Returns false if no such path
-/// leads to a node with room any more.
+/// leads to a node that can take another partition.
 bool AssignmentFlow::find_levels() {
   list_owned();
   levels_.assign(potentials_.size(), unreached);
@@ -230,8 +232,9 @@ bool AssignmentFlow::find_levels() {
   return found;
 }
 
-/// Sends one unit of flow from `vertex` to a node with room, along rising levels. A path visits
-/// each node at most once, so the recursion depth is at most three times the number of nodes.
+/// Sends one unit of flow from `vertex` to a node that can take another partition. Each step goes
+/// one level deeper in the breadth-first search of find_levels(). A path visits each node at most
+/// once, so the recursion depth is at most three times the number of nodes.
 bool AssignmentFlow::push(Vertex vertex) {
   if (has_room(vertex) && potentials_[vertex] == sink_distance_) {
     ++loads_[vertex - first_node_];

@@ -22,8 +22,9 @@ struct FlowShape {
 };
 
 /// Assigns owners to partitions as a minimum-cost flow. The flow runs from a partition to a slot
-/// (partition, zone), to a node, to the sink. Each unit is one virtual node. An arc to a previous
-/// owner costs 0 and an arc to a new owner costs 1, so the total cost is the number of moves.
+/// (partition, zone), to a node, to the sink. Each unit is one copy of a partition. An arc to a
+/// previous owner costs 0 and an arc to a new owner costs 1, so the total cost is the number of
+/// moves.
 ///
 /// It uses the primal-dual method (Ahuja, Magnanti, Orlin 1993, "Network Flows", section 9.8).
 /// Dial's buckets give the shortest distances in the residual graph, and Dinic's blocking flows
@@ -61,15 +62,17 @@ class AssignmentFlow {
   void fix(std::uint32_t partition, std::uint32_t node);
   [[nodiscard]] bool is_fixed(std::uint32_t partition) const { return fixed_[partition] != 0; }
 
-  /// Adds owners until all vacancies are filled or no more owners fit within the nodes' `capacity`.
-  /// Returns the number of vacancies that are left.
+  /// Adds owners until all partitions have enough, or no more owners fit within the nodes'
+  /// `capacity`. Returns the number of owners that are still missing.
   ///
   /// It may replace owners, but lowers no node's load. Within these rules the result has the least
   /// cost. It can be called again with higher capacities.
   std::uint64_t fill(std::span<const std::uint32_t> capacity);
 
  private:
-  using Vertex = std::uint32_t;  // partitions have the lowest numbers, then slots, then nodes
+  // A vertex of the flow graph. Partitions have the lowest numbers, then come the pairs of
+  // partition and zone (slots), then the nodes.
+  using Vertex = std::uint32_t;
   struct Arc {
     Vertex to = 0;
     std::int32_t cost = 0;
@@ -118,18 +121,21 @@ class AssignmentFlow {
   std::vector<std::uint8_t> cells_;
   std::vector<std::uint8_t> slot_owners_;  // number of owners for each partition and zone
   std::vector<std::uint32_t> vacancies_;   // how many owners each partition still needs
-  std::vector<std::uint8_t> fixed_;        // for each partition: 1 if it is fixed
-  std::vector<std::uint32_t> loads_;       // how many partitions each node owns
-  std::vector<std::uint32_t> zone_of_;     // the zone of each node
-  std::vector<std::uint32_t> capacity_;    // for each node: the highest load that fill() allows
+  // For each partition: 1 if fill() must not change its owners.
+  std::vector<std::uint8_t> fixed_;
+  std::vector<std::uint32_t> loads_;     // how many partitions each node owns
+  std::vector<std::uint32_t> zone_of_;   // the zone of each node
+  std::vector<std::uint32_t> capacity_;  // for each node: the highest load that fill() allows
   // For each node: its partitions, from list_owned().
   std::vector<std::vector<std::uint32_t>> owned_;
   // The potential of each vertex. The potentials are chosen so that no open arc has a reduced cost
   // below 0.
   std::vector<std::int32_t> potentials_;
-  // The distance of each vertex from the nearest vacancy, in reduced costs.
+  // The distance of each vertex from the nearest partition that still needs an owner, in reduced
+  // costs.
   std::vector<std::int32_t> distances_;
-  // For each vertex: the number of arcs from the nearest vacancy, along a shortest path.
+  // For each vertex: the number of arcs from the nearest partition that still needs an owner, along
+  // a shortest path.
   std::vector<std::int32_t> levels_;
   // For each vertex: the first arc that push() still has to try.
   std::vector<std::uint32_t> next_arc_;

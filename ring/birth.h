@@ -18,9 +18,9 @@ struct BirthInput {
   std::vector<Bucket> buckets;  ///< in any order; first_epoch() gives them ids from 1, by name
 };
 
-/// Makes epoch (1, 1). All partitions are placed and stable, with configuration 1. The voters are
-/// an odd number of members, at most limits::voters_most, spread over the zones. The order of the
-/// input does not change the result.
+/// Makes the first epoch of a new cluster (lineage 1, number 1). Each partition gets its owners and
+/// configuration 1. The voters are an odd number of members, at most limits::voters_most, spread
+/// over the zones. The order of the input does not change the result.
 ///
 /// Returns invalid_argument if place() or Epoch::make refuses the input.
 [[nodiscard]] Result<Epoch> first_epoch(BirthInput input);

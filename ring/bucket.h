@@ -37,8 +37,8 @@ struct Bucket {
   /// of older epochs may still be under way, and old values may be on only `least_w` owners.
   std::uint32_t least_r = 0;
   std::uint32_t least_w = 0;
-  /// All revisions in a linearizable bucket are above this number. It keeps them from going back
-  /// when the bucket takes the place of a deleted one, or is restored from a backup.
+  /// All revisions in a linearizable bucket are above this number. So a key's revision does not
+  /// fall when this bucket replaces a deleted one or is restored from a backup.
   std::uint64_t revision_base = 0;
 
   /// Returns true while a restore fills this bucket. It gets its real name when it is complete.

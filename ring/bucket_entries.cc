@@ -15,8 +15,10 @@ auto find_bucket(EpochContents& contents, std::string_view name) {
   return std::ranges::find(contents.buckets, name, &Bucket::name);
 }
 
-/// Returns the revision base for a bucket that takes the place of `former`. A key keeps its
-/// partition, and so its purge generation. The owners' generations may differ by one.
+/// Returns a Bucket::revision_base that keeps the revisions of a new bucket above those of
+/// `former`, which it replaces. Revisions also grow with the partition's generation, and a key has
+/// the same partition in both buckets. The owners' generations may differ by one, so the base skips
+/// the revisions of two generations.
 std::uint64_t revision_base_after(const Bucket& former) {
   return former.is_linearizable() ? former.revision_base + 2 * limits::revisions_a_generation : 0;
 }
@@ -25,7 +27,8 @@ std::uint64_t revision_base_of(const Bucket& created, const EpochContents& next)
   if (!created.is_linearizable()) return 0;
   std::uint64_t base = std::max(created.revision_base, next.next_revision_base);
   if (!created.is_staging()) return base;
-  // A staging bucket may take the place of any other bucket.
+  // A restore may replace any existing bucket with this staging bucket. So its revisions must begin
+  // above those of all other buckets.
   for (const Bucket& other : next.buckets) base = std::max(base, revision_base_after(other));
   return base;
 }
@@ -147,7 +150,8 @@ Result<void> delete_bucket(EpochContents& next, std::string_view name) {
 Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                             std::span<const std::string> names) {
   for (std::size_t i = 0; i < names.size(); ++i) {
-    (void)delete_bucket(next, names[i]);  // The name may be unused.
+    // Ignore the error, because a bucket with this name need not exist.
+    (void)delete_bucket(next, names[i]);
     const auto staging = find_bucket(next, prefix + std::to_string(i));
     if (staging == next.buckets.end() || !staging->is_staging()) {
       return fail(ErrorCode::unknown_bucket, "the staging bucket for " + names[i] +

@@ -11,7 +11,8 @@ namespace coterie {
 /// The owners that a change gives to one partition.
 struct Handover {
   PartitionId partition;
-  /// All different, the preferred coordinator first. Only a resize changes the number of owners.
+  /// The partition's owners after the change, without duplicates. The preferred coordinator is
+  /// first. Only a resize changes the number of owners.
   std::vector<NodeId> new_owners;
 
   bool operator==(const Handover&) const = default;

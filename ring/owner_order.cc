@@ -87,7 +87,8 @@ class PositionChoice {
     return std::ranges::any_of(room_, [](std::uint32_t room) { return room > 0; });
   }
 
-  /// Chooses the previous owner of a fixed partition. augment() never replaces it.
+  /// For a partition whose order of owners must not change, chooses the owner that had this
+  /// position before. augment() never changes this choice.
   void fix(std::uint32_t partition, const std::vector<std::uint16_t>& previous) {
     const auto node = previous[std::size_t{partition} * table_.replicas + position_];
     chosen_[partition] = node;
@@ -100,9 +101,10 @@ class PositionChoice {
     --room_[node];
   }
 
-  /// Finds an owner for `partition` when none of its candidates has room. One candidate takes it
-  /// anyway, and passes one of its other partitions on to another node. This repeats until a node
-  /// with room takes a partition. A breadth-first search finds the shortest such chain.
+  /// Chooses an owner for this position in the list of `partition`, when all candidates have their
+  /// full share of the position. One candidate takes the partition anyway, and passes one of its
+  /// other partitions on to another node. This repeats until a node below its share takes a
+  /// partition. A breadth-first search finds the shortest such chain.
   void augment(std::uint32_t partition) {
     std::vector<std::optional<std::uint32_t>> reached_through(table_.nodes);
     std::vector<std::uint16_t> queue;
@@ -138,12 +140,14 @@ class PositionChoice {
 
   OwnerTable& table_;
   std::uint32_t position_;
-  std::uint32_t candidates_;           // number of candidates for each partition
+  // How many owners of each partition have no position in its list yet.
+  std::uint32_t candidates_;
   std::vector<std::uint32_t> order_;   // partitions in random order, different for each position
   std::vector<std::uint16_t> chosen_;  // the chosen owner of each partition
   // For each node: the partitions for which it was chosen.
   std::vector<std::vector<std::uint32_t>> chosen_by_;
-  std::vector<std::uint32_t> loads_;  // for each node: how often it is a candidate
+  // For each node: in how many partitions it is an owner that has no position yet.
+  std::vector<std::uint32_t> loads_;
   // For each node: how often it may still be chosen.
   std::vector<std::uint32_t> room_;
 };

@@ -20,7 +20,7 @@ struct OwnerTable {
   }
 };
 
-/// The number in `previous` for an owner that is not a member any more.
+/// The node number that stands for a previous owner which has left the cluster.
 inline constexpr std::uint16_t no_node = 0xffff;
 
 /// Orders the owners of each partition, so that every node is about equally often the first owner,

@@ -162,9 +162,9 @@ class Planner {
     return shape;
   }
 
-  /// Draws owners at random if there are no previous ones. Then each node shares partitions with
-  /// many others. Nodes that still need more partitions are drawn more often. All assignments cost
-  /// the same here, and fill() completes this one.
+  /// Chooses random owners for a first placement, so that each node shares partitions with many
+  /// others. Nodes that still need more partitions are chosen more often. No choice moves data,
+  /// because there are no previous owners. fill() later adds the owners that are still missing.
   void draw_owners() {
     for (std::uint32_t partition = 0; partition < partitions_; ++partition) {
       for (std::uint32_t i = 0; i < replicas_; ++i) {

@@ -39,8 +39,8 @@ class Pool {
     units_ -= units;
   }
 
-  /// Marks the nodes whose share exceeds their `most` as full. The excess goes to the other nodes.
-  /// Shares therefore only grow, and a full node stays full.
+  /// Limits each node's share of copies to its maximum, `most`, and gives the excess to the other
+  /// nodes. Their shares only grow, so a node that has reached its maximum needs no second check.
   void settle() {
     for (bool again = true; again;) {
       again = false;
@@ -114,7 +114,8 @@ struct Given {
   std::span<const PlacementNode> nodes;
   std::uint32_t partitions;
   std::uint32_t replicas;
-  std::span<const std::uint32_t> fixed;  // for each node, how many fixed partitions it owns
+  // For each node: how many of its partitions must keep their owners.
+  std::span<const std::uint32_t> fixed;
 
   [[nodiscard]] std::uint32_t free() const {
     std::uint64_t copies = 0;
@@ -123,7 +124,8 @@ struct Given {
   }
 };
 
-/// Computes the shares of all nodes. A pinned node carries its fixed partitions and nothing else.
+/// Computes how many copies each node should own. A node marked in `is_pinned` keeps its partitions
+/// that cannot move, and gets no others.
 void share_out(const Given& given, const std::vector<bool>& is_pinned, Shares& shares) {
   Zones zones;
   std::map<std::string_view, std::uint64_t> zone_units;
@@ -145,8 +147,8 @@ void share_out(const Given& given, const std::vector<bool>& is_pinned, Shares& s
   for (const auto& [zone, places] : zones) {
     for (const std::size_t place : places) pool.add(place);
   }
-  // If a zone's share exceeds its limit, the zone's nodes divide only the limit. The excess goes to
-  // the other zones. Shares therefore only grow, and a zone at its limit stays there.
+  // If a zone's share of copies exceeds its limit, the zone gets only the limit, and the other
+  // zones get the excess. Their shares only grow, so a zone at its limit needs no second check.
   for (bool again = true; again;) {
     pool.settle();
     const auto over = std::ranges::find_if(zones, [&](const auto& zone) {
@@ -181,8 +183,8 @@ Shares shares_beside(std::span<const PlacementNode> nodes, std::uint32_t partiti
   Shares shares{.zone_most = zone_most_of(zones, replicas), .loads = {}};
   shares.loads.resize(nodes.size());
   const Given given{.nodes = nodes, .partitions = partitions, .replicas = replicas, .fixed = fixed};
-  // A node is pinned if it has more fixed partitions than its share. It keeps them, so less is left
-  // for the others, and their shares only fall. So a pinned node stays pinned.
+  // A node is "pinned" if its partitions that cannot move already exceed its share. Pinning a node
+  // leaves fewer copies for the others, so shares only fall, and no node is ever unpinned.
   std::vector<bool> is_pinned(nodes.size());
   for (bool again = true; again;) {
     share_out(given, is_pinned, shares);

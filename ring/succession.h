@@ -8,7 +8,7 @@ namespace coterie {
 /// Checks whether `next` may directly follow `base`. Voters of `base` accept no other epoch. The
 /// rules are:
 /// - It has the next number of the same lineage, and the same cluster.
-/// - Hash seed, partitions, and the ids and names of buckets never change.
+/// - Hash seed, partitions and the ids of buckets never change. Only staging buckets are renamed.
 /// - Replicas change only when a resize finishes. Buckets then follow transition::resized().
 /// - Each partition is unchanged, or one stage further with the next configuration number.
 /// - Members that leave with a change are gone once it finishes.

@@ -32,13 +32,14 @@ class Acceptor {
     bool must_keep = false;
   };
 
-  /// `newest` and `kept` must be durable, and `newest` must not be null. `kept` is ignored unless
-  /// its slot is the one after `newest`.
+  /// `newest` is the newest decided epoch, and must not be null. `kept` is the state that this
+  /// voter has stored. Both must be durable. `kept` is ignored unless it concerns the epoch after
+  /// `newest`.
   Acceptor(NodeId self, Value newest, AcceptorState kept);
 
   /// on_prepare() and on_accept() answer a proposer. Errors: `refused` if this node is not a voter,
-  /// or the proposer has another history; `invalid_argument` if the proposed epoch cannot follow
-  /// the newest one (ring/succession.h).
+  /// or the proposer knows a different epoch under the same number; `invalid_argument` if the
+  /// proposed epoch cannot follow the newest one (ring/succession.h).
   [[nodiscard]] Result<Answer> on_prepare(const Prepare& message);
   [[nodiscard]] Result<Answer> on_accept(const Accept& message);
 

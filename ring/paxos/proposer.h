@@ -18,8 +18,9 @@ namespace coterie::paxos {
 /// 2. Once a majority has promised, on_promise() returns an `Accept` for all voters.
 /// 3. Once a majority has accepted, the value is decided.
 ///
-/// If a round is lost or gets too few answers in time, the caller waits and calls begin() again.
-/// The pause must be random and grow, or two proposers could outbid each other for ever.
+/// If a round is refused by too many voters or gets too few answers in time, the caller waits and
+/// calls begin() again. The pause must be random and grow, or two proposers could outbid each other
+/// for ever.
 ///
 /// Another proposer's value may be decided: if voters have already accepted a value, this proposer
 /// must propose that value instead of its own.
@@ -33,7 +34,7 @@ class Proposer {
     Value own;
   };
   enum class Phase : std::uint8_t {
-    idle,       ///< no round is under way: before begin(), and after a lost round
+    idle,       ///< no round is under way: before begin(), and after a failed round
     preparing,  ///< waits until a majority of the voters has promised
     accepting,  ///< waits until a majority of the voters has accepted
     decided,    ///< an epoch is decided; decided() returns it

@@ -22,8 +22,8 @@ std::uint32_t greatest_quorum(const Epoch& epoch, std::uint32_t replicas) {
   return out == 0 ? replicas / 2 + 1 : out;
 }
 
-/// Returns a sentence if fewer nodes or zones (`thing`) may fail after the change, otherwise an
-/// empty string.
+/// Returns a warning if the cluster survives fewer failures after the change than before, otherwise
+/// an empty string. `thing` is "node" or "zone".
 std::string fewer(const char* thing, std::uint32_t before, std::uint32_t after,
                   std::uint32_t before_whole, std::uint32_t after_whole) {
   const auto sentence = [thing](std::uint32_t left, std::uint32_t had, const char* when) {
@@ -76,7 +76,8 @@ std::uint32_t zones_to_spare(const std::map<std::string_view, std::uint32_t>& co
 Tolerance tolerance_of(const Epoch& epoch, std::span<const Member> members,
                        std::span<const NodeId> owners, std::span<const NodeId> lost,
                        const MarkedCopies& unsure) {
-  std::map<NodeId, std::string_view> zone_of;  // the zones of all nodes that are not lost
+  // The zone of each member, except for the failed members in `lost`.
+  std::map<NodeId, std::string_view> zone_of;
   for (const Member& member : members) {
     if (std::ranges::count(lost, member.id) == 0) zone_of[member.id] = member.zone;
   }

@@ -54,7 +54,8 @@ struct ToleranceChange {
   Tolerance before_whole;
   Tolerance after_whole;
 };
-/// Returns one warning if fewer nodes may fail after the change, and one if fewer zones may.
+/// Returns a warning if the cluster survives fewer node failures after the change than before, and
+/// another one if it survives fewer zone failures.
 [[nodiscard]] std::vector<std::string> tolerance_warnings(const ToleranceChange& change);
 
 }  // namespace coterie::plan

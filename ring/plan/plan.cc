@@ -23,8 +23,8 @@ std::unexpected<Error> no_plan(std::string why) {
 }
 
 /// Checks that the staged changes are still valid for `base`. Joins come first, because members may
-/// be able to leave only after others have joined. The number of copies follows, for the same
-/// reason.
+/// be able to leave only after others have joined. A resize is also checked before the leaves,
+/// because fewer copies need fewer members.
 Result<std::vector<StagedChange>> staged_again(const Epoch& base,
                                                std::span<const StagedChange> staged,
                                                std::span<const NodeId> former) {
@@ -132,7 +132,8 @@ std::vector<NodeId> ids_of(const std::vector<Member>& members) {
   return out;
 }
 
-/// Refuses the plan if changes under way block more copies than the plan can move.
+/// Refuses the plan if it can do less than half of the needed moves of copies now. The other moves
+/// must wait, because their partitions take part in changes under way.
 Result<void> check_worth(const Epoch& base, const Plan& plan) {
   std::size_t moves = 0;
   for (const Handover& handover : plan.handovers) {

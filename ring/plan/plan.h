@@ -22,8 +22,9 @@ namespace coterie::plan {
 /// If the change is aborted, no partition has moved, but the members stay as in `next`. A node that
 /// joined then owns nothing, and later plans start from there.
 struct Plan {
-  std::vector<StagedChange> staged;  ///< in an order that does not depend on the order of staging
-  std::vector<Member> members;       ///< the members once all changes have ended, sorted by id
+  /// The staged changes, sorted so that the order in which operators staged them does not matter.
+  std::vector<StagedChange> staged;
+  std::vector<Member> members;  ///< the members once all changes have ended, sorted by id
   /// The owners once all changes have ended, ordered like EpochContents::owners.
   std::vector<NodeId> owners;
   /// The partitions that get other owners, or the same owners in another order; sorted by
@@ -48,8 +49,8 @@ struct Plan {
 ///
 /// If changes are under way, the plan runs beside them. Their partitions count for shares and zones
 /// as if those changes had ended, and only other partitions move. A node cannot leave while such a
-/// change holds one of its partitions. If fewer copies can move than must wait, the whole plan
-/// waits. A resize includes all partitions, so it runs beside no other change.
+/// change includes one of its partitions. The plan is refused if those changes block more than half
+/// of its moves. A resize includes all partitions, so it runs beside no other change.
 ///
 /// Errors: those of stage(), because the staged changes may be older than `base`; `refused` if the
 /// plan must wait for a change under way, or if there is nothing to do.

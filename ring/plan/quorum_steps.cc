@@ -29,7 +29,8 @@ struct Shape {
   Places old_owners = 0;
   Places new_owners = 0;  // 0 if the partition does not change
   Places lost = 0;
-  Stage other = Stage::stable;  // the stage of an earlier change that holds the partition
+  // If the partition takes part in an earlier change that still runs, the stage of that change.
+  Stage other = Stage::stable;
 
   auto operator<=>(const Shape&) const = default;
   [[nodiscard]] Groups groups() const {
@@ -68,7 +69,8 @@ struct RequestQuorums {
   PlaceQuorum read;
 };
 
-/// Returns the quorums at a step, for a bucket that has `numbers` before the change.
+/// Returns the read and write quorums at one step of a change. `numbers` are the bucket's R and W
+/// before the change.
 RequestQuorums quorums_at(QuorumStep step, const Groups& open, Numbers numbers) {
   const auto from = static_cast<std::uint32_t>(std::popcount(open.old_owners));
   const auto to = static_cast<std::uint32_t>(std::popcount(open.new_owners));
@@ -107,7 +109,8 @@ bool meet(const PlaceQuorum& write, const PlaceQuorum& read, Places all) {
 }
 
 /// Returns the steps at which a partition may be while the plan is at `step`. If another change
-/// holds the partition, there are several, because that change may go on or be aborted at any time.
+/// includes the partition, there are several, because that change may go on or be aborted at any
+/// time.
 std::vector<QuorumStep> steps_of(const Shape& shape, QuorumStep step) {
   switch (shape.other) {
     case Stage::stable:
@@ -220,8 +223,8 @@ std::vector<StepQuorums> quorum_steps(const Plan& plan, std::span<const NodeId> 
     ++shapes[shape_of(plan.next, PartitionId{partition}, lost, unsure)];
   }
   const auto numbers = numbers_of(plan.next);
-  // Remembers the results of all_meet(). They do not depend on lost nodes, so many shapes have the
-  // same result.
+  // Caches whether read and write quorums overlap (all_meet()). That does not depend on which nodes
+  // have failed, so many partitions have the same result.
   std::map<std::tuple<QuorumStep, Places, Places, Stage>, bool> met;
   std::vector<StepQuorums> out;
   for (const QuorumStep step : all_steps) {

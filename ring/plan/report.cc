@@ -126,8 +126,8 @@ class Reporter {
     }
   }
 
-  /// Raises the disk space that nodes need by the copies that an earlier change still brings them.
-  /// Only nodes that get partitions with this plan are counted.
+  /// `change` is an earlier change that may still stream copies to nodes. Adds the size of these
+  /// copies to the disk space that each node needs, but only if this plan also gives it partitions.
   void count_room(const Change& change) {
     if (change.stage != Stage::open) return;
     for (const Handover& handover : change.handovers) {
@@ -140,7 +140,8 @@ class Reporter {
   }
 
   /// Counts the nodes that send a new owner its copy. Normally this is only the old owner that it
-  /// replaces. If that one is lost, or in a resize, several other owners must send their copies.
+  /// replaces. If that owner has failed, or in a resize, several other owners must send their
+  /// copies.
   void count_sources(const transition::Configuration& configuration, NodeId new_owner,
                      PartitionId partition) {
     const auto smallest = transition::smallest_quorums(base_);
@@ -214,7 +215,8 @@ class Reporter {
     };
     out_.seconds_least = seconds(facts_.bytes_a_second_most);
     out_.seconds = seconds(facts_.bytes_a_second);
-    // The allowed rate may have been lowered after `bytes_a_second` was measured.
+    // The estimate must not be faster than the rate limit allows. An operator may have lowered the
+    // limit after the rate was measured.
     if (out_.seconds) out_.seconds = std::max(out_.seconds, out_.seconds_least);
   }
 

@@ -48,7 +48,8 @@ struct NodeReport {
   std::uint32_t partitions_before = 0;
   std::uint32_t partitions_after = 0;
   /// The node's fair share: its weight divided by the sum of all weights, or 0 if it is not a
-  /// member. A very heavy node owns less, because it holds at most one copy of each partition.
+  /// member. A node with a very high weight owns less, because it holds at most one copy of each
+  /// partition.
   double fair_before = 0;
   double fair_after = 0;
   double share_before = 0;  ///< the part of all copies that the node owns
@@ -91,7 +92,8 @@ struct PlanReport {
   std::vector<StepQuorums> steps;
   /// How many more nodes and zones may fail before the change. Unreachable nodes count as failed.
   Tolerance may_fail_before;
-  Tolerance may_fail_after;           ///< the same after the change
+  /// How many more nodes and zones may fail after the change.
+  Tolerance may_fail_after;
   std::vector<std::string> warnings;  ///< what gets worse with the plan; it can still be committed
   /// Why the plan should not be committed. Empty if nothing is wrong.
   std::vector<std::string> problems;

@@ -22,7 +22,7 @@ namespace coterie::plan {
 /// change that is being aborted leaves its partitions where they are.
 [[nodiscard]] std::vector<NodeId> owners_when_ended(const Epoch& base);
 
-/// Returns the members that a change under way takes out, sorted.
+/// Returns the members that leave the cluster when a running change finishes, sorted.
 [[nodiscard]] std::vector<NodeId> already_leaving(const Epoch& base);
 /// Returns the members that a change under way lists as dead, sorted.
 [[nodiscard]] std::vector<NodeId> already_removed(const Epoch& base);

@@ -9,7 +9,8 @@
 namespace coterie::transition {
 
 /// The owners and the stage of one partition, as an epoch describes them. It borrows the lists of
-/// owners. Requests carry `number`, and a replica refuses them if it has fenced a later one.
+/// owners. Requests carry `number`, and a replica refuses them if it has a fence for a later
+/// configuration.
 ///
 /// Each stage needs these quorums:
 /// - stable: writes need W and reads need R of the owners.
@@ -21,8 +22,10 @@ namespace coterie::transition {
 struct Configuration {
   ConfigurationNumber number;
   Stage stage = Stage::stable;
-  std::span<const NodeId> old_owners;  ///< while the partition is stable, its only owners
-  /// Empty while the partition is stable. Only a resize changes the number of owners.
+  /// The owners before the change, or the current owners if no change is under way.
+  std::span<const NodeId> old_owners;
+  /// The owners after the change. Empty if no change is under way. Only a resize changes the number
+  /// of owners.
   std::span<const NodeId> new_owners;
 
   [[nodiscard]] bool is_changing() const { return stage != Stage::stable; }

@@ -41,7 +41,8 @@ void move_to(EpochContents& next, const Handover& handover, Step step) {
       next.owners.begin() + static_cast<std::ptrdiff_t>(std::size_t{partition} * next.replicas));
 }
 
-/// Gives the epoch the new number of copies. If that differs, the caller must set all owners anew.
+/// Sets `next.replicas` and each bucket's R and W to their values after the change. If the number
+/// of copies changes, the caller must then set the owners of all partitions again.
 void adopt_replicas(EpochContents& next) {
   const Resize resize{.from = next.replicas, .to = next.new_replicas()};
   for (Bucket& bucket : next.buckets) bucket = resized(bucket, resize);
@@ -130,8 +131,8 @@ Result<void> open_fence(EpochContents& next) {
     return fail(ErrorCode::refused, "change " + std::to_string(next.changes.front().id) +
                                         " is under way; wait until that has ended");
   }
-  // With a linearizable bucket, a fence is useful even if R was never lower: it lets refilled
-  // copies vote again.
+  // A change that only makes new fences has two uses. It ends requests with a bucket's former,
+  // lower R. In linearizable buckets, it also lets copies vote again that had lost their data.
   if (!has_linearizable(next.buckets) &&
       std::ranges::none_of(next.buckets, [](const Bucket& one) { return one.least_r != 0; })) {
     return fail(ErrorCode::refused,

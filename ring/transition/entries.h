@@ -20,7 +20,8 @@ namespace coterie::transition {
 /// buckets, both are the number of replicas.
 [[nodiscard]] SmallestQuorums smallest_quorums(const Epoch& epoch);
 
-/// Returns the bucket with the R and W that it has among the new owners of the epoch's changes.
+/// Returns the bucket with the R and W that apply to the new owners. They differ from the current
+/// ones only during a resize.
 [[nodiscard]] Bucket among_new(const Epoch& epoch, const Bucket& bucket);
 
 /// Returns the contents of `base` with the next epoch number.

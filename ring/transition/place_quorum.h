@@ -55,15 +55,16 @@ class PlaceQuorum {
     return {{r, r}, groups.readers(), 0};
   }
 
-  /// Counts the fallback at `place` as a stand-in for `owner`, in each group that the owner belongs
-  /// to.
+  /// Lets a fallback's answer count as a stand-in for an owner's, in each quorum (old or new
+  /// owners) that includes this owner. `place` and `owner` are the bit numbers of the fallback and
+  /// the owner.
   void add_stand_in(std::size_t place, std::size_t owner) {
     first_ |= (first_ >> owner & 1) << place;
     second_ |= (second_ >> owner & 1) << place;
   }
 
-  /// Returns how many owners of the group have answered. If there are two groups, returns the
-  /// smaller of the two numbers.
+  /// Returns how many owners have answered. If the quorum needs both old and new owners, it counts
+  /// them separately and returns the smaller number.
   [[nodiscard]] std::uint32_t held(Places answered) const {
     const auto of_first = static_cast<std::uint32_t>(std::popcount(answered & first_));
     if (second_ == 0) return of_first;
@@ -82,14 +83,14 @@ class PlaceQuorum {
   [[nodiscard]] bool is_reachable_without(Places lost) const {
     return spare(~lost) >= 0;
   }
-  /// Returns how many of the answers could be missing, whichever these are. A negative result says
-  /// how many more answers are needed.
+  /// Returns how many answers can be removed from `answered`, in the worst case, without losing the
+  /// quorum. A negative result says how many more answers are needed.
   [[nodiscard]] int spare(Places answered) const {
     const int of_first = std::popcount(answered & first_) - static_cast<int>(needed_.of_old);
     if (second_ == 0) return of_first;
     return std::min(of_first, std::popcount(answered & second_) - static_cast<int>(needed_.of_new));
   }
-  /// Returns all owners of each group in which too few have answered.
+  /// Returns all owners of each group (old owners, new owners) in which too few have answered.
   [[nodiscard]] Places lacking(Places answered) const {
     return (has(needed_.of_old, answered & first_) ? 0 : first_) |
            (has(needed_.of_new, answered & second_) ? 0 : second_);

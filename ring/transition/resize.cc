@@ -8,14 +8,16 @@ Quorums resized(Quorums before, Resize resize) {
   if (resize.from == resize.to) return before;
   const std::uint32_t old_majority = resize.from / 2 + 1;
   const std::uint32_t new_majority = resize.to / 2 + 1;
-  // With one or two copies, a majority is also all owners. The default setting means a majority.
+  // With one or two copies, the same number can mean "a majority" or "all owners". If both R and W
+  // have that number, assume a majority, because that is the default setting.
   if (before.r == old_majority && before.w == old_majority) return {new_majority, new_majority};
   const auto scaled = [&](std::uint32_t count) {
     if (count == resize.from) return resize.to;
     return count == old_majority ? new_majority : std::min(count, resize.to);
   };
   Quorums out{.r = scaled(before.r), .w = scaled(before.w)};
-  // Reads must still meet writes. Raise the greater number, so that the cheap side stays cheap.
+  // R + W must exceed the new number of copies, so that read and write quorums overlap. Raise the
+  // greater of R and W, so that requests with the smaller quorum stay fast.
   if (out.r + out.w <= resize.to) (out.r > out.w ? out.r : out.w) += resize.to + 1 - out.r - out.w;
   return out;
 }

@@ -21,14 +21,16 @@ struct Resize {
   std::uint32_t to = 0;
 };
 
-/// Returns the R and W that a bucket has among the new owners. "Most owners" and "all owners" keep
-/// their meaning. Other numbers stay as they are, if the new number of copies allows it.
+/// Returns a bucket's R and W after a resize. A number that was a majority of the owners becomes
+/// the new majority. A number that was all owners becomes all new owners. Other numbers stay as
+/// they are, if the new number of copies allows it.
 ///
-/// Each node computes this for itself, so other rules would need a new format of epochs.
+/// Each node computes this for itself, so changing these rules needs a new version of the epoch
+/// format.
 [[nodiscard]] Quorums resized(Quorums before, Resize resize);
 
-/// Returns the bucket as the new owners have it. A resize forgets the lowest R and W, because it
-/// brings every older write to all new owners.
+/// Returns the bucket with its R and W after a resize. This also resets `least_r` and `least_w`,
+/// because a resize brings every older write to all new owners.
 [[nodiscard]] Bucket resized(Bucket bucket, Resize resize);
 
 }  // namespace coterie::transition

@@ -30,8 +30,8 @@ struct SmallestQuorums {
 /// Returns nullopt if `new_owner` was an owner before, or if the change is a resize.
 [[nodiscard]] std::optional<NodeId> displaced_by(const Configuration& configuration,
                                                  NodeId new_owner);
-/// Returns the owner that a receiver asks first, which is one that loses the partition. Returns
-/// nullopt if no owner loses it.
+/// Returns the old owner that the new owner `receiver` first asks for a stream. It is one of the
+/// owners that give up the partition. Returns nullopt if all old owners stay.
 [[nodiscard]] std::optional<NodeId> first_source(const Configuration& configuration,
                                                  NodeId receiver);
 
@@ -49,7 +49,7 @@ struct SmallestQuorums {
 /// - `covered` has at least N-W+1 old owners.
 ///
 /// In a resize, only the last condition counts. An owner that stays is then one of its own sources,
-/// if its copy is sound.
+/// if its copy is not unsure.
 ///
 /// If an operator has `removed` so many owners that fewer than N-W+1 are left, the remaining ones
 /// are enough. Writes that only removed owners had are lost; the plan has warned of that.

@@ -42,8 +42,9 @@ void require_fences(const Configuration& configuration, const Evidence& evidence
   const auto needed = fences_needed(configuration.old_owners.size(), smallest);
   out.old_fences = lacking(configuration.old_owners, evidence, needed, out.unfenced);
 #endif
-  // Before a cut-over, every quorum includes a quorum of the old owners. So an aborted resize can
-  // end without the new owners. They may be the majority, and their death the reason for the abort.
+  // An aborted resize does not wait for fences of the new owners, because their failure may be the
+  // reason for the abort. This is safe: before a cut-over, every request also needs a quorum of the
+  // old owners, so their fences are enough.
   if (configuration.is_resizing() && configuration.stage == Stage::aborting) return;
   const auto of_new =
       fences_needed(configuration.new_owners.size(), {.r = smallest.new_r, .w = smallest.new_w});
