@@ -34,7 +34,8 @@ class BucketSweep {
   /// The numbers are stored on disk.
   enum class Phase : std::uint8_t { hints = 0, records = 1, done = 2 };
   struct Progress {
-    std::uint64_t deleted = 0;  // the number of buckets that were deleted when the pass began
+    // How many deleted buckets there were when this sweep began.
+    std::uint64_t deleted = 0;
     Phase phase = Phase::hints;
     Bytes next_key;
   };

@@ -4,7 +4,8 @@
 
 namespace coterie {
 
-/// Decides which frames of clients a shard serves. A node without accounts has no guard.
+/// Checks each frame from a client, and decides whether the shard may serve it. A node without user
+/// accounts does not use this class.
 class ClientGuard {
  public:
   virtual ~ClientGuard() = default;

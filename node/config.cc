@@ -10,7 +10,7 @@
 #include <sstream>
 #include <system_error>
 
-// In this room, only this file includes toml++, because it is slow to compile.
+// In this folder, only this file includes toml++, because it is slow to compile.
 #include <toml++/toml.h>
 
 #include "base/env/look_up.h"
@@ -201,7 +201,8 @@ void check_whole(Config& config, const toml::table& file, const Surroundings& su
   if (!replicas && config.cluster.replicas > members.size()) {
     config.cluster.replicas = static_cast<std::uint32_t>(members.size());
   }
-  // The file of a member may state the number that the cluster has grown to.
+  // `replicas` may exceed the number of initial members if this node is a member already, because
+  // the cluster may have grown since it was created.
   const bool is_born = surroundings.is_member && surroundings.is_member(config.node.data_directory);
   if (!is_born && config.cluster.replicas > members.size()) {
     complaints.add(
@@ -263,8 +264,8 @@ Result<Config> read_config(const toml::table& file, std::string_view name,
   return config;
 }
 
-/// Describes a syntax error. The parser's own words may quote the line, so they are not used for a
-/// line that may hold a secret.
+/// Describes a syntax error. The parser's message may quote the faulty line, so that message is not
+/// used for a line that may hold a secret.
 std::string syntax_words(const toml::parse_error& error, std::string_view text) {
   for (std::uint32_t line = 1; line < error.source().begin.line; ++line) {
     text.remove_prefix(text.find('\n') + 1);

@@ -37,8 +37,8 @@ struct Config {
   /// The addresses that this node tells other nodes and clients, where they differ from those in
   /// `doors`. docs/configuration.md says when they are needed.
   struct Advertise {
-    // The host for every door that has no address below. If it is empty, the door's own host is
-    // used.
+    // The host to advertise for each door that has no address in this struct. If it is empty, the
+    // node advertises the host that the door listens on.
     std::string host;
     std::optional<Address> client;
     std::optional<Address> peer;
@@ -48,7 +48,8 @@ struct Config {
   } advertise;
   struct Redis {
     std::optional<Address> listen;
-    std::vector<std::string> databases = {"redis"};  // the bucket of each database number
+    // For each Redis database number, the name of the bucket that holds its data.
+    std::vector<std::string> databases = {"redis"};
     // The buckets in which all keys share one partition key.
     std::vector<std::string> atomic;
   } redis;
@@ -64,7 +65,7 @@ struct Config {
     std::uint32_t partitions = limits::partitions_default;
     std::string gossip_key;  // 32 hexadecimal digits; empty if no key is used
   } cluster;
-  /// The texts are paths of PEM files.
+  /// The settings of the section [tls]. Each string is the path of a PEM file.
   struct Tls {
     std::string certificate;  // empty if the node uses no TLS
     std::string key;

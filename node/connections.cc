@@ -10,8 +10,8 @@
 namespace coterie {
 namespace {
 
-/// After a goodbye, clients are told to wait for this time before they connect again. A restart
-/// takes about this long.
+/// A node that stops tells its clients to wait this long before they connect again. A restart takes
+/// about this long.
 constexpr std::uint32_t come_back_ms = 1000;
 
 }  // namespace

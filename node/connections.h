@@ -30,7 +30,8 @@ class Connections {
   void on_closed(ConnectionId connection);
   /// Call this before the first connection opens.
   void set_guard(std::unique_ptr<ClientGuard> guard) { guard_ = std::move(guard); }
-  /// Returns true if a client has sent the frame, and the guard keeps it from being served.
+  /// Returns true if the frame comes from a client and the ClientGuard does not let the shard serve
+  /// it.
   [[nodiscard]] bool holds_back(ConnectionId connection, const wire::FrameHeader& header,
                                 BytesView body) {
     if (guard_ == nullptr) return false;

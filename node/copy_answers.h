@@ -61,8 +61,8 @@ struct CopyPage {
 /// `commit`.
 [[nodiscard]] Durability acknowledged_when(wire::Durability durability);
 
-/// Returns the most records that a page may have. `limit_records` is the number that the request
-/// asks for, or 0 if it names none.
+/// Returns the most records that one answer of a scan may have. `limit_records` is the number that
+/// the request asks for, or 0 if it names none.
 [[nodiscard]] std::size_t page_records(std::uint32_t limit_records);
 
 }  // namespace coterie

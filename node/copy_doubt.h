@@ -10,21 +10,23 @@
 
 namespace coterie {
 
-/// Decides which copies are in doubt. After a power loss, a copy may lack writes that it had
-/// acknowledged in buckets with `interval` durability. The doubt ends when the copy has been
-/// compared with the other owners' copies. The end of the doubt is stored, so that a restart does
-/// not bring the doubt back. Used by one thread.
+/// Tracks which copies are "in doubt": a power loss may have destroyed writes that they had
+/// acknowledged in buckets with `interval` durability. A copy is in doubt until it has been
+/// compared with the other owners' copies. This class then stores a note, so that the comparison is
+/// not needed again after a restart. Used by one thread.
 class CopyDoubt {
  public:
   /// `power_loss` is the id of the last power loss that may have destroyed writes, or 0 if there
   /// was none (node/run_note.h).
   CopyDoubt(Store& store, std::uint64_t power_loss) : store_(store), power_loss_(power_loss) {}
 
-  /// Returns true if copies can be in doubt. That needs a loss of power, several owners for each
-  /// partition, and a bucket with `interval` durability.
+  /// Returns true if copies may need a comparison with other copies because of a power loss. That
+  /// needs all of these: a power loss, several owners for each partition, and a bucket with
+  /// `interval` durability.
   [[nodiscard]] bool exists(const Epoch& epoch) const;
   [[nodiscard]] bool has_ended(PartitionId partition) const;
-  /// Stores that the copy is no longer in doubt. Errors: those of the store.
+  /// Stores that the copy needs no more repair because of the last power loss. Errors: those of the
+  /// store.
   [[nodiscard]] Result<void> end(replica::PartitionCopy& copy);
 
  private:

@@ -17,8 +17,8 @@ RestsOn rests_on(const replica::PartitionCopy& copy, LogPosition position) {
   return {.position = position, .generation = copy.generation(), .purged = copy.purged()};
 }
 
-/// Returns true if the register needs cleaning by a round of votes. That includes a register with
-/// only a promise, because no purge erases it.
+/// Returns true if the owners must clean up the register by voting on a change of it. This is also
+/// true if the register holds a promised ballot but no contents, because a purge cannot erase it.
 bool is_untidy(const Register& value, WallTime now) {
   const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
   return !is_page(value) && (value.accepted.is_none() || needs_tidying(value, now_ms));

@@ -31,8 +31,8 @@ class CopyPurges {
   struct Listed {
     transfer::PurgeListing listing;
     RestsOn rests;
-    /// The keys of registers that need cleaning by a round of votes, because a purge cannot clean
-    /// them.
+    /// The keys of registers that a purge cannot clean up. The owners must do that by voting on a
+    /// change of each register.
     std::vector<Bytes> untidy;
   };
   /// Lists records that may be purged. Damaged records are left out, because their content is

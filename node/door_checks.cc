@@ -16,7 +16,7 @@ struct Door {
   Address announced;
   bool is_announced_itself = false;  // true if [advertise] has an entry for this door
 
-  /// Returns a complaint about the setting that holds `listens`.
+  /// Returns the error `what`, attached to the setting for this door's listening address.
   [[nodiscard]] Complaint complaint(const std::string& what) const {
     return key == "redis" ? Complaint{"redis", "listen", what} : Complaint{"doors", key, what};
   }
@@ -55,7 +55,8 @@ bool is_loopback(const Address& address, const Surroundings& surroundings) {
                       *found, [](const Address& each) { return is_loopback_host(each.host); });
 }
 
-/// Names the settings that a door still needs to keep strangers out, or returns an empty text.
+/// Returns the TLS and account settings that are missing to protect the door from unauthorized
+/// access. Returns an empty text if none is missing.
 std::string missing_protection(const Door& door, const Config& config) {
   std::string out;
   if (config.tls.mode != TlsMode::require) out = "tls.mode = \"require\"";

@@ -100,8 +100,8 @@ void DurableGate::Queue::clear() {
   first = 0;
 }
 
-/// Removes the entries that have been sent or reported. Usually these are all entries. Then nothing
-/// is moved, and the queue keeps its memory for the next ones.
+/// Removes the answers and votes that have been delivered from the front of the queue. Usually that
+/// empties the queue, so no entry has to be moved. The queue keeps its memory for reuse.
 void DurableGate::Queue::drop_left() {
   if (first == all.size()) return clear();
   if (first < 64 || first < all.size() / 2) return;

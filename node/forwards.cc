@@ -9,9 +9,9 @@
 namespace coterie {
 namespace {
 
-/// Returns the id for a request that is passed on. Replies to these requests and to the
-/// coordinator's share a connection, so their ids must differ. Each id contains a slot number, and
-/// this function uses the last slot, which the coordinator never uses.
+/// Returns the id for a request that this shard forwards to an owner. The coordinator sends its
+/// requests over the same connections, so the ids must differ from the coordinator's. Each id
+/// contains a slot number. This function uses the last slot, which the coordinator never uses.
 std::uint64_t forward_id(std::uint64_t serial) {
   using Tags = coordinator::Slab<int>;
   const std::uint64_t last_slot = (1ULL << Tags::slot_bits) - 1;
@@ -171,7 +171,8 @@ void Forwards::forget_old() {
   const Instant now = clock_.now();
   while (!puts_by_end_.empty() && puts_by_end_.front().first <= now) {
     const auto found = puts_.find(puts_by_end_.front().second);
-    // A repeated put has a new expiry time and another entry in this queue, so it stays for now.
+    // If the client has repeated the put, `until` is later now. Then keep the put: a later entry of
+    // puts_by_end_ will erase it.
     if (found != puts_.end() && found->second.until <= now) puts_.erase(found);
     puts_by_end_.pop_front();
   }

@@ -53,7 +53,8 @@ class Forwards {
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
   [[nodiscard]] std::uint64_t passed_on() const { return passed_on_; }
-  /// Returns the owner that got the request which has ended last. The callbacks may call this.
+  /// Returns the owner to which the most recently ended request was forwarded. The callbacks that
+  /// receive answers and errors may call this.
   [[nodiscard]] NodeId last_owner() const { return last_owner_; }
 
  private:

@@ -35,11 +35,13 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
   }
   let_go(shard, shards);
   for (auto& [partition, copy] : copies_) {
-    // A sole owner has no other copy to compare with, so it serves what it has.
+    // After a power loss, a copy is normally compared with the other copies first. A sole owner
+    // cannot do that, so it serves the records that it has.
     const auto readers = epoch_->readers(partition);
     if (copy.is_in_doubt() && readers.size() == 1 && readers.front() == self)
       (void)doubt_.end(copy);
-    // The former owners may have kept hints for the owners that stay.
+    // If the number of copies was lowered, a former owner may have kept hints about writes that the
+    // remaining owners missed. on_gained_ makes anti-entropy compare the remaining copies.
     if (has_shrunk && on_gained_) on_gained_(partition);
   }
   const bool has_work = !purges_.emptying().empty() || left_.next_to_erase();
@@ -94,8 +96,8 @@ std::size_t HeldCopies::copies_without_votes() const {
   }));
 }
 
-/// Stores that an unsure copy must not vote, because it may have forgotten a promise. Call this
-/// before the copy leaves the state `unsure`.
+/// Stores that an unsure copy must not vote, because it may have forgotten a ballot that it
+/// promised. Call this before the copy leaves the state `unsure`.
 Result<void> HeldCopies::pause_votes(const replica::PartitionCopy& copy) {
   const bool may_have_promised = copy.state() == replica::CopyState::unsure &&
                                  (epoch_->replicas() > 1 || epoch_->is_resizing()) &&
@@ -181,8 +183,9 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
   fences_.set(partition, next);
   if (copy->state() != replica::CopyState::unsure) copy->set_state(sound_state(partition));
   if (!next.is_filling) began_empty_.erase(partition);
-  // Call the handler before storing the fence: the new fence no longer says that the copy was
-  // gained. Configuration 1 needs no stored fence, because there is no older one to refuse.
+  // Call on_gained_ before storing the new fence. Only the old fence records that this node became
+  // an owner, so in the other order a crash could skip the call. Configuration 1 needs no stored
+  // fence, because there is no older one to refuse.
   if (known.gained_in != 0 && change == nullptr && on_gained_) on_gained_(partition);
   const bool is_news = known != next && next.configuration > ConfigurationNumber{1};
   if (is_news) fences_.store(partition);
@@ -210,15 +213,15 @@ void HeldCopies::add(PartitionId partition, ActorId actor, bool is_damaged) {
 void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
                       const Change& change) {
   const PartitionId partition = copy.partition();
-  // This node may have begun this copy before and lost it. The lost copy may have voted, and the
-  // new one does not know its promises.
+  // This node may have started to fill this copy before, and then lost the data. The earlier copy
+  // may have promised ballots that the new one does not know, so an unsure copy must not vote.
   (void)pause_votes(copy);
   ++counters_.gained_copies;
   const bool is_cut_over = change.stage == Stage::cut_over;
   fence.is_filling = !is_cut_over;
   began_empty_.insert(partition);
-  // A cut-over needs a complete copy here. So if it has happened, this node had the copy and has
-  // lost it.
+  // A change reaches the cut-over only after this node has a complete copy. So if the change is at
+  // that stage already, this node once had the records and has lost them.
   if (is_cut_over) {
     ++counters_.destroyed_copies;
     purges_.set_destroyed(partition);
@@ -306,8 +309,8 @@ Result<LogPosition> HeldCopies::raise_generation(PartitionId partition, Generati
 
 Result<void> HeldCopies::adopt_generation(replica::PartitionCopy& copy, Generation generation) {
   if (copy.state() != replica::CopyState::filling || generation <= copy.generation()) return {};
-  // Nothing is purged under a generation before all owners have reached it. So a copy that is being
-  // filled may take over the generation of the record.
+  // A filling copy may safely raise its generation to that of an incoming record, because a purge
+  // erases nothing until all owners have reached the purge's generation.
   const auto kept = purges_.raise(copy, generation);
   if (!kept) return std::unexpected(kept.error());
   return {};
@@ -337,8 +340,8 @@ void HeldCopies::heard_of_purge(PartitionId partition, Generation purged) {
   auto* copy = find(partition);
   if (copy == nullptr || copy->generation() >= purged) return;
   if (filling(partition)) {
-    // A copy that is being filled has not promised any generation yet. So its low generation does
-    // not mean that it has lost something.
+    // A filling copy is new and did not take part in earlier purges. So its low generation does not
+    // mean that it was restored from an old state.
     copy->raise_purged(purged);
     (void)purges_.keep(*copy);
     return;

@@ -72,8 +72,8 @@ class HeldCopies {
   [[nodiscard]] Result<replica::PartitionCopy*> find(const wire::ReplicaScope& scope,
                                                      replica::Use use,
                                                      Durability of = Durability::commit);
-  /// Returns the copy of the partition that `scope` names, if it may vote on a linearizable
-  /// partition key. Errors: those of find(); unsure (the copy may have forgotten a promise, see
+  /// Returns the copy of the partition that `scope` names, if it may vote on a register. Errors:
+  /// those of find(); unsure (the copy may have forgotten a ballot that it promised, see
   /// VotePauses).
   [[nodiscard]] Result<replica::PartitionCopy*> find_voter(const wire::ReplicaScope& scope,
                                                            replica::Use use);
@@ -85,8 +85,8 @@ class HeldCopies {
   [[nodiscard]] std::size_t unsure_copies() const { return unsure_partitions().size(); }
   [[nodiscard]] std::vector<PartitionId> unsure_partitions() const;
   [[nodiscard]] std::size_t copies_in_doubt() const;
-  /// Returns the number of copies that have been refilled, but do not vote yet. Without
-  /// linearizable buckets it is 0.
+  /// Returns the number of copies that were filled again after a loss of data, but may not vote on
+  /// registers yet. Without linearizable buckets it is 0.
   [[nodiscard]] std::size_t copies_without_votes() const;
   [[nodiscard]] const Counters& counters() const { return counters_; }
 

@@ -61,8 +61,8 @@ void Lifecycle::on_view(const std::shared_ptr<const RingView>& view) {
   if (is_stopping_) return;
   if (is_retired_) return look_at_return();
   if (!control_.is_member()) {
-    // Retire only after other nodes have been asked: they may know a newer epoch in which the
-    // removal of this node was aborted.
+    // This node seems to have been removed from the cluster. Ask other nodes before ending the
+    // shards: they may know a newer epoch in which the removal was aborted.
     if (control_.is_compared()) retire(view);
     return;
   }
@@ -101,7 +101,7 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   out.shard.slow = std::chrono::milliseconds(config.log.slow_ms);
   out.shard.upkeep = upkeep_of(config, options_.identity.shards);
   out.on_evidence = [this](ShardEvidence evidence) {
-    // If this message is lost, the shard sends the evidence again.
+    // A failed post does no harm, because the shard repeats its report later.
     (void)parts_.mailbox.post(
         [this, evidence = std::move(evidence)] { control_.note_evidence(evidence); });
   };
@@ -127,7 +127,8 @@ void Lifecycle::on_compared() {
   begin_shards();
 }
 
-/// Lets the shards serve, if all of them have read their logs and Control::is_compared() is true.
+/// Lets the shards serve, on two conditions. All shards must have read their logs. And this node
+/// must have asked other nodes whether its data directory is outdated (Control::is_compared()).
 void Lifecycle::begin_shards() {
   if (stage_ != Stage::opening || is_stopping_) return;
   if (shards_opened_ < options_.identity.shards || !control_.is_compared()) return;

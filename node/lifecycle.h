@@ -68,7 +68,8 @@ class Lifecycle final : public Mesh {
   [[nodiscard]] bool is_stopping() const { return is_stopping_; }
   /// Returns true if all shards have begun to serve and have not ended yet.
   [[nodiscard]] bool has_begun() const { return stage_ == Stage::serving; }
-  /// Returns true if all shards serve and this node may make timestamps.
+  /// Returns true if all shards serve and this node trusts its wall clock enough to give timestamps
+  /// to writes.
   [[nodiscard]] bool is_serving() const { return has_begun() && control_.is_clock_settled(); }
   /// Checks the hello of a new connection. `role` says whether the connection came through the door
   /// for clients or the one for other nodes. Returns the shard that gets the connection, or the

@@ -71,8 +71,8 @@ void Lifecycle::look_at_return() {
   if (!parts_.mailbox.post([this] { stop(); })) parts_.exit();
 }
 
-/// Ends this node at once, because its data directory is an old copy. Requests in progress are
-/// dropped, because their answers could be wrong.
+/// Ends this node at once, because its data directory was restored from an old state. Requests in
+/// progress are dropped, because their answers could be wrong.
 void Lifecycle::on_restored(const Error& why) {
   outcome_ = std::unexpected(why);
   is_stopping_ = true;

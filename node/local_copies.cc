@@ -104,7 +104,8 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
     return std::unexpected(merged.error());
   }
   if (merged->replaced_damaged && generation < copy.generation()) {
-    // The damaged record may be a tombstone that the other owners are purging or have purged.
+    // The damaged local record may have been a tombstone that the other owners are purging or have
+    // purged. The incoming record has an older generation, so it could undo that delete.
     return std::unexpected(Error{.code = ErrorCode::stale_configuration,
                                  .message = "the record was read before a purge; read it again",
                                  .generation = copy.generation().value});
@@ -167,8 +168,8 @@ Result<CopyRead> LocalCopies::read(const wire::ReplicaRead& message) {
     return bucket_is_deleted();
   }
   const Durability durability = bucket == nullptr ? Durability::commit : bucket->durability;
-  // If enough copies of a register are equal, a read concludes that their contents were decided. So
-  // the answer to such a read counts as a vote.
+  // The coordinator of a read treats a register's contents as decided if enough copies return the
+  // same contents. So the answer acts as a vote, and only a copy that may vote can give it.
   const auto found = bucket != nullptr && bucket->is_linearizable()
                          ? held_.find_voter(message.scope, replica::Use::read)
                          : held_.find(message.scope, replica::Use::read, durability);

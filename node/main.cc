@@ -47,9 +47,9 @@ void report_bus_errors() {
 
 /// Exit code if the command line or the configuration is wrong.
 constexpr int exit_usage = 2;
-/// Exit code if the node must not serve with this data directory, because it is an old copy, or a
-/// copy of a directory that another process uses. Starting the node again does not help until
-/// somebody acts.
+/// Exit code if the node must not serve with this data directory, because it was restored from an
+/// old state, or is a duplicate of a directory that another process uses. Starting the node again
+/// does not help until an operator acts.
 constexpr int exit_restored = 3;
 
 int complain(const coterie::Error& error) {

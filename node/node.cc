@@ -85,7 +85,8 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
   }
   auto lock = DirectoryLock::take(config.node.data_directory);
   if (!lock) return std::unexpected(lock.error());
-  give_up_ballast(**files);  // the shards may need the space of this file to start
+  // Delete the file that reserves disk space, because the shards may need that space to start.
+  give_up_ballast(**files);
   if (auto begun = begin_anew_in(**files, config, anew, log); !begun) {
     return std::unexpected(begun.error());
   }

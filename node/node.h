@@ -35,8 +35,8 @@ struct NodeStatus {
   std::shared_ptr<const RingView> view;
   /// Reasons why this node does not belong to a cluster, and what to do.
   std::vector<std::string> blockers;
-  /// The nodes that run although gossip does not hear them, each with the reason. The key is the
-  /// node's gossip door.
+  /// The nodes that are running but whose gossip does not reach this node, each with the reason.
+  /// The key is the address of the other node's gossip door.
   std::map<Address, Silence> silences = {};
   /// If another process uses this node's id, says what to do about it.
   std::optional<std::string> double_trouble = {};
@@ -58,7 +58,7 @@ struct NodeStatus {
 };
 
 /// Options for a node that starts without data under an existing node id. They are used when that
-/// node's data directory is lost or is an old copy.
+/// node's data directory is lost or was restored from an old state.
 struct BeginAnew {
   std::optional<NodeId> as;
   /// Whether to delete the old content of the data directory before the node begins.

@@ -92,7 +92,8 @@ bool ParkedFrames::park(Request request, Serve serve) {
 
 void ParkedFrames::serve(std::uint64_t id, bool is_in_time) {
   auto found = waiting_.extract(id);
-  if (found.empty()) return;  // the request was served already, because its time had passed
+  // The request's timer may have removed it before its records arrived from the disk.
+  if (found.empty()) return;
   Waiting& waiting = found.mapped();
   if (waiting.timer.value != 0) timers_.cancel(waiting.timer);
   auto& held = held_.at(static_cast<std::size_t>(waiting.whose));

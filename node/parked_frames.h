@@ -55,7 +55,8 @@ class ParkedFrames {
   ///
   /// Returns false, and never calls `serve`, if there is no room or the deadline is too near.
   [[nodiscard]] bool park(Request request, Serve serve);
-  /// Returns the error for a request that found no room.
+  /// Returns the error for a request that cannot wait for the disk because too many others are
+  /// waiting.
   [[nodiscard]] static Error no_room();
   /// Calls `then` once the wanted records are in memory. It calls `then` at once if they are there
   /// already, or if there is no room to wait. Use this only for the shard's own work.
@@ -64,7 +65,7 @@ class ParkedFrames {
   [[nodiscard]] std::size_t size() const { return waiting_.size(); }
   /// Returns the total size of the waiting requests.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  /// Number of requests that found no room.
+  /// Number of requests that were refused because too many others waited for the disk.
   [[nodiscard]] std::uint64_t refused() const { return refused_; }
 
  private:
@@ -87,7 +88,8 @@ class ParkedFrames {
   const Clock& clock_;
   std::map<std::uint64_t, Waiting> waiting_;
   std::uint64_t last_id_ = 0;
-  std::array<Held, 3> held_;  // the room in use; the index is a value of Whose
+  // The number and size of the parked requests, for each value of the enum Whose.
+  std::array<Held, 3> held_;
   std::size_t bytes_ = 0;
   std::uint64_t refused_ = 0;
   /// The store may still call back after this object is destroyed. The callbacks check this pointer

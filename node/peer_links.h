@@ -50,8 +50,8 @@ class PeerLinks {
   /// Returns true if send() would accept a frame now. This function does not check whether the
   /// queue is full. Like send(), it closes a silent link.
   [[nodiscard]] bool can_send(const Target& to);
-  /// Returns false if the node is unreachable, as defined at send(). For a live node, one
-  /// unreachable shard is enough.
+  /// Returns false if the node is unreachable, as defined at send(). A live node counts as
+  /// unreachable as soon as one of its shards is.
   [[nodiscard]] bool is_reachable(NodeId node) const;
 
   [[nodiscard]] bool is_connected(NodeId node) const;

@@ -28,7 +28,7 @@ class PortServer : public ByteStreamHandler {
 };
 
 /// A client protocol with a TCP address of its own. The node listens there, and gives the
-/// connections to its shards in turn. All threads may call the two functions.
+/// connections to its shards in turn. All threads may call `refusal` and `make_server`.
 struct Port {
   /// All of these outlive the server.
   struct Parts {

@@ -23,7 +23,8 @@ class PurgePerformer final : public transfer::PurgePort {
     DurableGate& gate;
     PeerCalls& calls;
     ParkedFrames& parked;
-    /// Begins a round of votes on a register, which also removes its expired records.
+    /// Asks the owners to vote on the register's contents again. This also removes the register's
+    /// expired records.
     std::function<void(PartitionId, BytesView key)> settle;
   };
 

@@ -9,9 +9,10 @@
 namespace coterie {
 namespace {
 
-/// The files of a node, in the order in which they are deleted. The identity comes first: if
-/// a crash interrupts the deletion, the remaining files do not look like the data of a node. The
-/// note that the directory is an old copy comes last, so that this fact is not forgotten too early.
+/// The files of a node, in the order in which they are deleted. The identity comes first: if a
+/// crash interrupts the deletion, the remaining files do not look like the data of a node. The note
+/// that the directory was restored from an old state comes last, so that this fact is not forgotten
+/// too early.
 constexpr std::string_view node_files[] = {"identity", "accounts",   "birth",    "cluster",
                                            "epochs",   "marks",      "recovery", "staged",
                                            "vote",     restored_path};

@@ -10,8 +10,8 @@
 
 namespace coterie {
 
-/// Describes a node that begins anew under the id of a node that was lost or was restored from an
-/// old copy.
+/// Describes a node that begins anew under the id of a node whose data directory was lost or
+/// restored from an old state.
 struct RecoverAs {
   NodeId node;
   std::uint16_t shards = 1;  ///< the number of shards in the new data directory
@@ -19,8 +19,8 @@ struct RecoverAs {
 
 /// Prepares an empty data directory for the node `as.node`, which then gets its data from other
 /// nodes. Returns false if an earlier start has prepared the directory already, and the node only
-/// continues. Errors: refused (the directory holds other data, or has turned out to be an old
-/// copy), io, those of load_identity().
+/// continues. Errors: refused (the directory holds other data, or has turned out to be restored
+/// from an old state), io, those of load_identity().
 [[nodiscard]] Result<bool> begin_anew(FileSystem& files, const RecoverAs& as);
 
 /// Selects the entries that hold a node's data from `names`, the listing of a data directory.

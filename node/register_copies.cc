@@ -25,7 +25,8 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
   if (!promise) return held_.damaged(copy, message.key, promise.error());
   LogPosition position = stored->rests_on;
   if (promise->is_granted) {
-    // A promise does not change the contents, so the hash tree stays as it is.
+    // Promising a ballot does not change the register's contents, so its hash in the Merkle tree
+    // stays the same.
     const std::uint64_t hash =
         stored->value ? leaf_hash(message.key, digest_of_encoded(*stored->value)) : 0;
     const auto appended = append(message.key, promise->record, hash, hash);

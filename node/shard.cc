@@ -164,8 +164,9 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   }
   upkeep_.set_view(view_);
   if (is_attached_) {
-    // Report the lost links first. The calls below may send requests to the same nodes over new
-    // links, and a report after these calls would wrongly end those requests.
+    // Report the closed links first, which fails the requests that were sent to those nodes. The
+    // calls below may send new requests to the same nodes, and a later report would fail those,
+    // too.
     report_lost_links();
     if (has_new_epoch) {
       peer_requests_.on_epoch();
@@ -190,8 +191,8 @@ wire::Hello Shard::hello(ShardIndex theirs) const {
 void Shard::on_open(ConnectionId connection, const wire::Hello& theirs) {
   if (!links_.target_of(connection)) return connections_.on_open(connection, theirs);
   links_.on_open(connection, theirs);
-  // If the wrong node has answered, the link has been closed. settle() reports that to the other
-  // parts.
+  // links_.on_open() closes the link if an unexpected node has answered. settle() then tells the
+  // parts of this shard that wait for answers over that link.
   settle();
 }
 
@@ -217,7 +218,8 @@ void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, B
     links_.on_go_away(connection);
   } else if (header.kind == wire::Kind::apply_reply ||
              header.kind == wire::Kind::replica_read_reply) {
-    // The link and the request both need the time. They share one reading of the clock.
+    // Handling an answer asks for the time more than once. `hold` makes these calls share one
+    // reading of the system's clock.
     const ClampedClock::Hold hold(clock_);
     on_answer(connection, header, body);
   } else {

@@ -44,11 +44,12 @@ class ShardLifecycle {
     /// The options for the Shard object. open() fills in their member `doubt`.
     Shard::Options shard;
     std::uint32_t partitions = 0;
-    /// True if the shard has lost what it held before. See LogStoreOptions.
+    /// True if the shard's earlier data is gone, so that all its partitions count as damaged. See
+    /// LogStoreOptions.
     bool has_lost_all = false;
     /// Called when this shard has stored something that a change of owners may wait for.
     ShardStreams::OnEvidence on_evidence;
-    /// The limits of the store and the place of its files. open() fills in the other members.
+    /// The limits of the store and the location of its files. open() fills in the other members.
     LogStoreOptions store;
     /// The path of the shard's RunNote.
     std::string run_note = "run";

@@ -28,7 +28,8 @@ struct ShardStatus {
   std::size_t unsure_copies = 0;
   // Copies that may lack data after a loss of power. They refuse only reads of `interval` buckets.
   std::size_t copies_in_doubt = 0;
-  std::size_t copies_without_votes = 0;  // refilled copies that do not vote yet
+  // Copies that were filled again after a loss of data, and may not vote on registers yet.
+  std::size_t copies_without_votes = 0;
   std::size_t connections = 0;
   std::size_t operations = 0;
   std::size_t waiting_for_log = 0;

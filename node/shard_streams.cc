@@ -39,7 +39,8 @@ std::optional<StreamPerformer::Filling> StreamPerformer::filling(PartitionId par
 Result<void> StreamPerformer::adopt_purges(PartitionId partition, Generation generation,
                                            Generation purged) {
   if (!stays(partition)) return parts_.held.adopt_purges(partition, generation, purged);
-  // An old owner took part in all purges. If it is behind, it was restored from an old state.
+  // This node was an owner before the change, so it took part in all purges. If its generation is
+  // below `purged`, its copy was restored from an old state.
   parts_.held.heard_of_purge(partition, purged);
   return {};
 }
@@ -47,8 +48,9 @@ Result<void> StreamPerformer::adopt_purges(PartitionId partition, Generation gen
 Result<void> StreamPerformer::keep(PartitionId partition, Generation generation, BytesView key,
                                    BytesView record) {
   auto kept = parts_.copies.keep(partition, generation, key, record, false);
-  // This copy has promised a higher ballot. The stream must not leave the register out, because it
-  // also holds what was chosen before the change. Once it is decided anew, the stream can go on.
+  // `outbid` means that this copy refused a streamed register, because it has promised a higher
+  // ballot. Skipping the register could lose updates from before the change of owners. So settle()
+  // lets the owners vote on the register again, and then the stream can continue.
   if (!kept && kept.error().code == ErrorCode::outbid) parts_.repaired.settle(partition, key);
   return kept;
 }
@@ -59,7 +61,8 @@ Result<void> StreamPerformer::filled(PartitionId partition) {
   const auto* copy = parts_.held.copy(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
   if (copy->state() != replica::CopyState::unsure) return {};
-  // An old owner counted its own copy as a source, so the streams alone do not make it complete.
+  // In a resize, an owner that stays counts its own copy as one of its sources. Here that copy is
+  // unsure, so it may still lack writes after the streams from the other sources have ended.
   if (stays(partition)) return fail(ErrorCode::unsure, "its copy must be refilled first");
   return parts_.repaired.refilled(partition);
 }
@@ -107,7 +110,8 @@ void ShardStreams::set_view(const std::shared_ptr<const RingView>& view) {
   performer_.set_view(view);
   source_.on_epoch(view->epoch);
   streams_.on_view(view->epoch);
-  // Earlier reports may have been lost. So report everything that is known once more.
+  // Report all durable fences and complete copies to the control loop again, because earlier
+  // reports may not have arrived.
   std::vector<wire::PartitionEvidence> known;
   for (const Change& change : view->epoch->changes()) {
     for (const Handover& handover : change.handovers) {

@@ -52,7 +52,8 @@ class StreamPerformer final : public transfer::StreamPort {
   void when_durable(LogPosition position, std::move_only_function<void()> then) override;
 
  private:
-  /// Returns true if this node is an old owner. An old owner receives records only in a resize.
+  /// Returns true if this node owned the partition before the running change. Such an owner
+  /// receives records only in a resize.
   [[nodiscard]] bool stays(PartitionId partition) const;
 
   Parts parts_;

@@ -109,8 +109,7 @@ bool Upkeep::should_yield() const {
 }
 
 /// Marks the new copy for a comparison with all other owners, because one of them may lack writes.
-/// The former owner and the nodes that kept hints for it may have known which, but this node does
-/// not.
+/// This node has just become an owner, so it has no hints that say which owner missed what.
 void Upkeep::on_gained(PartitionId partition, const Epoch& epoch) {
   for (const auto owner : epoch.owners(partition)) {
     if (owner != self_) handoff_.mark(partition, owner);

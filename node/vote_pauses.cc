@@ -29,8 +29,8 @@ void VotePauses::add(const replica::PartitionCopy& copy) {
   const auto stored = store_.get(Space::meta, pause_key(copy.partition()));
   if (stored && !*stored) return;
   const auto through = stored ? decode_pause(**stored) : std::nullopt;
-  // If the entry cannot be read, the copy must not vote in its present configuration, because it
-  // may have forgotten promises.
+  // The stored entry names the last configuration in which the copy must not vote. If it cannot be
+  // read, assume the current one, because the copy may have forgotten ballots that it promised.
   through_[copy.partition()] = through.value_or(copy.configuration());
 }
 

@@ -10,8 +10,7 @@
 
 namespace coterie {
 
-/// Remembers, in Space::meta, which copies must not vote on linearizable partition keys. Used by
-/// one thread.
+/// Remembers, in Space::meta, which copies must not vote on registers. Used by one thread.
 ///
 /// A copy that was damaged or restored may have forgotten a promise, even after it has been
 /// refilled. Its vote could then give a majority to an older ballot. The pause ends with the
