@@ -9,19 +9,21 @@ namespace coterie::limits {
 inline constexpr std::size_t user_name_bytes = 64;
 inline constexpr std::size_t password_bytes_least = 8;
 inline constexpr std::size_t password_bytes = 1024;
-/// With a second password, applications can change over one by one.
+/// A user may have two passwords, so that applications can switch to a new one at different times.
 inline constexpr std::size_t passwords_a_user = 2;
 inline constexpr std::size_t grants_a_user = 64;
 inline constexpr std::size_t users = 1000;
 inline constexpr std::size_t user_table_bytes = 1U << 20;
-/// The most changes of users that may wait at one node.
+/// The most requests to create, change or delete a user that may wait at one node.
 inline constexpr std::size_t user_changes = 16;
-/// How often a node asks the system bucket for changes, and a shard checks its idle connections.
+/// How often a node checks the system bucket for changed users. Each shard checks its idle
+/// connections at the same interval.
 inline constexpr std::chrono::milliseconds accounts_look{500};
 
-// A connection that has not logged in is closed at each of these limits.
+// A node closes a connection that exceeds one of the next three limits before it has logged in.
 inline constexpr std::chrono::seconds log_in_time{10};
-inline constexpr std::size_t log_in_bytes = 4096;  // of one frame or command
+// The largest frame or command that a client may send before it has logged in.
+inline constexpr std::size_t log_in_bytes = 4096;
 inline constexpr unsigned log_in_requests = 32;
 /// Of each shard and door. Beyond this number, the oldest connection is closed.
 inline constexpr std::size_t log_in_connections = 1024;
@@ -42,9 +44,9 @@ inline constexpr std::size_t admin_log_ins_a_host = 4;
 /// If this many hosts find no room to check a user's password in one second, all hosts must wait.
 inline constexpr std::size_t paused_hosts_a_user = 16;
 
-/// The most hosts that a node lists because they came without a log-in.
+/// A node lists the hosts whose clients did not log in. This is the most hosts in that list.
 inline constexpr std::size_t anonymous_hosts = 256;
-/// The most refusals that get a line of their own in the audit log, in each period.
+/// The most refused requests that get their own line in the audit log within one period.
 inline constexpr unsigned audit_refusals = 50;
 inline constexpr unsigned audit_refusals_a_host = 10;
 inline constexpr std::chrono::seconds audit_period{10};

@@ -11,15 +11,17 @@ namespace coterie::limits {
 inline constexpr std::size_t backup_block_bytes = 64U << 10;
 // The most backups that build on each other, including the full one. The next one is full again.
 inline constexpr std::size_t backup_chain = 100;
-// The size of an answer in the first pass over a large register. It doubles with each further pass,
-// up to backup_answer_bytes_most.
+// A backup reads a large register, then repeatedly reads what has changed meanwhile. This is the
+// size of one answer in the first read. It doubles with each repeat, up to
+// backup_answer_bytes_most.
 inline constexpr std::size_t backup_answer_bytes = 256U << 10;
 inline constexpr std::size_t backup_answer_bytes_most = 16U << 20;
-// A backup fails if it has not caught up with the changes of a register after this many passes.
+// A backup repeatedly reads what has changed in a large register, until it has caught up with the
+// writers. It fails after this many reads.
 inline constexpr std::size_t backup_passes = 64;
 // Backups and restores repeat a failed request for this long.
 inline constexpr std::chrono::seconds backup_patience{30};
-// A backup waits this long until fallbacks have delivered the writes that they hold.
+// A backup waits at most this long for fallbacks to hand their hints to the owners.
 inline constexpr std::chrono::seconds backup_hint_patience{10};
 // The most writes of a restore that have no answer yet, and their bytes.
 inline constexpr std::size_t restore_window = 512;

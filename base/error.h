@@ -35,7 +35,7 @@ enum class ErrorCode : std::uint8_t {
   unknown_outcome = 9,
   /// This node cannot serve the key. Fetch the ring and ask an owner.
   not_owner = 10,
-  /// The sender's configuration of the partition is older than the one that this copy has fenced.
+  /// The sender's configuration of the partition is too old, so this copy's fence refuses it.
   stale_configuration = 11,
   /// This copy may lack data, so its answer does not count towards a read quorum.
   unsure = 12,
@@ -86,9 +86,9 @@ struct Error {
   std::string message{};
   /// How long to wait before another try. 0 if waiting makes no difference.
   std::uint32_t retry_after_ms = 0;
-  /// Only set if the code is `stale_configuration`. The generation of a purge that came after the
-  /// sender had read the record: read it again and resend. 0 if the cause is not a purge, but the
-  /// sender's old configuration.
+  /// Only set if the code is `stale_configuration`. If not 0, a purge with this generation ran
+  /// after the sender had read the record, so the sender must read and send it again. If 0, the
+  /// sender's configuration is too old.
   std::uint64_t generation = 0;
   /// The epoch of the node that refuses. Only set if the code is `stale_configuration` and
   /// `generation` is 0.

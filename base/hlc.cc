@@ -20,8 +20,8 @@ Timestamp HybridClock::make(WallTime now) {
 }
 
 Timestamp HybridClock::make_above(WallTime now, Timestamp floor) {
-  // `floor` raises only this timestamp. The clock itself must not follow a timestamp that is far
-  // ahead.
+  // `floor` raises only the returned timestamp, and not the clock. Otherwise one `floor` far in the
+  // future would affect all later timestamps.
   const Timestamp own = make(now);
   return own > floor ? own : Timestamp{floor.value + 1};
 }

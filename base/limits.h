@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 
-/// All limits of the system, by name. Each has a test at its edge. docs/configuration.md lists the
-/// limits that users meet.
+/// All limits of the system, by name. Each is tested at its boundary. docs/configuration.md lists
+/// the limits that users meet.
 namespace coterie::limits {
 
 using namespace std::chrono_literals;
@@ -106,7 +106,8 @@ inline constexpr auto interval_sync = 100ms;
 // If the loop needs longer than this for a write to the log, on average, the commit thread does the
 // writes instead.
 inline constexpr auto slow_log_write = 2ms;
-inline constexpr auto slow_log_pause = 10s;  // how long the commit thread then does the writes
+// After slow writes to the log, the commit thread writes the log instead of the loop for this long.
+inline constexpr auto slow_log_pause = 10s;
 // Pause between two tries while the disk or the table is full.
 inline constexpr auto full_retry = 1s;
 // To deepen a Merkle tree, the store reads the records in steps. This is the pause between two
@@ -119,25 +120,27 @@ inline constexpr int fetch_niceness = 10;
 inline constexpr std::size_t fetches_a_shard = 4096;
 // The most bytes of requests that wait until records have been read from the disk.
 inline constexpr std::size_t fetch_frame_bytes_a_shard = 32U << 20;
-// Divisors for the two limits above. Reads for this node's clients may use half of each limit.
+// A divisor: disk reads for this node's clients may use half of fetches_a_shard and of
+// fetch_frame_bytes_a_shard.
 inline constexpr std::size_t fetch_part_of_clients = 2;
-// Reads that no client waits for may use a quarter of each limit.
+// A divisor: disk reads that no client waits for may use a quarter of fetches_a_shard and of
+// fetch_frame_bytes_a_shard.
 inline constexpr std::size_t fetch_part_of_background = 4;
-// The most reads that the threads are given at a time. All others wait in a queue.
+// The most disk reads that a shard gives to its reader threads at a time. Others wait in a queue.
 inline constexpr std::size_t fetches_begun_a_shard = 32;
-// The most ranges that are read at the same time. While reads of single keys wait, only one range
-// is read.
+// The most key ranges that a shard reads from disk at the same time. While reads of single keys
+// wait, it reads only one range.
 inline constexpr std::size_t fetch_ranges_begun = 2;
-// A read of a range loads this many records before other reads get their turn.
+// After loading this many records, a disk read of a key range lets other reads run.
 inline constexpr std::size_t fetch_reader_records = 16;
-// A read of a range also ends its turn after this many bytes.
+// After loading this many bytes, a disk read of a key range lets other reads run.
 inline constexpr std::size_t fetch_reader_bytes = 256U << 10;
-// The speed of reads is measured anew in each period of this length.
+// A shard measures the speed of its disk reads anew in each period of this length.
 inline constexpr auto fetch_rate_window = 100ms;
 inline constexpr auto cold_look = 1ms;  // pause between two checks for page faults
 // For this long after a page fault, a shard expects that reads need the disk.
 inline constexpr auto cold_time = 1s;
-// The shard stops expecting that once this many reads in a row found everything in memory.
+// After this many reads in a row without a page fault, a shard assumes that its data is in memory.
 inline constexpr std::size_t cold_reads = 1024;
 inline constexpr std::size_t table_key_bytes = 511;  // the longest key that LMDB accepts
 inline constexpr std::uint64_t map_bytes_a_node = 1ULL << 40;
@@ -154,8 +157,9 @@ inline constexpr std::size_t request_ids_a_shard = 1U << 18;
 inline constexpr std::size_t operations_a_shard = 1U << 18;
 // The most answered puts of a shard that still wait for a replica.
 inline constexpr std::size_t waiting_puts_a_shard = 1U << 16;
-inline constexpr std::size_t spare_buffers = 256;        // buffers that a thread keeps for reuse
-inline constexpr std::size_t spare_buffer_bytes = 4096;  // a thread does not keep larger buffers
+inline constexpr std::size_t spare_buffers = 256;  // buffers that a thread keeps for reuse
+// The largest buffer that a thread keeps for reuse.
+inline constexpr std::size_t spare_buffer_bytes = 4096;
 // If a client repeats a put that has no result yet, at most this many of its tries wait for the
 // result.
 inline constexpr std::size_t clients_a_put = 8;
@@ -184,28 +188,30 @@ inline constexpr std::size_t dead_actors_a_record = 3;
 // A shard remembers the last dots of this many keys, to check that no dot is used twice.
 inline constexpr std::size_t minted_keys = 1024;
 inline constexpr auto max_clock_skew = 500ms;
-// Readings of other nodes' clocks are ignored if their error may be larger than this.
+// A node ignores a measurement of another node's clock if it may be off by more than this.
 inline constexpr auto clock_error_most = 100ms;
-// As a reading of another clock gets older, its error grows at this rate.
+// A measurement of another node's clock is assumed to lose accuracy at this rate as it gets older.
 inline constexpr std::int64_t clock_drift_ppm = 200;
-// The shards get new bounds for the wall clock only if a bound has moved by at least this much.
+// A node computes from other nodes' clocks the range in which its wall clock must be. It sends a
+// new range to its shards only if a bound has moved by at least this much.
 inline constexpr auto clock_step = 10ms;
 // A starting node compares its clock with the clocks of other nodes. It waits at most this long for
 // them.
 inline constexpr auto clock_patience = 1s;
 // Greatest timestamp in a context: the year 4199.
 inline constexpr std::uint64_t timestamp_most = 1ULL << 62;
-// A stopping node answers requests for at least this long. Other nodes may have sent some before
-// they read its go_away.
+// A stopping node answers requests for at least this long. Other nodes may have sent requests
+// before they learned that it is stopping.
 inline constexpr auto drain_least = 200ms;
 // A stopping node waits this long for requests in progress.
 inline constexpr auto drain_most = 2s;
 inline constexpr auto queue_delay_target = 5ms;
 inline constexpr auto queue_delay_interval = 100ms;
-// A client sends fewer requests at once if every answer takes more than the fastest recent answer
-// plus this time.
+// A client sends fewer requests at once if all answers are slower than its fastest recent answer by
+// more than this.
 inline constexpr auto client_latency_target = 50ms;
-// The "fastest recent answer" is taken from the current period of this length and the previous one.
+// A client remembers the latency of its fastest answer for the current period of this length and
+// for the previous one.
 inline constexpr auto client_latency_memory = 5s;
 
 inline constexpr std::size_t admin_threads = 32;
@@ -232,11 +238,11 @@ inline constexpr std::size_t range_hashes_a_frame = 1024;  // the most record ha
 // A range with more records than this is divided into pieces before its records are compared.
 inline constexpr std::size_t range_hashes_few = 256;
 inline constexpr std::size_t range_pieces = 16;
-// The most records that are read for one answer.
+// The most records that an owner reads to answer one anti-entropy request about a key range.
 inline constexpr std::size_t range_scan_records = 4096;
 inline constexpr std::size_t range_scan_bytes = 4U << 20;
 inline constexpr std::size_t records_a_frame = 128;  // the most records that one request asks for
-// The most requests of one comparison that have no answer yet.
+// The most unanswered requests while anti-entropy compares two copies.
 inline constexpr std::size_t comparison_window = 8;
 // The most repaired records that a shard has sent to other owners and that have no answer yet.
 inline constexpr std::size_t repair_window = 64;
@@ -249,12 +255,12 @@ inline constexpr auto comparison_patience = 5s;
 inline constexpr auto damaged_retry = 30s;
 inline constexpr auto verified_saved_every = 10min;
 
-// Limits of the scrub. It reads records in turns, which are much shorter than the 50 ms that a read
-// transaction of the table may last.
+// Limits of the scrub. It reads records in short steps, because a read transaction of the table may
+// last only 50 ms.
 inline constexpr auto scrub_interval_default = 7 * 24h;
 inline constexpr std::uint64_t scrub_rate_bytes = 8U << 20;  // bytes a second for a whole node
 inline constexpr auto scrub_turn = 5ms;
-// The bytes that a scrub reads in one turn. It always reads at least one record.
+// The bytes that a scrub reads in one step. It always reads at least one record.
 inline constexpr std::size_t scrub_turn_bytes = 256U << 10;
 inline constexpr std::size_t scrub_turn_leaves = 256;
 inline constexpr unsigned scrub_leaf_tries = 3;
@@ -301,7 +307,8 @@ inline constexpr unsigned stream_tries = 3;
 inline constexpr auto epoch_vote_patience = 2s;  // time to wait for a voter's answer
 // Longest time for all rounds of one proposal.
 inline constexpr auto epoch_decision_most = 10s;
-// The pause after a lost round of votes. It doubles each time, up to epoch_round_pause_most.
+// The pause after a round of votes on an epoch has failed. It doubles each time, up to
+// epoch_round_pause_most.
 inline constexpr auto epoch_round_pause_least = 20ms;
 inline constexpr auto epoch_round_pause_most = 1s;
 // A voter waits at least this long for the decision on an epoch that it has accepted. Then it
@@ -310,26 +317,29 @@ inline constexpr auto epoch_finish_after = 5s;
 
 // Limits for taking a change of owners from stage to stage:
 
-// The pause between two rounds of questions to the owners in a change. Any live node may ask, so
-// the nodes have a fixed order. A node doubles the pause for each live node before it.
+// During a change of owners, nodes ask the owners for their progress at this interval. To keep them
+// from all asking equally often, the nodes are ranked. A node doubles the interval for each live
+// node that ranks before it.
 inline constexpr auto change_poll = 250ms;
 inline constexpr auto change_patience = 2s;
 // Before the next stage of a change, a node asks the owners how far they are. At most this many of
 // its questions are unanswered at any time.
 inline constexpr std::size_t change_questions = 16;
-// Before a node takes the next step of a change, it waits this long for each live node that comes
-// before it in the fixed order.
+// Any node may move a change of owners to its next stage, so the nodes are ranked. A node first
+// waits this long for each live node that ranks before it.
 inline constexpr auto change_take_over = 2s;
-inline constexpr auto change_retry_least = 250ms;  // pause after a failed step; doubles each time
+// The pause after a failed try to advance a change of owners. It doubles each time.
+inline constexpr auto change_retry_least = 250ms;
 inline constexpr auto change_retry_most = 30s;
-inline constexpr std::size_t witnesses = 6;  // how many other nodes remember what a node has stored
-inline constexpr auto marks_interval = 1s;   // how often a node tells others what it has stored
-// A starting node asks other nodes what they remember of it, and waits this long for the answers.
+inline constexpr std::size_t witnesses = 6;  // how many other nodes remember a node's mark
+inline constexpr auto marks_interval = 1s;   // how often a node sends its mark to other nodes
+// A starting node asks other nodes for the mark that they remember of it, and waits this long for
+// the answers.
 inline constexpr auto marks_patience = 1s;
-// If another node has not answered after this time, the starting node asks it again.
+// A starting node asks other nodes for the mark that they remember of it. It asks again if no
+// answer comes within this time.
 inline constexpr auto marks_retry = 200ms;
-// A node stores on disk what it remembers of other nodes. It does so once in this many periods of
-// marks_interval.
+// A node saves the marks of other nodes to disk once in this many periods of marks_interval.
 inline constexpr unsigned marks_kept_every = 5;
 // Before a change of the ring, a node asks others for facts such as their free disk space. This is
 // the time to wait for their answers.
@@ -341,26 +351,29 @@ inline constexpr std::size_t ring_orders = 16;  // the most orders of operators 
 inline constexpr std::size_t register_key_bytes = key_bytes - 8;
 // The most bytes in one record's sort key and value together.
 inline constexpr std::size_t register_bytes = 4U << 20;
-// The most bytes in a call's changed pages and its answer together.
+// The most bytes that one call on a register may produce: its changed pages plus its answer.
 inline constexpr std::size_t register_change_bytes = 12U << 20;
-// The most bytes that one call may read and write.
+// The most bytes that one call on a register may read and write.
 inline constexpr std::size_t register_work_bytes = 64U << 20;
-// A round of votes takes no further changes once its changed pages have this many bytes.
+// A coordinator proposes several changes of a register together. It adds no further change once the
+// changed pages have this many bytes.
 inline constexpr std::size_t register_round_bytes = 1U << 20;
 // A register's page is split above this size, because LMDB would give a record above 2 KiB a disk
 // page of its own.
 inline constexpr std::size_t register_page_bytes = 1800;
-// A register holds up to this many bytes of changed pages. Beyond that, the pages are stored as
-// records of their own.
+// Changed pages stay inside the register's main record up to this many bytes. Beyond that, they are
+// stored as records of their own.
 inline constexpr std::size_t register_held_bytes = 32U << 10;
-// The most pages that are sent or erased at once, and the most records that expire in one round.
+// The most pages of a register that are fetched, sent or erased at once. Also the most expired
+// records that are removed from a register at once.
 inline constexpr std::size_t register_step = 256;
-// A partition key refuses changes while the answers that it remembers are larger than this.
+// A register remembers its answers, so that it can answer retries. It refuses changes while these
+// answers take more bytes than this.
 inline constexpr std::size_t register_outcome_bytes = 4U << 20;
 inline constexpr std::size_t batch_steps = 1000;
 inline constexpr std::size_t function_name_bytes = 64;
-// The most partition keys for which a shard remembers that it made the last change. The shard can
-// change these keys again without asking the owners for promises first.
+// The most registers for which a shard remembers that it made the last change. The shard can change
+// these registers again without the prepare phase of Paxos.
 inline constexpr std::size_t register_leases = 1U << 16;
 // The most clients of a shard that wait for changes of partition keys.
 inline constexpr std::size_t register_watches = 10000;
@@ -369,14 +382,15 @@ inline constexpr std::size_t register_watches = 10000;
 inline constexpr auto register_watch_pause = 5s;
 // A client that waits for a change gets its answer at the latest this long before its deadline.
 inline constexpr auto register_watch_margin = 100ms;
-// If a round of votes takes longer than this, the coordinator begins a new round.
+// If the owners' votes on a change of a register take longer than this, the coordinator tries
+// again.
 inline constexpr auto register_patience = 1s;
-// The longest pause before a coordinator begins a lost round again.
+// The longest pause before a coordinator repeats a failed attempt to change a register.
 inline constexpr auto register_rest_most = 256ms;
-// A partition key remembers the answers to changes, so that no change is executed twice. This is
-// the most clients whose answers it remembers.
+// A register remembers the answers to changes, so that no change is executed twice. This is the
+// most clients whose answers it remembers.
 inline constexpr std::size_t register_clients = 1024;
-// A partition key remembers at most this many answers for one client.
+// A register remembers at most this many answers for one client, so that it can answer retries.
 inline constexpr std::size_t register_outcomes = 1024;
 inline constexpr auto register_outcome_kept = 5min;
 

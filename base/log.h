@@ -11,7 +11,7 @@ namespace coterie {
 enum class LogLevel : std::uint8_t { debug, info, warn, error };
 enum class LogFormat : std::uint8_t { text, json };
 
-/// A fact of a log line, in a form that programs can read.
+/// A named value that is attached to a log line, for programs to read.
 struct LogField {
   std::string_view name;
   std::variant<std::string_view, std::uint64_t, double, bool> value;

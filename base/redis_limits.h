@@ -17,23 +17,25 @@ inline constexpr std::size_t redis_reply_bytes = 24U << 20;
 inline constexpr std::size_t redis_name_bytes = 1024;
 /// The most keys in a command such as MGET, if they have different hash tags.
 inline constexpr std::size_t redis_split_keys = 100'000;
-/// The same limit for blocking commands such as BLPOP.
+/// The most keys in a blocking command such as BLPOP, if they have different hash tags.
 inline constexpr std::size_t redis_blocking_keys = 1024;
 /// The most commands that a connection begins together, as one batch.
 inline constexpr std::size_t redis_batch_commands = 1024;
-/// The most requests that a batch has in progress.
+/// The most requests to registers that one batch of pipelined commands may have in progress.
 inline constexpr std::size_t redis_batch_requests = 64;
-/// A request of a pipeline executes no further command once its answer has this size.
+/// One request to a register may carry several pipelined commands. The owner executes no more of
+/// them once the answer has this size.
 inline constexpr std::size_t redis_batch_reply_bytes = 256U << 10;
-/// A batch slows down while this many bytes of its answers wait for an earlier answer.
+/// Answers to pipelined commands must be sent in order. While this many bytes of them are buffered,
+/// only the oldest unanswered command may begin a request.
 inline constexpr std::size_t redis_waiting_reply_bytes = 16U << 20;
 /// A connection reads this many bytes of commands ahead. It also runs no further command while its
 /// client leaves more than this many bytes of answers unread.
 inline constexpr std::size_t redis_window_bytes = 1U << 20;
 /// The most bytes of commands and answers that one connection may hold.
 inline constexpr std::size_t redis_connection_bytes = 128U << 20;
-/// The same limit for all connections of a shard together. Beyond it, the shard closes the
-/// connection that holds most.
+/// The most bytes of commands and answers that all connections of a shard may hold together. Beyond
+/// it, the shard closes the connection that holds most.
 inline constexpr std::size_t redis_shard_bytes = 256U << 20;
 /// The most bytes of answers that a shard takes in one turn. Beyond that, it drops the answers to
 /// reads and repeats those reads after a pause.
@@ -44,7 +46,8 @@ inline constexpr auto redis_silence_time = std::chrono::seconds(30);
 inline constexpr auto redis_try_time = std::chrono::seconds(2);
 /// Once a request is this old, no further try begins.
 inline constexpr auto redis_retry_time = std::chrono::seconds(10);
-/// A request that waits for a change on behalf of blocked clients is renewed after this time.
+/// For a blocking command such as BLPOP, a shard sends a request that waits until the key changes.
+/// It renews the request after this time.
 inline constexpr auto redis_watch_time = std::chrono::seconds(5);
 
 // Commands on data.
@@ -88,12 +91,14 @@ inline constexpr std::size_t redis_message_bytes = 4U << 20;
 inline constexpr std::size_t redis_published_bytes = 1U << 20;
 /// The most memory for a shard's subscriptions to channels.
 inline constexpr std::size_t redis_channel_bytes_a_shard = 64U << 20;
-/// The same limit for patterns. It is lower, because each message is compared with every pattern.
+/// The most memory for a shard's subscriptions to patterns. It is lower than for channels, because
+/// each message is compared with every pattern.
 inline constexpr std::size_t redis_pattern_bytes_a_shard = 2U << 20;
-/// The most messages that wait for answers from other shards and nodes.
+/// The most broadcasts, such as those of PUBLISH, that wait for answers from other shards and
+/// nodes.
 inline constexpr std::size_t redis_broadcasts_a_shard = 4096;
 inline constexpr std::size_t redis_broadcast_bytes_a_shard = 32U << 20;
-/// How long a message waits for these answers.
+/// How long a broadcast waits for the answers of other shards and nodes.
 inline constexpr auto redis_broadcast_patience = std::chrono::seconds(2);
 /// The largest answer of KEYS.
 inline constexpr std::size_t redis_keys = 100'000;

@@ -8,7 +8,7 @@ namespace coterie {
 /// together, so a running cluster goes through the modes in this order.
 enum class TlsMode : std::uint8_t {
   accept,   ///< takes plain and encrypted traffic, and sends plain traffic to other nodes
-  send,     ///< takes both, and sends encrypted traffic
+  send,     ///< takes plain and encrypted traffic, and sends encrypted traffic
   require,  ///< refuses plain traffic
 };
 

@@ -18,9 +18,11 @@ inline constexpr int tls_chain_depth = 4;
 // A TLS 1.3 session changes its key after it has sent this many bytes. AES-GCM is safe only for a
 // limited amount of data under one key.
 inline constexpr std::size_t tls_bytes_a_key = 1U << 30;
-// A node remembers this many different refusals of nodes, and as many of clients.
+// A node remembers why it refused TLS connections: at most this many different messages about
+// nodes, and as many about clients.
 inline constexpr std::size_t tls_refusals = 16;
-// A refusal is remembered for this time. Meanwhile the same refusal is not logged again.
+// A node remembers a refused TLS connection for this time, and does not log the same refusal again
+// meanwhile.
 inline constexpr std::chrono::seconds tls_refusal_memory{60};
 // The log warns of a certificate that expires within this time.
 inline constexpr std::chrono::days tls_expiry_warning{30};

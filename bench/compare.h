@@ -60,7 +60,8 @@ struct CurvePoint {
 
 /// How fast the machine itself was in one round. This is measured without the compared systems.
 struct RoundProbes {
-  std::map<std::size_t, ProbeResult> echo;  // the key is the number of messages in progress
+  // Results of probe_echo(), by the number of messages in progress.
+  std::map<std::size_t, ProbeResult> echo;
   ProbeResult sync;
 };
 

@@ -26,8 +26,8 @@ Cells cells_of(const Comparison& comparison, std::string_view system, Work work,
   return out;
 }
 
-/// Returns the measurements that were made on a quiet machine. If there are none, returns all of
-/// them.
+/// Returns the measurements that other programs did not disturb. If there are none, returns all
+/// measurements.
 Cells chosen(const Cells& cells) {
   Cells quiet;
   for (const Cell* cell : cells) {

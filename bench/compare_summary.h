@@ -19,8 +19,8 @@ struct Spread {
 /// value.
 [[nodiscard]] Spread spread_of(std::vector<double> figures);
 
-/// One system's results for one kind of work. Only rounds with a quiet machine are used, or all
-/// rounds if none was quiet. The counts and `bench_busy` always cover all rounds.
+/// One system's results for one kind of work. Rounds that other programs disturbed are left out,
+/// unless all rounds were disturbed. The counts and `bench_busy` always cover all rounds.
 struct SummaryRow {
   std::string system;
   Work work = Work::write;

@@ -40,19 +40,19 @@ struct Phase {
 /// What one driver has measured in a phase. The results of several drivers can be added up.
 struct PhaseTally {
   Tally tally;
-  /// Operations that were answered during the measured time. Reads of the kind `resolve` do not
-  /// count.
+  /// Operations that were answered during the measured time. Extra reads that only fetch a context
+  /// (Kind::resolve) do not count.
   std::uint64_t answered_in_window = 0;
   /// The number of operations that an open loop did not send. The possible reasons are a full
   /// Phase::backlog, a delay above Phase::late_most, and a session that has ended.
   std::uint64_t unsent = 0;
   std::size_t backlog_most = 0;
-  /// The longest time that an operation took from its real beginning to its answer or failure.
+  /// The longest time from sending an operation to its answer or failure.
   Duration longest_call{};
   /// The longest turn of the event loop since the driver was made. Measured latencies may be too
   /// high by up to this time, because the thread notices an answer only when a turn ends.
   Duration longest_turn{};
-  /// The longest time between two counted answers of one driver.
+  /// The longest gap between two answers that one driver got after the warm-up.
   Duration longest_pause{};
   /// When the last counted operation was answered.
   Instant last_answer;

@@ -14,7 +14,7 @@ namespace coterie::bench {
 
 /// Writes 1234567 as 1,234,567.
 [[nodiscard]] std::string grouped(std::uint64_t number);
-/// Writes the number in the same way after rounding it: 1234.6 as 1,235. Negative numbers become 0.
+/// Rounds the number and groups its digits: 1234.6 becomes 1,235. Negative numbers become 0.
 [[nodiscard]] std::string grouped(double number);
 
 }  // namespace coterie::bench

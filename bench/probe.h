@@ -68,7 +68,7 @@ struct SyncOptions {
 struct Probed {
   ProbeResult echo;
   ProbeResult put;  // how fast the messages of a write to three owners can be exchanged
-  ProbeResult get;  // the same for a read with R=2
+  ProbeResult get;  // how fast the messages of a read with R=2 can be exchanged
   ProbeResult sync;
 };
 

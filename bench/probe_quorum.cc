@@ -21,7 +21,7 @@ constexpr std::size_t nodes = 3;
 
 enum class Step : std::uint32_t { request, question, vote, answer };
 
-/// The beginning of each message. The rest only makes the message as long as a real one.
+/// The header of each probe message. Padding follows it, to reach the size of a real message.
 struct Message {
   Step step = Step::request;
   std::uint32_t asker = 0;    // the number that the coordinator gave to the client's connection
@@ -122,13 +122,13 @@ class Ends {
   std::vector<char> buffer_;
 };
 
-/// Stands for a node. As a coordinator, it asks other nodes and answers the client after the first
-/// vote.
+/// Simulates a node. It passes each request to other nodes, and answers the client once the first
+/// of them has answered.
 struct Node {
   explicit Node(const FrameBytes& bytes) : ends(bytes) {}
 
   Ends ends;
-  std::vector<std::size_t> links;  // connections to the nodes that it asks
+  std::vector<std::size_t> links;  // connections to the nodes to which this node passes requests
   // Lets the node ignore votes for requests that it has already answered. There is one entry per
   // client connection and pipeline position. It holds the last answered request number plus one, or
   // 0 if none was answered.

@@ -48,8 +48,8 @@ using MakeProtocol = std::function<std::unique_ptr<Protocol>()>;
 [[nodiscard]] std::unique_ptr<Protocol> memcache_protocol();
 /// The HTTP gateway of etcd: JSON over one connection that stays open.
 [[nodiscard]] std::unique_ptr<Protocol> etcd_protocol();
-/// The protocol of etcd's own clients: gRPC. nghttp2 writes and parses its frames. The values that
-/// are under way on one connection must fit into etcd_grpc_window_bytes.
+/// The protocol of etcd's own clients: gRPC. nghttp2 writes and parses its frames. The values of
+/// all unanswered requests on one connection must fit into etcd_grpc_window_bytes.
 [[nodiscard]] std::unique_ptr<Protocol> etcd_grpc_protocol();
 inline constexpr std::size_t etcd_grpc_window_bytes = 16U << 10;
 

@@ -47,7 +47,8 @@ nghttp2_nv http2_header(std::string_view name, std::string_view value) {
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
-/// Frames that answer the server, such as those for its pings, are sent with the next request.
+/// Speaks gRPC to etcd. HTTP/2 acknowledgements, such as answers to pings, are not sent at once but
+/// with the next request.
 class EtcdGrpcProtocol final : public Protocol {
  public:
   EtcdGrpcProtocol() {
@@ -95,7 +96,7 @@ class EtcdGrpcProtocol final : public Protocol {
     std::string answer{};
     std::string error = "the call failed";
   };
-  /// The key is the id of the stream. Later requests have greater ids.
+  /// The requests in progress, by HTTP/2 stream id. Later requests have greater ids.
   using Streams = std::map<std::int32_t, Stream>;
 
   static Stream& stream_of(void* streams, std::int32_t id) {

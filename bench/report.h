@@ -16,7 +16,7 @@ namespace coterie::bench {
 
 /// What happened in one second of a phase.
 struct Second {
-  double ended_s = 0;  // when it ended, in seconds since the phase began
+  double ended_s = 0;  // the end of this second, counted from the start of the phase
   double took_s = 0;
   bool is_warm_up = false;
   std::uint64_t answered = 0;

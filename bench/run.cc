@@ -286,8 +286,8 @@ class Bench {
 }  // namespace
 
 MakeSession coterie_target(const Settings& settings, KeySpace& space) {
-  // The driver already limits how many operations are in progress. The client's own limit is twice
-  // as high, to leave room for reads of the kind `resolve`, which the driver does not limit.
+  // The driver already limits how many operations are in progress, but not the extra reads that
+  // fetch contexts. To leave room for those, the client's own limit is twice as high.
   const client::Options options{
       .deadline = settings.deadline,
       .in_flight = settings.in_flight > 0 ? settings.in_flight

@@ -17,7 +17,7 @@ struct RunEvents {
   std::function<void(const Second& second)> on_second;
 };
 
-/// The system to measure. If this is left empty, it is the system at the seeds in the settings.
+/// The system to measure. If this is left empty, the bench connects to Settings::seeds.
 struct Target {
   MakeSession make_session;
   /// The records of the run. If several runs share this object, they also share the contexts, so

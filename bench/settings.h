@@ -27,7 +27,7 @@ inline constexpr std::chrono::hours count_run_most{1};
 struct Settings {
   std::vector<Address> seeds = {{.host = "127.0.0.1", .port = 7400}};
   tool::Access access = {};
-  std::string protocol = "coterie";  // or "redis", "redis-wait" or "etcd"
+  std::string protocol = "coterie";  // "coterie", "redis", "redis-wait" or "etcd"
   std::string bucket = "default";
   std::string key_prefix = "bench";
   std::uint64_t records = 100'000;
@@ -40,7 +40,8 @@ struct Settings {
   std::size_t connections = 50;
   std::size_t pipeline = 1;
   std::size_t threads = 1;
-  /// The rate of an open loop, in operations per second. If it is empty, the loop is closed.
+  /// Operations begin at this rate per second, whether or not earlier ones have ended (open loop).
+  /// If it is empty, an operation begins whenever another has ended (closed loop).
   std::optional<double> rate;
   Arrivals::Process process = Arrivals::Process::poisson;
   std::size_t backlog = backlog_default;

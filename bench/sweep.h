@@ -17,7 +17,7 @@ struct SweepSettings {
   Settings load;
   /// The system to start. If it is empty, the cluster at the seeds is measured.
   std::string system;
-  /// The rates of the open loops, as fractions of the highest rate.
+  /// The fixed rates at which latency is measured, as fractions of the highest rate.
   std::vector<double> shares{0.25, 0.5, 0.75, 0.9};
   std::string directory;
   std::string node;

@@ -39,8 +39,8 @@ class WireChannel {
   [[nodiscard]] Protocol& protocol() { return *protocol_; }
   /// Returns the buffer to which the protocol appends each request.
   [[nodiscard]] std::string& out() { return out_; }
-  /// Call this after each request. The answer to the request is then reported for the operation
-  /// `flight`.
+  /// Call this after appending a request to out(). The channel then matches the request's answer to
+  /// the operation `flight`.
   void expect(const Flight& flight) { waiting_.push_back(flight); }
   /// Sends the requests in the buffer.
   void flush();

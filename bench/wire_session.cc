@@ -37,8 +37,8 @@ class WireSession final : public Session {
   }
 
   void flush() override {
-    // More answers from the same read will follow, and the driver may begin a new operation after
-    // each. All of these requests are sent together after the last answer.
+    // Do not send while the answers from one socket read are being handled. Each answer may cause a
+    // new request, and all of these are sent together after the last answer.
     if (is_in_batch_) return;
     for (const auto& channel : channels_) channel->flush();
   }

@@ -78,7 +78,7 @@ class Workload {
   KeySpace& space_;
   Random random_;
   ScrambledZipfian zipfian_;
-  std::optional<Zipfian> ages_;  // used only for Keys::latest
+  std::optional<Zipfian> ages_;  // draws how old the chosen record is; only for Keys::latest
   Bytes noise_;
 };
 

@@ -25,15 +25,16 @@ class BlockingSocket {
   /// `patience` is the longest time that one read or write waits for the other side.
   BlockingSocket(int socket, Duration patience) : socket_(socket), patience_(patience) {}
 
-  /// From now on, the other side has this time for all that it sends.
+  /// Sets a deadline: all further input must arrive within `time` from now.
   void limit_time(Duration time);
   /// From now on, the other side may send this many bytes.
   void limit_bytes(std::size_t bytes) { bytes_left_ = bytes; }
 
   /// Waits for the first byte and leaves it unread. Returns nullopt if none comes in time.
   [[nodiscard]] std::optional<char> peek(Duration at_most) const;
-  /// Makes the handshake, and returns true if it succeeds. All further data is encrypted. If there
-  /// is a `turn`, it is locked for the computing, but not for the waiting.
+  /// Performs the TLS handshake, and returns true if it succeeds. All further data is encrypted. If
+  /// the mutex `turn` is given, it is held during TLS computations, but not while waiting for
+  /// input.
   [[nodiscard]] bool start_tls(std::shared_ptr<TlsSession> session, std::mutex* turn = nullptr);
 
   /// Returns the number of bytes read, 0 at the end of the input, or -1 after an error.
@@ -56,11 +57,11 @@ class BlockingSocket {
   std::size_t bytes_left_ = std::numeric_limits<std::size_t>::max();
   std::shared_ptr<TlsSession> tls_;
   Bytes input_;
-  std::size_t used_ = 0;  // the bytes of input_ that read() has returned
+  std::size_t used_ = 0;  // read() has already returned this many bytes of input_
 };
 
 /// Lets cpp-httplib use a BlockingSocket. `Stream` is httplib::Stream. It is a parameter so that
-/// this room does not depend on that library.
+/// base/ does not depend on that library.
 template <class Stream>
 class HttpStream final : public Stream {
  public:

@@ -25,9 +25,9 @@ class ByteStreamHandler {
   virtual void on_open(ConnectionId connection, const StreamEnds& ends) = 0;
   /// The bytes are valid during the call.
   virtual void on_bytes(ConnectionId connection, BytesView bytes) = 0;
-  /// The other side sends nothing more. It may still read.
+  /// Called when the other side has finished sending. It may still read.
   virtual void on_input_end(ConnectionId connection) = 0;
-  /// Bytes that send() had to queue have been sent.
+  /// Called when bytes that send() had to queue have been sent.
   virtual void on_sent(ConnectionId connection) = 0;
   /// The last event of every connection. It also follows close() and abort().
   virtual void on_closed(ConnectionId connection) = 0;

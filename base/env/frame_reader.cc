@@ -15,8 +15,9 @@ namespace {
 /// The smallest buffer in which the reader collects an incomplete frame. The buffer usually has
 /// room for the following frames, too.
 constexpr std::size_t own_bytes_least = std::size_t{64} << 10;
-/// If at most this many bytes of a frame have arrived, the reader keeps them in memory of exactly
-/// their size. The next read then goes into the scratch space again, behind a copy of these bytes.
+/// If at most this many bytes of an incomplete frame have arrived, the reader allocates exactly
+/// that much memory for them. Before the next read, it copies them back into the loop's shared
+/// scratch space.
 constexpr std::size_t beginning_bytes_most = std::size_t{4} << 10;
 
 // A bug planted on purpose leaves this check out. The fuzzer must find that.
@@ -95,7 +96,7 @@ void FrameReader::settle() {
   } else if (data_ != own_.get()) {
     hold(left <= beginning_bytes_most ? left : std::max(left, own_bytes_least));
   } else if (begin_ > 0) {
-    // The memory of a large frame is too much for the few bytes that follow it, so do not keep it.
+    // If the buffer grew for a large frame and now holds few bytes, replace it with a smaller one.
     if (own_bytes_ > std::max(own_bytes_least, 2 * left)) {
       hold(std::max(left, own_bytes_least));
     } else {

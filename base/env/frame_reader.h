@@ -45,8 +45,8 @@ class FrameReader {
   /// Returns the next complete frame, or nullopt if more must be read first. After an error (see
   /// decode_header()) the rest of the stream cannot be read.
   [[nodiscard]] Result<std::optional<Frame>> next();
-  /// Saves the bytes that next() has not returned yet, so that others may use the scratch space.
-  /// These bytes may contain complete frames.
+  /// Saves the bytes that next() has not returned yet, so that other connections may use the shared
+  /// scratch space. These bytes may contain complete frames.
   void settle();
 
   /// Bytes that were read and not yet returned as a frame.
@@ -62,8 +62,8 @@ class FrameReader {
   std::unique_ptr<char[]> own_;
   std::size_t own_bytes_ = 0;
   bool is_beginning_ = false;  // true if own_ is exactly as large as the bytes in it
-  char* data_ = nullptr;       // the bytes that were read: own_ or the scratch space
-  // The scratch space, if the next read goes there behind a copy of own_. Otherwise null.
+  char* data_ = nullptr;  // points to the received bytes, in own_ or in the shared scratch space
+  // Points to the shared scratch space if own_ was copied there for the next read. Otherwise null.
   char* lent_ = nullptr;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;

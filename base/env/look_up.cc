@@ -48,7 +48,8 @@ LookedUp ask_system(const Address& name) {
 }  // namespace
 
 void look_up_aside(const Address& name, std::move_only_function<void(LookedUp)> done) {
-  // The thread shares the callback, because this function must call it if no thread can be made.
+  // The callback is in a shared_ptr, because this function must still call it if the thread cannot
+  // be started.
   const auto call = std::make_shared<decltype(done)>(std::move(done));
   try {
     std::thread([name, call] {

@@ -103,7 +103,7 @@ class Names::Book : public std::enable_shared_from_this<Book> {
     }
   }
 
-  /// Answers all waiting calls with the addresses that are known.
+  /// Calls all callbacks that wait for `host`, with its last known addresses.
   void settle(const std::string& host) {
     const auto found = names_.find(host);
     if (found == names_.end()) return;

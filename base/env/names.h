@@ -25,9 +25,9 @@ class Names {
   /// answer is used.
   void look_up(const Address& name, Resolver::Done done);
 
-  /// Resolves a name for a packet, which cannot wait. Returns nullopt if the name service has not
-  /// answered yet. Normally asks the name service once a minute. Asks once a second while there is
-  /// no answer, and for a minute after doubt().
+  /// Resolves a name without waiting, for sending a packet. Returns nullopt if the name service has
+  /// not answered yet. The answer is normally refreshed once a minute. It is refreshed once a
+  /// second while the name is unresolved, and during the minute after a call of doubt().
   [[nodiscard]] std::optional<Address> find(const Address& name);
   /// Call this if the address that find() returns may not lead to the right node any more.
   void doubt(const Address& name);

@@ -15,11 +15,12 @@ namespace coterie {
 /// failures. Any thread may use it.
 class Tls : public std::enable_shared_from_this<Tls> {
  public:
-  /// Reads the files. A node's certificate must also pass the checks that other nodes will make.
-  /// `log` may be null; otherwise it must outlive all sessions. Error: invalid_argument.
+  /// Reads the certificate and key files. A node's certificate must also pass the checks that other
+  /// nodes will make. `log` may be null; otherwise it must outlive all sessions. Error:
+  /// invalid_argument.
   [[nodiscard]] static Result<std::shared_ptr<Tls>> load(TlsSettings settings, Log* log = nullptr);
-  /// Reads the files again. Open sessions do not change. After an error, the old content of the
-  /// files stays in use.
+  /// Reads the certificate and key files again. Open sessions do not change. After an error, the
+  /// old content of the files stays in use.
   [[nodiscard]] Result<void> reload();
 
   /// Makes the session for a connection to a node. Returns null if the mode is `accept`.

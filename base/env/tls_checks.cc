@@ -22,7 +22,7 @@ std::string only_field(const X509_NAME* subject, int field) {
   return out;
 }
 
-/// Makes a name that a stranger has chosen safe for log lines and terminals.
+/// Makes a name from an untrusted certificate safe to print in logs and terminals.
 std::string shown_name(const std::string& name) {
   std::string out = name.substr(0, 64);
   std::ranges::replace_if(

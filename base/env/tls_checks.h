@@ -10,17 +10,17 @@ namespace coterie {
 /// What a certificate says about its holder. A field is empty unless the subject has it exactly
 /// once.
 struct CertificateHolder {
-  std::string cluster;  ///< O
-  std::string kind;     ///< OU: "node" or "user"
-  std::string name;     ///< CN
+  std::string cluster;  ///< the subject's O (organization)
+  std::string kind;     ///< the subject's OU (organizational unit): "node" or "user"
+  std::string name;     ///< the subject's CN (common name)
 };
 [[nodiscard]] CertificateHolder holder_of(const x509_st* certificate);
 
 /// What one side of a session demands of the other side's certificate.
 struct CertificateDemands {
-  std::string cluster{};  ///< empty for any cluster
+  std::string cluster{};  ///< the cluster that the certificate must name; empty accepts any
   std::string host{};     ///< the host that this side has dialled, if any
-  bool is_node = true;    ///< false if a user's certificate passes, too
+  bool is_node = true;    ///< if false, a user's certificate is accepted as well as a node's
 };
 
 /// Returns why a certificate is refused, or nullopt if it passes. `verdict` is the result of

@@ -62,7 +62,8 @@ bool set_protocol_rules(SSL_CTX* ssl, TlsVersion oldest) {
   SSL_CTX_set_default_passwd_cb(ssl, no_pass_phrase);
   // The cluster's authority may be an intermediate one, whose root is not trusted.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
-  // Only elliptic curves are offered. With large finite fields, a stranger could cause much work.
+  // Offer only elliptic curves for the key exchange. Finite-field Diffie-Hellman is slow, so an
+  // attacker could use it to waste our CPU time.
   std::string groups = "X25519:P-256:P-384:P-521";
   const int version = oldest == TlsVersion::v1_2 ? TLS1_2_VERSION : TLS1_3_VERSION;
   return SSL_CTX_ctrl(ssl, SSL_CTRL_SET_GROUPS_LIST, 0, groups.data()) == 1 &&

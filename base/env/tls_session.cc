@@ -134,7 +134,8 @@ void TlsSession::shake_hands() {
 }
 
 std::size_t TlsSession::decrypt(BytesView received, std::span<char> plain) {
-  // OpenSSL answers some messages by itself, such as a request to renegotiate.
+  // OpenSSL answers some messages by itself, such as a request to renegotiate. Without this limit,
+  // the answers would pile up if the other side never read them.
   if (output_.size() > limits::tls_unread_bytes) fail_with("the other side does not read");
   if (has_input_ended_) return 0;
   input_ = kept_input_.empty() ? received : BytesView(kept_input_.append(received));
@@ -216,7 +217,8 @@ Remote TlsSession::remote(Address from) const {
   Remote out{.from = std::move(from), .is_encrypted = true};
   const X509* certificate = SSL_get0_peer_certificate(ssl_.get());
   if (!is_established_ || certificate == nullptr) return out;
-  // At a door for clients, further authorities are trusted. So nobody counts as a node there.
+  // Only a session that demanded a node's certificate treats the other side as a node. Doors for
+  // clients also trust authorities that may sign only for users.
   out.is_node = demands_.is_node;
   if (auto holder = holder_of(certificate); holder.kind == "user") {
     out.certificate_user = std::move(holder.name);

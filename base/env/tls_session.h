@@ -40,9 +40,9 @@ class TlsSession {
   [[nodiscard]] std::size_t decrypt(BytesView received, std::span<char> plain);
   /// Takes bytes from the socket, and returns all data that can be decrypted now.
   [[nodiscard]] Bytes decrypt(BytesView received);
-  /// Adds data to the output. The data is held back until the other side has passed all checks.
+  /// Encrypts data for take_output(). The data is held back until the handshake has succeeded.
   void encrypt(BytesView plain);
-  /// Adds the message that this side sends no more data to the output.
+  /// Queues the TLS message close_notify, which says that this side sends no more data.
   void end_output();
   /// Call this when the other side has closed or reset the socket.
   void on_socket_end();
@@ -62,7 +62,7 @@ class TlsSession {
   struct Callbacks;
 
   void shake_hands();
-  /// Finds out why a call of OpenSSL has returned `result` and no data.
+  /// Handles an OpenSSL call that gave no data. `result` is the return value of that call.
   void note_stop(int result);
   void fail_with(std::string why);
 

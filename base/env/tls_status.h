@@ -21,8 +21,8 @@ struct TlsStatus {
   };
 
   std::vector<Certificate> certificates;
-  std::vector<Refusal> refusals;  ///< those of the last limits::tls_refusal_memory
-  std::string reload_error;       ///< why the node did not take its new files, or empty
+  std::vector<Refusal> refusals;  ///< the refusals within the last limits::tls_refusal_memory
+  std::string reload_error;       ///< why reloading the TLS files failed, or empty
   std::uint64_t handshakes = 0;   ///< completed handshakes
   std::uint64_t refused = 0;      ///< failed sessions, and plain connections that were refused
   std::uint64_t plain = 0;        ///< plain connections that were accepted

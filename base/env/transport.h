@@ -21,8 +21,9 @@ using ConnectionId = Id<struct ConnectionTag, std::uint64_t>;
 struct Remote {
   Address from{};
   bool is_encrypted = false;
-  bool is_node = false;  ///< true if it has shown the certificate of a node of this cluster
-  std::string certificate_user{};  ///< the user that its verified certificate names, if any
+  bool is_node = false;  ///< true if the other side has shown a node certificate of this cluster
+  /// The user that the other side's verified certificate names, if any.
+  std::string certificate_user{};
 };
 
 /// Receives the events of one Transport's connections, always on its loop's thread.
@@ -63,7 +64,7 @@ class Transport {
   /// Stops or resumes reading from a connection. Admission control slows the other side down in
   /// this way.
   virtual void pause_reading(ConnectionId connection, bool paused) = 0;
-  /// Describes the other side of an accepted connection, from on_open() on.
+  /// Describes the other side of an accepted connection. Valid once on_open() is called.
   [[nodiscard]] virtual Remote remote(ConnectionId /*connection*/) const { return {}; }
   /// From now on, a received frame of more than `bytes` ends the connection.
   virtual void limit_frames(ConnectionId /*connection*/, std::size_t /*bytes*/) {}

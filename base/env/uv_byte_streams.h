@@ -45,7 +45,8 @@ class UvByteStreams final : public ByteStreams {
 
 /// Sends a short text if the socket takes it at once, and closes the socket.
 void close_with(FileDescriptor socket, BytesView last_words);
-/// Does the same for a socket from a listener. The text is encrypted if the socket uses TLS.
+/// Sends a short text if the socket takes it at once, and closes the socket. The text is encrypted
+/// if the socket uses TLS.
 void close_with(GreetedSocket socket, BytesView last_words);
 /// Returns the address of the other end of a socket, or an empty one if the connection has ended.
 [[nodiscard]] Address remote_address(int socket);

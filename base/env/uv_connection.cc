@@ -225,8 +225,8 @@ void Connection::append(Bytes frame) {
   give_back(std::move(frame));
 }
 
-/// Gives back the buffers of frames that the stream has taken over. A buffer that several frames
-/// have shared is kept in spare_ for the next frames.
+/// Frees the buffers in waiting_ for reuse, after their frames were passed to the socket. One
+/// buffer is kept in spare_, to collect the next small frames.
 void Connection::recycle() {
   for (Bytes& buffer : waiting_) {
     if (buffer.capacity() > spare_.capacity() && buffer.capacity() <= 2 * shared_bytes_most) {
@@ -254,8 +254,8 @@ void Connection::flush() {
   const int status = stream_->write(waiting_, transport_.counters_.writes);
   if (!stream_->can_write()) leaving_bytes_ = bytes;
   recycle();
-  // fail() calls the handler. The handler may be calling send() at this moment, and does not expect
-  // another call then. So call fail() in the next turn.
+  // Call fail() only in the next turn. It calls the handler, which may be inside send() right now
+  // and does not expect a callback there.
   if (status < 0) {
     later([this, status] {
       fail(error(ErrorCode::closed, status, "lost the connection to " + name_));

@@ -131,7 +131,7 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
   Bytes spare_;                    // an empty buffer, kept so that its memory can be used again
   Bytes hello_;                    // this side's encoded hello, until it is sent
   std::vector<Address> untried_;   // addresses that dial() has not tried; the last one is next
-  OwnedHello theirs_;              // the other side's hello on an adopted socket
+  OwnedHello theirs_;              // the other side's hello, if the socket came from a listener
   Address other_;     // the address that was dialled, or from which the connection came
   std::string name_;  // describes the other side in error messages
 };

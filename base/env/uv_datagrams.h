@@ -14,13 +14,13 @@ struct DatagramCounters {
   std::uint64_t packets_out = 0;
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
-  /// Packets that were not sent, because the socket was full or refused them, or because the name
-  /// was not resolved yet.
+  /// Packets that were not sent, because the socket was full or refused them, or because the
+  /// receiver's host name was not resolved yet.
   std::uint64_t sends_failed = 0;
 };
 
 /// Datagrams over UDP. All methods are called on the loop's thread. The handler must not destroy
-/// this object from within its call.
+/// this object from within on_datagram().
 class UvDatagrams final : public Datagrams {
  public:
   /// Binds to `address`, which must be numeric. Port 0 stands for any free port. Errors: io,
@@ -32,7 +32,7 @@ class UvDatagrams final : public Datagrams {
   UvDatagrams& operator=(const UvDatagrams&) = delete;
   ~UvDatagrams() override;
 
-  /// A packet for a name that is not resolved yet is lost.
+  /// Drops the packet if `to` has a host name that is not resolved yet.
   void send(const Address& to, BytesView packet) override;
   void doubt(const Address& address) override;
   /// Returns the bound address with its real port.

@@ -118,7 +118,7 @@ class UvListener::Impl {
   /// While the thread for handshakes works on this object, the loop must not use it.
   struct Handshake {
     std::shared_ptr<TlsSession> session;
-    Bytes bytes{};  // the received bytes; the thread replaces them by the decrypted data
+    Bytes bytes{};  // received bytes, which the handshake thread replaces with the decrypted data
   };
 
   struct Guest {
@@ -192,8 +192,9 @@ class UvListener::Impl {
     }
   }
 
-  /// Stops waiting for a connection. In a protocol without a hello, a plain client may be silent
-  /// for long. So such a connection is served if plain ones are allowed.
+  /// Stops waiting for a new connection's hello or handshake, and normally closes the connection.
+  /// In a protocol without a hello, however, a client may stay silent for long. A silent connection
+  /// is then served without TLS, if that is allowed.
   void give_up(Guest* guest, std::uint64_t& counter) {
     if (options_.foreign_refusal && !guest->has_spoken && options_.tls->takes_plain()) {
       return receive(guest, {});
@@ -250,7 +251,8 @@ class UvListener::Impl {
     if (guest->handshake == nullptr) return hear(guest, bytes);
     uv_read_stop(uv::stream(&guest->tcp));
     guest->handshake->bytes = bytes;
-    // The pointer is weak, so that the thread does no work for a connection that was dropped.
+    // The job has only a weak pointer, so that the handshake thread skips a connection that was
+    // closed meanwhile.
     handshakes_->submit(
         [weak = std::weak_ptr(guest->handshake)] {
           if (const auto step = weak.lock()) step->bytes = step->session->decrypt(step->bytes);
@@ -268,7 +270,7 @@ class UvListener::Impl {
       ++counters_.gone;
       return close_with(release(guest, {}), {});
     }
-    // The buffer of a new socket has room for a whole handshake.
+    // Sending need not wait: the send buffer of a new socket has room for a whole TLS handshake.
     const Bytes answer = session.take_output();
     const auto sent =
         ::send(descriptor_of(guest), answer.data(), answer.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -313,8 +315,8 @@ class UvListener::Impl {
     on_hello_(std::move(greeted));
   }
 
-  /// Takes a connection off this loop. The socket gets a second descriptor, because libuv closes
-  /// its own one with the handle. If no descriptor is free, the result is not open.
+  /// Takes a connection off this loop and returns its socket. The descriptor is duplicated, because
+  /// libuv closes the original. If no descriptor is free, the returned socket is not open.
   GreetedSocket release(Guest* guest, BytesView leftover) {
     uv_read_stop(uv::stream(&guest->tcp));
     GreetedSocket out{.socket = FileDescriptor(::fcntl(descriptor_of(guest), F_DUPFD_CLOEXEC, 0)),
@@ -328,8 +330,8 @@ class UvListener::Impl {
   }
 
   /// Moves `socket` to a lower descriptor if its number is Options::descriptors or above. Those
-  /// numbers are reserved for files and other listeners. release() gets such a number while
-  /// libuv still holds the last unreserved one for the same connection.
+  /// numbers are reserved for files and other listeners. A socket can get one when release()
+  /// duplicates its descriptor.
   void leave_reserve(FileDescriptor& socket) const {
     if (socket.get() < options_.descriptors) return;
     FileDescriptor low = lowest(socket);

@@ -133,9 +133,9 @@ class LoopTurns final : public Turns {
     return woke() > polls_since_ ? woke() : last_began_;
   }
 
-  /// Call this when the events of a poll have been served.
+  /// Call this when the loop has handled the events of the current turn.
   void served() { last_began_ = began(); }
-  /// Call this before an event of the poll is served. Only the first call counts.
+  /// Call this before the loop handles an event. Only the first call in a turn has an effect.
   void note_event() {
     if (!first_event_) first_event_ = clock_.now();
   }
@@ -278,8 +278,8 @@ class UvLoop::Impl {
   void run() {
     const NoBrokenPipes guard;
     uv_run(&loop_, UV_RUN_DEFAULT);
-    // libuv calls end_turn() only before it waits for events, and after the last turn it does not
-    // wait.
+    // libuv calls end_turn() only just before it waits for events. No wait follows the last turn,
+    // so call it here.
     end_turn();
     mailbox_.close();
   }

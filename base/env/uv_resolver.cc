@@ -12,7 +12,7 @@
 namespace coterie {
 namespace {
 
-constexpr std::size_t questions_at_once = 16;  // each question runs on a thread of its own
+constexpr std::size_t questions_at_once = 16;  // each name look-up runs on a thread of its own
 constexpr auto question_patience = std::chrono::seconds(15);
 
 }  // namespace
@@ -48,7 +48,7 @@ class UvResolver::Impl : public std::enable_shared_from_this<Impl> {
                                                           "': the name server does not answer"));
           });
       asked_.emplace(number, Question{.done = std::move(done), .patience = patience});
-      // The other thread knows only the number of the question. `done` stays with this object, so
+      // The look-up thread gets only the number of the request. `done` stays with this object, so
       // it is called and destroyed on the loop's thread.
       look_up_aside(name, [mailbox = loop_.lasting_mailbox(), weak = weak_from_this(),
                            number](LookedUp addresses) {
@@ -61,7 +61,7 @@ class UvResolver::Impl : public std::enable_shared_from_this<Impl> {
 
   void answer(std::uint64_t number, LookedUp addresses) {
     auto asked = asked_.extract(number);
-    if (asked.empty()) return;  // the question has timed out already
+    if (asked.empty()) return;  // the look-up has timed out already
     loop_.timers().cancel(asked.mapped().patience);
     ask_next();
     asked.mapped().done(std::move(addresses));  // this may destroy the resolver

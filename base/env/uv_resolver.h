@@ -7,7 +7,7 @@
 
 namespace coterie {
 
-/// A Resolver that asks the system. Each question runs on a thread of its own, and only a limited
+/// A Resolver that asks the system. Each look-up runs on a thread of its own, and only a limited
 /// number run at once. Nothing waits for these threads. All methods are called on the loop's
 /// thread. The loop must outlive this object.
 class UvResolver final : public Resolver {

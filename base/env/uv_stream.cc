@@ -21,8 +21,8 @@ Stream& self(void* data) {
   return *static_cast<Stream*>(data);
 }
 
-/// Returns the memory into which this thread reads encrypted bytes. A session may hold 16 KiB from
-/// earlier reads, so one read gives at most 64 KiB of data.
+/// Returns this thread's 48 KiB buffer for reading encrypted bytes. A TLS session may hold 16 KiB
+/// more from earlier reads, so one read decrypts to at most 64 KiB.
 std::span<char> encrypted_space() {
   thread_local std::vector<char> space(std::size_t{48} << 10);
   return space;

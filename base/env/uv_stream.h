@@ -46,8 +46,9 @@ class Stream {
   [[nodiscard]] int connect(const sockaddr* to);
   [[nodiscard]] int open(FileDescriptor socket);
   [[nodiscard]] int start_reading();
-  /// With TLS, the rest of one read from the socket may still follow. That can only be data that
-  /// did not fit into a read_space() of less than 64 KiB, or the end of the input.
+  /// Stops reading from the socket. With TLS, on_read() may still report what was already received:
+  /// the end of the input, or data that did not fit into read_space(). All data fits if that space
+  /// has at least 64 KiB.
   void stop_reading();
 
   /// From now on the stream encrypts and decrypts with this session, unless it is null. If the

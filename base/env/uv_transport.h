@@ -47,7 +47,7 @@ class UvTransport final : public Transport {
     std::size_t frame_bytes = limits::frame_bytes;  // the largest frame that is accepted
     // If more bytes than this wait to be sent, send() returns false.
     std::size_t queue_bytes = limits::peer_queue_bytes;
-    /// Makes the sessions for the connections that the transport dials. Null without TLS.
+    /// Makes the TLS sessions for the connections that the transport dials. Null without TLS.
     std::shared_ptr<Tls> tls = {};
   };
 

@@ -56,11 +56,12 @@ class UvWorker::Impl {
       jobs_.pop_front();
       lock.unlock();
       job.work();
-      job.work = nullptr;  // what the work captured is destroyed on this thread, not on the loop
+      job.work = nullptr;  // destroy the function's captures on this thread, not on the loop
       lock.lock();
       const bool is_first = done_.empty();
       done_.push_back(std::move(job.done));
-      if (!is_first) continue;  // an earlier job has woken the loop, which takes this job, too
+      // The loop was already woken for an earlier job, and will run this job's `done`, too.
+      if (!is_first) continue;
       // Release the lock before waking the loop. Otherwise the loop would wake and then have to
       // wait for the lock.
       lock.unlock();

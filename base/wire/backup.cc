@@ -188,7 +188,9 @@ Result<ChangesReply> decode_changes_reply(BytesView bytes) {
 Bytes encode(const RestoredSibling& sibling) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u8(0);  // No context begins with 0, so other buckets refuse this put.
+  // These bytes are sent as a put's context. No real context begins with 0, so only a staging
+  // bucket accepts the put.
+  writer.u8(0);
   writer.u32(sibling.index);
   writer.u64(sibling.timestamp.value);
   writer.varint(sibling.expires_ms);

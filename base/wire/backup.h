@@ -18,7 +18,7 @@ namespace coterie::wire {
 enum class ItemKind : std::uint8_t {
   siblings = 1,        ///< the values of a key in an eventual bucket
   small_register = 2,  ///< a patch that adds all records of a register
-  register_head = 3,   ///< a RegisterHead; the register's records are the next items
+  register_head = 3,   ///< a RegisterHead; the register's records follow as separate items
   register_record = 4,
 };
 [[nodiscard]] Bytes begin_value(ItemKind kind);
@@ -39,7 +39,8 @@ struct RegisterHead {
 
 struct RegisterRecord {
   std::uint64_t expires_ms = 0;
-  BytesView owns;  ///< records whose sort keys have this prefix expire with this one
+  /// A prefix of sort keys. The records with this prefix expire together with this record.
+  BytesView owns;
   BytesView value;
 };
 [[nodiscard]] Bytes encode(const RegisterRecord& record);
@@ -63,9 +64,9 @@ struct BackupScan {
     BucketId id;
     bool is_lww = false;
   };
-  BytesView from;                    ///< a stored key; empty for the partition's beginning
-  BytesView to;                      ///< the range ends before this key, or with the partition
-  std::vector<Bucket> buckets;       ///< ascending; other buckets are left out
+  BytesView from;               ///< the stored key to begin at; empty for the partition's beginning
+  BytesView to;                 ///< the range ends before this key; empty for the partition's end
+  std::vector<Bucket> buckets;  ///< the buckets to read, sorted by id
   std::vector<std::uint64_t> known;  ///< the item_hash() of each item that the asker has
 };
 [[nodiscard]] Bytes encode(const BackupScan& scan);
@@ -77,7 +78,8 @@ struct BackupPage {
   std::uint64_t bytes_read = 0;  ///< the size of the records that one owner has read for this page
   /// One byte for each of BackupScan::known: 1 if the item is on this page, otherwise 0.
   BytesView confirmed;
-  /// A patch that adds the other items. An empty value means that the owners of a register differ.
+  /// A patch that adds the items that are not in BackupScan::known. If an item's value is empty,
+  /// the item is a register whose copies differ.
   BytesView added;
 };
 [[nodiscard]] Bytes encode(const BackupPage& page);
@@ -95,14 +97,14 @@ struct ChangesRead {
 struct ChangesReply {
   RegisterHead head;
   BytesView next;   ///< the sort key at which to go on; empty if the register has ended
-  BytesView patch;  ///< its keys are sort keys
+  BytesView patch;  ///< a patch with the changed records, keyed by their sort keys
 };
 [[nodiscard]] Bytes encode(const ChangesReply& reply);
 [[nodiscard]] Result<ChangesReply> decode_changes_reply(BytesView bytes);
 
 /// A put into a staging bucket carries this in place of a context.
 struct RestoredSibling {
-  std::uint32_t index = 0;  ///< the value's place among the siblings of its key
+  std::uint32_t index = 0;  ///< the value's index among the siblings of its key
   Timestamp timestamp;
   std::uint64_t expires_ms = 0;
 };

@@ -6,9 +6,9 @@ namespace coterie::wire {
 
 using SiblingsOffset = flatbuffers::Offset<flatbuffers::Vector<flatbuffers::Offset<fb::Sibling>>>;
 
-/// Builds a list of siblings, as several messages to clients contain it. If `first_is_bulk` is set,
-/// the first sibling's value is the large one at the end of the frame (FrameBuilder::bulk()). Only
-/// the codecs use this header.
+/// Builds the list of siblings for a message to a client. If `first_is_bulk` is set, the first
+/// sibling's value is the large one at the end of the frame (FrameBuilder::bulk()). Only the codecs
+/// use this header.
 SiblingsOffset build_siblings(FrameBuilder& frame, const SiblingViews& siblings,
                               bool first_is_bulk);
 [[nodiscard]] bool says_nothing(const Evidence& evidence);

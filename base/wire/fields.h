@@ -26,8 +26,8 @@ class Fields {
       : message_(message), untaken_bytes_(body_bytes) {}
 
   /// Reads a field of bytes. If the field is absent, the result is empty. All fields together may
-  /// not have more bytes than the body. So a small frame cannot name the same bytes many times and
-  /// grow large when its fields are copied.
+  /// not have more bytes than the body. Otherwise many fields of a small frame could point to the
+  /// same bytes, and copying them would take much memory.
   BytesView bytes(BytesField field, std::size_t most, std::string_view name) {
     const BytesView bytes = take(field);
     within(bytes.size(), most, name, " bytes");
@@ -169,7 +169,7 @@ template <class Table>
     // A bug planted on purpose leaves this check out. The fuzzer must find that.
 #ifndef COTERIE_PLANT_NO_LENGTH_CHECK
   flatbuffers::Verifier::Options options;
-  // A message, its entries and their siblings are three levels. One more does no harm.
+  // Tables are nested three deep: message, entry, sibling. The limit allows one spare level.
   options.max_depth = 4;
   options.max_tables = 2 + limits::scan_page_records + limits::siblings_a_frame;
   flatbuffers::Verifier verifier(start, body.size(), options);

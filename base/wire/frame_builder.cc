@@ -15,7 +15,8 @@ constexpr std::size_t kept_bytes = 64U << 10;
 flatbuffers::FlatBufferBuilder& cleared_builder() {
   thread_local flatbuffers::FlatBufferBuilder builder(1024);
   builder.Clear();
-  // Makes the built part a multiple of 8 bytes long, so that the bulk after it is aligned.
+  // Pads the FlatBuffers data to a multiple of 8 bytes, so that the large value after it is
+  // aligned.
   builder.TrackMinAlign(8);
   return builder;
 }

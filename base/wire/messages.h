@@ -66,8 +66,8 @@ struct Quorum {
 
 enum class Durability : std::uint8_t { bucket_default = 0, commit = 1, interval = 2 };
 
-/// Says if fallbacks may stand in for owners that cannot be reached. A strict bucket refuses `yes`,
-/// because its purge rounds do not ask the fallbacks.
+/// Says if fallbacks may stand in for owners that cannot be reached. A strict bucket refuses `yes`.
+/// Its purges do not check the fallbacks, so a record held there could undo a delete.
 enum class Sloppy : std::uint8_t { bucket_default = 0, yes = 1, no = 2 };
 
 /// The name of a record, as users see it.
@@ -238,8 +238,8 @@ struct ReplicaReadReply {
   /// Empty if only the digest was asked for, or if there is no record.
   BytesView record;
   Generation generation;
-  /// The generation of the last purge that this copy applied. Records that others read under a
-  /// lower generation may be too old.
+  /// The generation of the last purge that this copy applied. A record that was read from another
+  /// copy at a lower generation may have been purged since.
   Generation purged;
 };
 
@@ -251,7 +251,7 @@ struct ReplicaScan {
   std::uint32_t limit_records = 0;  // 0 means as many as fit in one page
   bool stands_in = false;           // asks a fallback for the records in its hints
   BucketId bucket;                  // send only this bucket's records; 0 means all
-  std::uint64_t known_hash = 0;     // a hash of the asker's own page, or 0
+  std::uint64_t known_hash = 0;     // hash of the entries that the asker has in this range, or 0
 };
 
 struct ReplicaScanEntry {
@@ -265,7 +265,7 @@ struct ReplicaScanReply {
   bool truncated = false;
   Generation generation;
   Generation purged;      // generation of the last purge that this copy applied
-  bool is_known = false;  // the page has the asker's `known_hash`, so its entries are left out
+  bool is_known = false;  // true if `entries` is left out because it matches `known_hash`
 };
 
 /// Asks what this copy holds of one record, for the `explain` command.
@@ -285,15 +285,15 @@ struct ReplicaInspectReply {
 };
 
 /// The next messages compare two copies of partitions (docs/architecture.md, Anti-entropy). Hashes
-/// below the root are shortened to 32 bits, which can hide a difference. Each comparison has a
-/// new `salt` for this, so it finds what the last one missed (node/transfer/folded.h).
+/// below the root are shortened to 32 bits, which can hide a difference. Each comparison shortens
+/// them with a new `salt`, so the next one finds such a difference (node/transfer/folded.h).
 struct TreeRoot {
   PartitionId partition;
   ConfigurationNumber configuration;
   std::uint64_t hash = 0;
 };
 
-/// Asks which trees differ from the receiver's. All partitions must lie in one shard there.
+/// Asks which of these Merkle trees differ at the receiver. One of its shards must hold them all.
 struct TreeRoots {
   /// The scope of the partition in the first of `roots`.
   ReplicaScope scope;
@@ -334,7 +334,7 @@ struct TreeCells {
 
 struct TreeCellsReply {
   std::uint8_t depth = 0;
-  /// 16 shortened cells for each parent. Empty if the parents are the lowest level of the tree.
+  /// 16 child hashes of 32 bits for each requested cell. Empty if the requested cells are leaves.
   std::vector<std::uint32_t> cells;
 };
 
@@ -344,7 +344,7 @@ struct RangeDigests {
   std::uint64_t salt = 0;
   BytesView from;
   BytesView to;
-  /// The shortened leaf hashes of the asker's records in the range, in key order.
+  /// The hash of each record that the asker has in the range, shortened to 32 bits, in key order.
   std::vector<std::uint32_t> hashes;
   /// The hashes shortened to 16 bits. Either this list or `hashes` is sent, not both.
   std::vector<std::uint16_t> short_hashes;
@@ -366,14 +366,14 @@ struct RangeDigestsReply {
   std::uint64_t rest = 0;
 };
 
-/// Asks for a summary of [from, to) in at most limits::range_pieces pieces.
+/// Asks to split the key range [from, to) into at most limits::range_pieces pieces, and hash each.
 struct RangePieces {
   ReplicaScope scope;
   BytesView from;
   BytesView to;
 };
 
-/// A piece ends before the `first` of the next one. The first piece begins where the range begins.
+/// Part of a key range, up to the next piece's `first` key. Piece 0 begins where the range begins.
 struct RangePiece {
   BytesView first;
   std::uint64_t hash = 0;  // the XOR of the records' leaf hashes
@@ -415,8 +415,8 @@ struct ReplicaRecordsReply {
 
 /// The action that a purge would take on a record in its current state.
 enum class Purging : std::uint8_t {
-  erase = 1,  ///< the record is deleted, or expired long enough ago
-  trim = 2,   ///< its context loses the actors that have no live value
+  erase = 1,  ///< erase the record, which was deleted or expired long enough ago
+  trim = 2,   ///< remove the actors without a live value from the record's context
 };
 
 struct PurgeEntry {
@@ -437,15 +437,15 @@ struct PurgeListReply {
   BytesView reach;
   Generation generation;  // the copy's generation when the records were listed
   Generation purged;      // generation of the last purge that this copy applied
-  ActorId actor;          // the actor of the listed copy
+  ActorId actor;          // the actor of the answering copy
 };
 
-/// Asks a copy whose records were listed to raise its generation durably to that of `scope`.
+/// Sent after PurgeList. Asks a copy to raise its generation durably to the one in `scope`.
 struct PurgeRaise {
   ReplicaScope scope;
-  /// The generation of the latest purge at any owner. A copy below it was restored from old data.
+  /// The generation of any owner's latest purge. Only a restored copy has a lower generation.
   Generation purged;
-  /// The actor from the listing. If the copy has restarted since, it has a new actor and refuses.
+  /// The copy's actor when it answered PurgeList. A restarted copy has a new actor, and refuses.
   ActorId actor;
 };
 
@@ -453,8 +453,8 @@ struct PurgeRaiseReply {
   Generation generation;
 };
 
-/// Asks a copy to purge the listed records, except those that have changed since. All owners have
-/// listed the same versions and have reached the scope's generation.
+/// Asks a copy to purge these records, unless they have changed meanwhile. It is sent only after
+/// all owners have reported the same versions and raised their generations to the one in `scope`.
 struct PurgeApply {
   ReplicaScope scope;
   std::vector<PurgeEntry> entries;

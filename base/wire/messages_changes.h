@@ -16,7 +16,8 @@ namespace coterie::wire {
 struct StreamOpen {
   ReplicaScope scope;
   NodeId receiver;  // the new owner; not zero
-  // A random number that the receiver draws, not 0. A new session ends the receiver's older one.
+  // The id of this stream: a random number, not 0, that the new owner chooses. A new id ends that
+  // owner's earlier stream of the partition.
   std::uint64_t session = 0;
   BytesView from;  // the stored key to begin at; empty means the first one
 };
@@ -27,7 +28,7 @@ struct StreamOpenReply {
   std::uint64_t records = 0;
 };
 
-/// Asks for the next records of an open session, beginning at a key.
+/// Asks for the next records of an open stream, beginning at a key.
 struct StreamBatch {
   ReplicaScope scope;
   NodeId receiver;
@@ -54,22 +55,24 @@ struct PartitionEvidence {
   /// The earlier owners whose records this node has copied completely. That means all records that
   /// such an owner had when it made its fence for the configuration `covered_at`.
   std::vector<NodeId> covered;
-  /// The configuration that opened the change to which `covered` belongs. 0 if there is none.
+  /// The first configuration of the change of owners in which this node copied from the nodes in
+  /// `covered`. 0 if there is none.
   ConfigurationNumber covered_at;
 };
 
 struct ChangeEvidenceReply {
   std::uint64_t change = 0;
   std::vector<PartitionEvidence> partitions;  // sorted by partition
-  /// True if the node leaves with this change, and keeps no hints that hold records. It accepts no
-  /// new hints then.
+  /// True if this change removes the node, and the node has no hints with records left to hand off.
+  /// The node then accepts no new hints.
   bool holds_nothing_for_others = false;
 };
 
 /// Asks a member, or a node that will become one, who it is and what it holds.
 struct NodeFacts {
   bool with_partitions = false;
-  bool with_activity = false;  // asks for the activity report in place of the sizes
+  // Asks for the node's activity report instead of the sizes of its data.
+  bool with_activity = false;
 };
 
 /// The relation of a node to a cluster.
@@ -94,11 +97,11 @@ struct NodeFactsReply {
   BytesView build;
   std::uint64_t free_bytes = 0;             // free space on its disk
   std::uint64_t data_bytes = 0;             // the size of all its data
-  std::uint64_t stream_bytes_a_second = 0;  // measured speed of streams to it; 0 if unknown
+  std::uint64_t stream_bytes_a_second = 0;  // measured speed of streams to the node; 0 if unknown
   // The partitions that the node holds, sorted. Only sent if asked for.
   std::vector<std::uint32_t> partitions;
   std::vector<std::uint64_t> partition_bytes;  // the size of each entry in `partitions`
-  BytesView activity = {};                     // JSON (docs/metrics.md); older nodes send none
+  BytesView activity = {};  // the activity report as JSON (docs/metrics.md); empty from older nodes
 };
 
 }  // namespace coterie::wire

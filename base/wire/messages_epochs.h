@@ -35,7 +35,8 @@ struct EpochAccept {
 
 enum class EpochVerdict : std::uint8_t { granted = 1, outbid = 2, decided = 3, behind = 4 };
 
-/// A voter's answer to EpochPrepare and EpochAccept. ring/paxos/messages.h explains the verdicts.
+/// A voter's answer to EpochPrepare and EpochAccept. ring/paxos/messages.h explains the possible
+/// answers.
 struct EpochVote {
   EpochVerdict verdict = EpochVerdict::granted;
   EpochBallot promised;

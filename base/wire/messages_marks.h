@@ -24,7 +24,7 @@ struct LogMark {
 /// ever goes down while the node keeps its data directory.
 struct LifeMark {
   NodeId node;                    // the sender; not zero
-  std::uint64_t life = 0;         // how often the node began with an empty memory (`--recover-as`)
+  std::uint64_t life = 0;         // grows each time the node begins anew (`--recover-as`)
   std::uint64_t incarnation = 0;  // raised at each start
   RunId run;
   EpochNumber vote_slot;  // the epoch that the last vote was about; 0 if none or unknown

@@ -9,8 +9,8 @@
 /// Messages between nodes that serve the Redis protocol.
 namespace coterie::wire {
 
-/// Tells or asks all shards of a node something about channels or scripts. Older nodes do not know
-/// this message, so send it only to a node that announces a Redis address.
+/// A command or question about channels or scripts, for all shards of a node. Older nodes do not
+/// know this message, so send it only to a node that announces a Redis address.
 struct Broadcast {
   enum class Topic : std::uint8_t {
     publish = 1,        ///< `words` holds a channel and a message
@@ -23,7 +23,8 @@ struct Broadcast {
   /// The most entries in `words`, and the most counts in a BroadcastReply.
   static constexpr std::size_t entries_most = 65536;
 
-  Topic topic = Topic::publish;  ///< a receiver answers an unknown topic without counts
+  /// If the receiver does not know the topic, its BroadcastReply has no counts.
+  Topic topic = Topic::publish;
   std::vector<BytesView> words;
 };
 

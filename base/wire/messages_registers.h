@@ -32,15 +32,14 @@ struct ApplyReply {
   BytesView result;
 };
 
-/// One attempt of a coordinator to change a register (storage/register.h). A ballot also has a
-/// configuration; here it is in the scope of the message.
+/// A ballot (storage/register.h) without its configuration number. The message's ReplicaScope
+/// carries that number.
 struct Attempt {
   std::uint64_t counter = 0;
   RunId coordinator;
 };
 
-/// Asks an owner for its records of the partition key, and to refuse all lower attempts from now
-/// on.
+/// Asks an owner to send its copy of a register, and to refuse all lower ballots from now on.
 struct RegisterPrepare {
   ReplicaScope scope;
   BytesView key;
@@ -49,7 +48,7 @@ struct RegisterPrepare {
 
 struct RegisterPrepareReply {
   bool is_granted = false;
-  /// Only set if `is_granted` is false: the counter of the higher attempt that the owner has
+  /// Only set if `is_granted` is false: the counter of the higher ballot that the owner has
   /// promised.
   std::uint64_t promised = 0;
   BytesView record;  ///< the owner's register, or empty if it has none
