@@ -14,43 +14,47 @@ inline constexpr std::size_t passwords_a_user = 2;
 inline constexpr std::size_t grants_a_user = 64;
 inline constexpr std::size_t users = 1000;
 inline constexpr std::size_t user_table_bytes = 1U << 20;
-/// The most requests to create, change or delete a user that may wait at one node.
+/// The maximum number of pending requests to create, change or delete a user, per node.
 inline constexpr std::size_t user_changes = 16;
 /// How often a node checks the system bucket for changed users. Each shard checks its idle
 /// connections at the same interval.
 inline constexpr std::chrono::milliseconds accounts_look{500};
 
-// A node closes a connection that exceeds one of the next three limits before it has logged in.
+// The next three limits apply until a client has logged in. If it exceeds any of them, the node
+// closes the connection.
 inline constexpr std::chrono::seconds log_in_time{10};
 // The largest frame or command that a client may send before it has logged in.
 inline constexpr std::size_t log_in_bytes = 4096;
 inline constexpr unsigned log_in_requests = 32;
-/// Of each shard and door. Beyond this number, the oldest connection is closed.
+/// The maximum number of connections that have not logged in yet, per shard and door. Beyond this
+/// number, the oldest one is closed.
 inline constexpr std::size_t log_in_connections = 1024;
-/// A Redis connection is closed if AUTH or ACL has no outcome after this time.
+/// A Redis connection is closed if an AUTH or ACL command has not completed within this time.
 inline constexpr std::chrono::seconds accounts_answer_time{30};
 
 // The cost of one argon2id hash.
 inline constexpr std::size_t password_hash_bytes = 19U << 20;
 inline constexpr unsigned password_hash_passes = 2;
-/// The most different passwords that may wait for their check at one node.
+/// The maximum number of distinct passwords waiting to be checked on one node.
 inline constexpr std::size_t password_checks = 64;
 inline constexpr std::size_t password_checks_a_host = 16;
-/// The most log-ins that may wait for the check of the same password.
+/// The maximum number of log-ins with the same password that may share one pending password check.
 inline constexpr std::size_t log_ins_a_check = 1024;
-/// The most threads of the admin door that may wait for the check of a password.
+/// The maximum number of admin door threads that may wait for a password check.
 inline constexpr std::size_t admin_log_ins = 16;
 inline constexpr std::size_t admin_log_ins_a_host = 4;
-/// If this many hosts find no room to check a user's password in one second, all hosts must wait.
+/// If a log-in finds the password check queue full, that user's log-ins from that host are refused
+/// for up to a second. Once this many hosts are affected, the user's log-ins from all hosts are
+/// refused.
 inline constexpr std::size_t paused_hosts_a_user = 16;
 
-/// A node lists the hosts whose clients did not log in. This is the most hosts in that list.
+/// The maximum length of a node's list of hosts whose clients did not log in.
 inline constexpr std::size_t anonymous_hosts = 256;
-/// The most refused requests that get their own line in the audit log within one period.
+/// The maximum number of refused requests that are logged individually in each audit_period.
 inline constexpr unsigned audit_refusals = 50;
 inline constexpr unsigned audit_refusals_a_host = 10;
 inline constexpr std::chrono::seconds audit_period{10};
-/// Longer texts in an audit line are cut.
+/// Strings in an audit log line are truncated to this length.
 inline constexpr std::size_t audit_text_bytes = 1024;
 inline constexpr std::size_t audit_details = 128;
 

@@ -17,8 +17,8 @@ struct Address {
   auto operator<=>(const Address&) const = default;
   /// Returns the address as text, as in "127.0.0.1:7101" or "[::1]:7101".
   [[nodiscard]] std::string text() const;
-  /// Parses text in the format of text(). Blanks before and after the address are ignored. The
-  /// error says what is wrong.
+  /// Parses the format that text() produces, ignoring leading and trailing whitespace. On failure,
+  /// the error explains what is wrong.
   [[nodiscard]] static Result<Address> parse(std::string_view text);
 };
 

@@ -44,7 +44,7 @@ std::optional<Bytes> from_base64(std::string_view text) {
     out += static_cast<char>(static_cast<unsigned char>(bits >> held));
     bits &= (1U << held) - 1;
   }
-  // Rejects wrong padding and stray bits: the text must be exactly what its bytes encode to.
+  // Re-encode and compare, to reject wrong padding and stray bits.
   if (to_base64(out) != text) return std::nullopt;
   return out;
 }

@@ -8,8 +8,8 @@ namespace detail {
 [[noreturn]] void check_failed(const char* what, const std::source_location& where);
 }
 
-/// Checks something that our own code guarantees. If `holds` is false, the process ends, in every
-/// build. Do not use this for bytes from a network, a disk or a user: return an Error for those.
+/// Asserts an internal invariant. Aborts the process if `holds` is false, even in release builds.
+/// Do not use this to validate input from the network, a disk or a user; return an Error instead.
 inline void check(bool holds, const char* what,
                   const std::source_location& where = std::source_location::current()) {
   if (!holds) [[unlikely]] {

@@ -7,8 +7,8 @@
 
 namespace coterie {
 
-/// The range in which the wall clock must be. The range moves on with time: when the monotonic
-/// clock shows `t`, the wall time must be from `t + least` to `t + most`.
+/// The allowed range of the wall clock. The range advances with time: when the monotonic clock
+/// reads `t`, the wall time must be between `t + least` and `t + most`.
 struct ClockBounds {
   Duration least{0};
   Duration most{0};

@@ -12,8 +12,8 @@ namespace coterie {
 static_assert(std::endian::native == std::endian::little,
               "numbers are copied as they lie in memory");
 
-/// Appends little-endian numbers, and bytes with their length before them, to a string. The formats
-/// on disk are written with this class.
+/// Appends little-endian numbers and length-prefixed byte strings to a buffer. The on-disk formats
+/// are written with this class.
 class ByteWriter {
  public:
   explicit ByteWriter(Bytes& out) : out_(out) {}
@@ -76,7 +76,7 @@ class RoomyWriter {
     varint(bytes.size());
     raw(bytes);
   }
-  /// The position of the next byte.
+  /// Returns the address at which the next byte will be written.
   [[nodiscard]] char* at() const { return at_; }
 
  private:

@@ -12,12 +12,12 @@ namespace coterie {
 /// The kind of an error, named for what the caller can do about it. The numbers are part of the
 /// wire protocol and are never reused.
 enum class ErrorCode : std::uint8_t {
-  /// The request is wrong. It fails again if it is sent unchanged.
+  /// The request is invalid. Retrying it unchanged will fail again.
   invalid_argument = 1,
   /// A key, value, record or batch exceeds a limit of base/limits.h.
   too_large = 2,
-  /// The key has as many siblings as are allowed. Read it, resolve the siblings, and put the result
-  /// with the context of that read.
+  /// The key already has the maximum number of siblings. Read it, resolve the siblings, and put the
+  /// result with the context of that read.
   too_many_siblings = 3,
   /// The context belongs to another key.
   wrong_context = 4,
@@ -26,12 +26,12 @@ enum class ErrorCode : std::uint8_t {
   unknown_bucket = 5,
   /// Too few owners can be reached. Nothing was executed.
   unavailable = 6,
-  /// The node refuses early, to protect the requests that it already serves. Nothing was executed.
-  /// Try again after `retry_after_ms`.
+  /// The node rejected the request to protect those already in progress. Nothing was executed.
+  /// Retry after `retry_after_ms`.
   overloaded = 7,
   /// The deadline passed before anything was executed.
   expired = 8,
-  /// The write may have been executed, or may still be. Read the key to find out.
+  /// The write may have been executed, or may be executed later. Read the key to find out.
   unknown_outcome = 9,
   /// This node cannot serve the key. Fetch the ring and ask an owner.
   not_owner = 10,
@@ -39,7 +39,7 @@ enum class ErrorCode : std::uint8_t {
   stale_configuration = 11,
   /// This copy may lack data, so its answer does not count towards a read quorum.
   unsure = 12,
-  /// The disk or the database is full. Reads and deletes still work, writes are refused.
+  /// The disk or the database is full. Reads and deletes still work, but other writes are refused.
   read_only = 13,
   /// Some bytes are damaged: truncated, malformed, or with a wrong checksum.
   corrupt = 14,
@@ -51,7 +51,7 @@ enum class ErrorCode : std::uint8_t {
   closed = 17,
   /// The action is not allowed, at least not in the current state.
   refused = 18,
-  /// The requested thing does not exist.
+  /// The requested object does not exist.
   not_found = 19,
   /// There is a defect in Coterie itself.
   internal = 20,
@@ -61,7 +61,7 @@ enum class ErrorCode : std::uint8_t {
   /// Another coordinator is changing the same partition key. Nodes send this only to each other,
   /// never to clients.
   outbid = 22,
-  /// A condition of the change does not hold. Nothing was changed.
+  /// A condition in the request was not met. Nothing was changed.
   condition_failed = 23,
   /// The client has not logged in, or a password or certificate was not accepted.
   unauthenticated = 24,
@@ -70,7 +70,7 @@ enum class ErrorCode : std::uint8_t {
 };
 inline constexpr ErrorCode last_error_code = ErrorCode::forbidden;
 
-/// Says if a failed request may have had an effect.
+/// Whether a failed request may have taken effect.
 enum class Executed : std::uint8_t { no, unknown };
 
 [[nodiscard]] Executed executed(ErrorCode code);
@@ -84,14 +84,14 @@ enum class Executed : std::uint8_t { no, unknown };
 struct Error {
   ErrorCode code = ErrorCode::internal;
   std::string message{};
-  /// How long to wait before another try. 0 if waiting makes no difference.
+  /// How long to wait before retrying. 0 if waiting makes no difference.
   std::uint32_t retry_after_ms = 0;
   /// Only set if the code is `stale_configuration`. If not 0, a purge with this generation ran
   /// after the sender had read the record, so the sender must read and send it again. If 0, the
   /// sender's configuration is too old.
   std::uint64_t generation = 0;
-  /// The epoch of the node that refuses. Only set if the code is `stale_configuration` and
-  /// `generation` is 0.
+  /// The epoch of the node that refused the request. Only set if the code is `stale_configuration`
+  /// and `generation` is 0.
   EpochNumber epoch = {};
 };
 

@@ -8,19 +8,20 @@
 /// The limits of encrypted gossip.
 namespace coterie::limits {
 
-// The most gossip keys that a node accepts at the same time.
+// The maximum number of gossip keys that a node accepts at the same time.
 inline constexpr std::size_t gossip_keys = 8;
-// A node drops a packet that was sent longer ago than this.
+// The maximum age of a gossip packet. Older packets are dropped.
 inline constexpr auto gossip_packet_age = std::chrono::seconds(10);
-// A node drops a packet if this many later packets of the same sender have overtaken it.
+// A node drops a late packet if this many newer packets from the same sender have overtaken it.
 inline constexpr std::size_t gossip_overtaking_packets = 32;
-// A node remembers received packets to detect replays. It does so for at most this many senders.
+// The maximum number of senders whose packets a node tracks in order to detect replays.
 inline constexpr std::size_t gossip_senders = 2 * gossip_members;
-// The most received packets that a node holds back until their senders prove that they are recent.
+// The maximum number of received packets that a node holds while it waits for their senders to
+// prove that the packets are not replays.
 inline constexpr std::size_t gossip_waiting_packets = 64;
-// When two nodes exchange their gossip keys, the asking node waits this long for the answer.
+// The timeout for a request to exchange gossip keys with another node.
 inline constexpr auto gossip_keys_patience = std::chrono::seconds(3);
-// Packets with unknown keys cause at most one exchange of keys in this time.
+// The minimum time between key exchanges that are triggered by packets sealed with an unknown key.
 inline constexpr auto gossip_unknown_key_pause = std::chrono::milliseconds(50);
 
 }  // namespace coterie::limits

@@ -7,8 +7,9 @@
 
 namespace coterie {
 
-/// Counts durations from 1 ns to 4 hours in log-linear buckets, as HdrHistogram does. Each bucket
-/// is 1/32 of its value wide. The memory is fixed, and histograms can be added without loss.
+/// Counts durations from 1 ns to 4 hours in log-linear bins, like HdrHistogram. A bin's width is at
+/// most 1/32 of the durations that it counts. Memory use is constant, and merging histograms loses
+/// no precision.
 class Histogram {
  public:
   void add(Duration duration);
@@ -22,8 +23,8 @@ class Histogram {
   [[nodiscard]] Duration at(double quantile) const;
   [[nodiscard]] Duration mean() const;
   [[nodiscard]] Duration sum() const { return Duration{static_cast<std::int64_t>(sum_ns_)}; }
-  /// Returns the number of durations up to `bound`. It may leave out durations that are shorter
-  /// than `bound` by less than 1/32.
+  /// Returns how many recorded durations are at most `bound`. Durations just below `bound` (within
+  /// 1/32 of it) may not be counted.
   [[nodiscard]] std::uint64_t count_within(Duration bound) const;
   [[nodiscard]] Duration greatest() const { return greatest_; }
 

@@ -17,7 +17,7 @@ constexpr std::size_t label_bytes = 63;
 
 /// Parses a numeric address. An IPv4 address is returned as an IPv4-mapped IPv6 address.
 std::optional<in6_addr> parse(std::string_view host) {
-  // After '%' comes the name of a network interface.
+  // Strip the network interface name that may follow '%' in an IPv6 address.
   const std::string text(host.substr(0, host.find('%')));
   in6_addr out{};
   if (inet_pton(AF_INET6, text.c_str(), &out) == 1) return out;
@@ -65,7 +65,7 @@ bool is_loopback_host(std::string_view host) {
 }
 
 bool is_host_name(std::string_view host) {
-  if (host.ends_with('.')) host.remove_suffix(1);  // a complete name may end in a dot
+  if (host.ends_with('.')) host.remove_suffix(1);  // a fully qualified name may end in a dot
   if (host.empty() || host.size() > name_bytes) return false;
   std::string_view label;
   for (std::size_t begin = 0; begin <= host.size(); begin += label.size() + 1) {

@@ -10,7 +10,7 @@
 
 namespace coterie {
 
-/// An integer id. Each kind of id is a type of its own, so that they cannot be confused.
+/// An integer id. `Tag` makes each kind of id a distinct type, so that they cannot be mixed up.
 template <class Tag, class Rep>
 struct Id {
   Rep value{};
@@ -18,8 +18,8 @@ struct Id {
   constexpr auto operator<=>(const Id&) const = default;
 };
 
-/// An id of 128 random bits. Each kind is a type of its own. People see it as 32 hexadecimal
-/// digits.
+/// A random 128-bit id, displayed as 32 hexadecimal digits. `Tag` makes each kind of id a distinct
+/// type.
 template <class Tag>
 struct Id128 {
   std::uint64_t high = 0;
@@ -29,23 +29,25 @@ struct Id128 {
   [[nodiscard]] constexpr bool is_zero() const { return high == 0 && low == 0; }
 };
 
-/// Names a node. Made at the node's first start, kept in its data directory, and never reused.
+/// Identifies a node. The id is generated when the node first starts, is stored in its data
+/// directory, and is never reused.
 using NodeId = Id128<struct NodeTag>;
-/// Names a cluster, so that two clusters never mix. The first epoch sets it for good.
+/// Identifies a cluster, so that nodes of different clusters never mix. It is set in the first
+/// epoch and never changes.
 using ClusterId = Id128<struct ClusterIdTag>;
-/// Names one client request. The id stays the same on all nodes that the request reaches and in
-/// each new try, so that nodes recognise a retry.
+/// Identifies one client request. The id stays the same across nodes and across retries, so that
+/// nodes can recognise a retry.
 using RequestId = Id128<struct RequestTag>;
-/// Names one run of a node's process. It is a random number, drawn at each start.
+/// Identifies one run of a node's process. It is chosen at random on each start.
 using RunId = Id<struct RunTag, std::uint64_t>;
 /// The name under which one copy of a partition, in one run of the process, creates dots
 /// (docs/architecture.md, Versions).
 using ActorId = Id<struct ActorTag, std::uint64_t>;
-/// The number of a partition, from 0 to Q-1.
+/// The zero-based index of a partition on the ring.
 using PartitionId = Id<struct PartitionTag, std::uint32_t>;
 /// The number of a bucket. The epoch that creates the bucket assigns it, and it is never reused.
 using BucketId = Id<struct BucketTag, std::uint32_t>;
-/// The number of a shard in its node, from 0 to S-1.
+/// The zero-based index of a shard within its node.
 using ShardIndex = Id<struct ShardTag, std::uint16_t>;
 /// A place on the ring.
 using Token = Id<struct TokenTag, std::uint64_t>;
@@ -68,7 +70,7 @@ struct EpochNumber {
 [[nodiscard]] std::string to_hex(std::uint64_t high, std::uint64_t low);
 /// Returns 16 hexadecimal digits.
 [[nodiscard]] std::string to_hex(std::uint64_t value);
-/// Parses the output of to_hex() for 128 bits. Returns nullopt if `text` is not 32 hexadecimal
+/// Parses a 128-bit number as printed by to_hex(). Returns nullopt if `text` is not 32 hexadecimal
 /// digits.
 [[nodiscard]] std::optional<std::pair<std::uint64_t, std::uint64_t>> hex_to_128(
     std::string_view text);
@@ -78,7 +80,7 @@ template <class Tag>
   return to_hex(id.high, id.low);
 }
 
-/// Returns the first eight digits of the id, for output that people read.
+/// Returns the first eight hexadecimal digits of the id, for display.
 [[nodiscard]] inline std::string short_name(const NodeId& id) {
   return to_hex(id).substr(0, 8);
 }

@@ -2,10 +2,11 @@
 
 namespace coterie {
 
-/// At each start, a node with accounts writes a new password to this file in its data directory.
+/// If user accounts are enabled, the node writes a new password to this file in its data directory
+/// each time it starts.
 inline constexpr const char* local_password_file = "local-password";
-/// This user is an administrator at a node's admin door. Its password is in that node's
-/// local_password_file.
+/// The built-in user that has administrator rights at a node's admin door. Its password is in that
+/// node's local_password_file.
 inline constexpr const char* local_user = "@local";
 
 }  // namespace coterie

@@ -23,7 +23,8 @@ class Log {
  public:
   virtual ~Log() = default;
   virtual void write(LogLevel level, std::string_view component, std::string_view line) = 0;
-  /// Writes a line with fields. Only a log in JSON shows them, so `line` must state them, too.
+  /// Writes a line with structured fields. Only the JSON log format shows the fields, so `line`
+  /// must contain the same information.
   virtual void write_fields(LogLevel level, std::string_view component, std::string_view line,
                             std::span<const LogField> /*fields*/) {
     write(level, component, line);

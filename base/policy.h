@@ -4,8 +4,8 @@
 
 namespace coterie {
 
-/// When an owner may acknowledge a write (docs/architecture.md, Disk). The numbers are part of the
-/// epoch's format.
+/// Determines when an owner may acknowledge a write (docs/architecture.md, Disk). The numeric
+/// values are part of the epoch's encoding.
 enum class Durability : std::uint8_t {
   commit = 0,  ///< the owner acknowledges a write after the log is synced
   /// The owner acknowledges a write once it is in the log file. The log is synced within
@@ -13,16 +13,17 @@ enum class Durability : std::uint8_t {
   interval = 1,
 };
 
-/// What a bucket promises about changes of the same record at the same time. The numbers are part
-/// of the epoch's format.
+/// The guarantee that a bucket gives for concurrent writes to the same record. The numeric values
+/// are part of the epoch's encoding.
 enum class BucketKind : std::uint8_t {
-  eventual = 0,  ///< all changes are accepted, and the resolver decides which values stay
+  eventual = 0,  ///< all writes are accepted, and the bucket's Resolver picks the values to keep
   /// Changes happen one after the other. One change can include several records with the same
   /// partition key, and is atomic (docs/architecture.md, Linearizable buckets).
   linearizable = 1,
 };
 
-/// How concurrent values of a key are resolved. The numbers are part of the epoch's format.
+/// Determines how concurrent values of a key are resolved. The numeric values are part of the
+/// epoch's encoding.
 enum class Resolver : std::uint8_t {
   siblings = 0,  ///< all values are kept until a client resolves them
   lww = 1,       ///< the value with the greatest (timestamp, dot) wins

@@ -4,14 +4,14 @@
 
 namespace coterie {
 
-/// A seeded random generator (xoshiro256**, Blackman and Vigna 2018). The same seed gives the same
-/// numbers on every platform. There is no global generator: the code that starts a run passes one
-/// in.
+/// A seeded random number generator (xoshiro256**, Blackman and Vigna 2018). The same seed gives
+/// the same numbers on every platform. There is no global generator: code that needs one gets it as
+/// an argument.
 class Random {
  public:
   explicit Random(std::uint64_t seed);
 
-  /// Returns 64 uniform bits.
+  /// Returns 64 uniformly random bits.
   std::uint64_t next();
   /// Returns a uniform number in [0, bound). `bound` must not be 0.
   std::uint64_t below(std::uint64_t bound);

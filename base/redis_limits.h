@@ -3,109 +3,116 @@
 #include <chrono>
 #include <cstddef>
 
-/// The limits of the Redis protocol. docs/redis.md states them.
+/// The limits of the Redis protocol, documented in docs/redis.md.
 namespace coterie::limits {
 
-// Connections.
-/// The most bytes in one command, or in all commands of a transaction together.
+// Limits for connections.
+/// The maximum size of one command, or of all commands of a transaction together.
 inline constexpr std::size_t redis_command_bytes = 16U << 20;
 inline constexpr std::size_t redis_command_words = 1U << 20;
 inline constexpr std::size_t redis_inline_bytes = 64U << 10;
-/// The largest answer of one register to a command or a transaction. It must fit in a frame.
+/// The maximum size of the reply to a command or transaction on one register. The reply must fit in
+/// a frame.
 inline constexpr std::size_t redis_reply_bytes = 24U << 20;
-/// The longest name of a connection or of a client library.
+/// The maximum length of a connection name or a client library name.
 inline constexpr std::size_t redis_name_bytes = 1024;
-/// The most keys in a command such as MGET, if they have different hash tags.
+/// The maximum number of keys in a command such as MGET, if the keys have different hash tags.
 inline constexpr std::size_t redis_split_keys = 100'000;
-/// The most keys in a blocking command such as BLPOP, if they have different hash tags.
+/// The maximum number of keys in a blocking command such as BLPOP, if the keys have different hash
+/// tags.
 inline constexpr std::size_t redis_blocking_keys = 1024;
-/// The most commands that a connection begins together, as one batch.
+/// The maximum number of pipelined commands that a connection executes as one batch.
 inline constexpr std::size_t redis_batch_commands = 1024;
-/// The most requests to registers that one batch of pipelined commands may have in progress.
+/// The maximum number of register requests that one batch of pipelined commands may have in flight.
 inline constexpr std::size_t redis_batch_requests = 64;
-/// One request to a register may carry several pipelined commands. The owner executes no more of
-/// them once the answer has this size.
+/// One request to a register may carry several pipelined commands. The owner stops executing them
+/// once the reply reaches this size.
 inline constexpr std::size_t redis_batch_reply_bytes = 256U << 10;
-/// Answers to pipelined commands must be sent in order. While this many bytes of them are buffered,
-/// only the oldest unanswered command may begin a request.
+/// Replies to pipelined commands are buffered until they can be sent in order. While this many
+/// bytes are buffered, only the oldest unanswered command may start a request.
 inline constexpr std::size_t redis_waiting_reply_bytes = 16U << 20;
-/// A connection reads this many bytes of commands ahead. It also runs no further command while its
-/// client leaves more than this many bytes of answers unread.
+/// The maximum number of bytes of commands that a connection reads ahead. The connection also stops
+/// executing commands while its client has more than this many bytes of unread replies.
 inline constexpr std::size_t redis_window_bytes = 1U << 20;
-/// The most bytes of commands and answers that one connection may hold.
+/// The maximum number of bytes of commands and replies that one connection may buffer.
 inline constexpr std::size_t redis_connection_bytes = 128U << 20;
-/// The most bytes of commands and answers that all connections of a shard may hold together. Beyond
-/// it, the shard closes the connection that holds most.
+/// The maximum number of bytes of commands and replies buffered across all connections of a shard.
+/// Above this limit, the shard closes the connection that buffers the most.
 inline constexpr std::size_t redis_shard_bytes = 256U << 20;
-/// The most bytes of answers that a shard takes in one turn. Beyond that, it drops the answers to
-/// reads and repeats those reads after a pause.
+/// The maximum total size of the replies that a shard accepts in one turn. Beyond that, the shard
+/// drops replies to reads and retries those reads after a delay.
 inline constexpr std::size_t redis_arrived_bytes = 64U << 20;
 /// A client that is silent for this long in the middle of a command is disconnected.
 inline constexpr auto redis_silence_time = std::chrono::seconds(30);
-/// How long the first try of a request may take.
+/// The timeout for the first attempt of a request.
 inline constexpr auto redis_try_time = std::chrono::seconds(2);
-/// Once a request is this old, no further try begins.
+/// A request older than this is no longer retried.
 inline constexpr auto redis_retry_time = std::chrono::seconds(10);
 /// For a blocking command such as BLPOP, a shard sends a request that waits until the key changes.
 /// It renews the request after this time.
 inline constexpr auto redis_watch_time = std::chrono::seconds(5);
 
-// Commands on data.
-/// The longest string that APPEND, SETRANGE, SETBIT and BITFIELD make.
-/// A record of register_bytes has room for this and the key.
+// Limits for commands that read or write data.
+/// The maximum length of a string that APPEND, SETRANGE, SETBIT or BITFIELD may produce.
+/// Such a string and its key together fit within register_bytes.
 inline constexpr std::size_t redis_string_bytes = 4'000'000;
-/// The most elements that SRANDMEMBER, HRANDFIELD and ZRANDMEMBER return for a negative count.
+/// The maximum number of elements that SRANDMEMBER, HRANDFIELD and ZRANDMEMBER return for a
+/// negative count.
 inline constexpr std::size_t redis_random_elements = 100'000;
-/// Commands that can repeat a value, such as MGET and HMGET, fail if the answer grows beyond this.
+/// The maximum reply size for commands that can return the same value many times, such as MGET and
+/// HMGET. A command that exceeds it fails.
 inline constexpr std::size_t redis_repeated_bytes = 16U << 20;
-/// The most elements that one HSCAN, SSCAN or ZSCAN looks at, whatever COUNT says.
+/// The maximum number of elements that one HSCAN, SSCAN or ZSCAN examines, regardless of COUNT.
 inline constexpr std::size_t redis_scan_elements = 10'000;
-/// The most elements that one union, intersection, difference or SORT looks at.
+/// The maximum number of elements that one union, intersection, difference or SORT examines.
 inline constexpr std::size_t redis_combined_elements = 1'000'000;
-/// The most bytes in all sources of one BITOP, union, intersection or difference.
+/// The maximum total size of the inputs to one BITOP, union, intersection or difference.
 inline constexpr std::size_t redis_combined_bytes = 64U << 20;
-/// The greatest product of the lengths of the two strings of LCS.
+/// The LCS command fails if the product of the lengths of its two strings exceeds this.
 inline constexpr std::size_t redis_lcs_cells = 16U << 20;
 /// Matching a text against a pattern may take this many steps, plus redis_pattern_steps_a_byte for
 /// each byte of the text.
 inline constexpr std::size_t redis_pattern_steps = 4096;
 inline constexpr std::size_t redis_pattern_steps_a_byte = 64;
 
-// Scripts, channels and commands on a whole database.
-/// The longest text of a script.
+// Limits for scripts, channels and database-wide commands.
+/// The maximum size of the source code of a script.
 inline constexpr std::size_t redis_script_bytes = 256U << 10;
-/// The most memory that a script's interpreter may use.
+/// The memory limit of a script's interpreter.
 inline constexpr std::size_t redis_script_memory_bytes = 64U << 20;
-/// The largest answer of a script.
+/// The maximum size of a script's reply.
 inline constexpr std::size_t redis_script_answer_bytes = 16U << 20;
-/// The most steps that all scripts in one request may take (node/registers/redis/lua/sandbox.h).
+/// The maximum total number of interpreter steps for the scripts in one request
+/// (node/registers/redis/lua/sandbox.h).
 inline constexpr std::size_t redis_script_steps = 20'000'000;
-/// How deeply the answer of a script, a table for cjson.encode, or a Lua pattern may be nested.
+/// The maximum nesting depth of a script's reply, a Lua table passed to cjson.encode, or a Lua
+/// pattern.
 inline constexpr std::size_t redis_script_depth = 200;
-/// The most scripts that a shard keeps for EVALSHA.
+/// The maximum number of scripts that a shard caches for EVALSHA.
 inline constexpr std::size_t redis_known_scripts = 10'000;
 inline constexpr std::size_t redis_known_script_bytes = 8U << 20;
-/// The most bytes in a message plus its channel's name. Also limits the names in a PUBSUB answer.
+/// The maximum size of a published message plus its channel name. Also limits the total size of the
+/// channel names in a PUBSUB reply.
 inline constexpr std::size_t redis_message_bytes = 4U << 20;
-/// The most bytes that one script or transaction may publish.
+/// The maximum number of bytes that one script or transaction may publish.
 inline constexpr std::size_t redis_published_bytes = 1U << 20;
-/// The most memory for a shard's subscriptions to channels.
+/// The memory limit for a shard's channel subscriptions.
 inline constexpr std::size_t redis_channel_bytes_a_shard = 64U << 20;
-/// The most memory for a shard's subscriptions to patterns. It is lower than for channels, because
-/// each message is compared with every pattern.
+/// The memory limit for a shard's pattern subscriptions. It is lower than the limit for channel
+/// subscriptions, because each message is matched against every pattern.
 inline constexpr std::size_t redis_pattern_bytes_a_shard = 2U << 20;
-/// The most broadcasts, such as those of PUBLISH, that wait for answers from other shards and
-/// nodes.
+/// The maximum number of broadcasts (for PUBLISH, for example) that one shard may have in flight to
+/// other shards and nodes.
 inline constexpr std::size_t redis_broadcasts_a_shard = 4096;
 inline constexpr std::size_t redis_broadcast_bytes_a_shard = 32U << 20;
 /// How long a broadcast waits for the answers of other shards and nodes.
 inline constexpr auto redis_broadcast_patience = std::chrono::seconds(2);
-/// The largest answer of KEYS.
+/// The maximum size of a reply to KEYS, in keys and in bytes.
 inline constexpr std::size_t redis_keys = 100'000;
 inline constexpr std::size_t redis_keys_bytes = 8U << 20;
-/// A command on a whole database reads at most this many partitions at the same time.
+/// A database-wide command reads at most this many partitions concurrently.
 inline constexpr std::size_t redis_walks = 32;
-/// The most names in one COMMAND INFO or COMMAND DOCS.
+/// The maximum number of command names in one COMMAND INFO or COMMAND DOCS.
 inline constexpr std::size_t redis_described_commands = 1000;
 
 }  // namespace coterie::limits

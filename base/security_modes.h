@@ -4,19 +4,19 @@
 
 namespace coterie {
 
-/// Says which traffic a node with a certificate encrypts. Nodes in neighbouring modes work
-/// together, so a running cluster goes through the modes in this order.
+/// Which traffic a node encrypts when TLS is configured. Adjacent modes are compatible, so a
+/// running cluster can enable TLS by stepping through the modes in order.
 enum class TlsMode : std::uint8_t {
-  accept,   ///< takes plain and encrypted traffic, and sends plain traffic to other nodes
-  send,     ///< takes plain and encrypted traffic, and sends encrypted traffic
-  require,  ///< refuses plain traffic
+  accept,   ///< accepts both plaintext and encrypted traffic, and sends plaintext to other nodes
+  send,     ///< accepts both plaintext and encrypted traffic, and sends encrypted traffic
+  require,  ///< refuses unencrypted traffic
 };
 
 enum class TlsVersion : std::uint8_t { v1_2, v1_3 };
 
 enum class AccountsMode : std::uint8_t {
   off,
-  optional,  ///< a client that does not log in may still do everything
+  optional,  ///< clients that do not log in still have full access
   required,
 };
 

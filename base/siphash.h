@@ -14,9 +14,9 @@ struct SipKey {
   bool operator==(const SipKey&) const = default;
 };
 
-/// SipHash-2-4 (Aumasson and Bernstein 2012). Returns a 64-bit tag that nobody can compute without
-/// the key. Gossip uses the tag to reject packets from strangers and from other clusters. The tag
-/// does not hide the bytes, and does not detect packets that are sent again.
+/// SipHash-2-4 (Aumasson and Bernstein 2012). Returns a 64-bit tag that cannot be computed without
+/// the key. Gossip uses the tag to reject packets from outside the cluster. It provides neither
+/// encryption nor replay protection.
 [[nodiscard]] std::uint64_t siphash24(const SipKey& key, BytesView bytes);
 
 /// Makes a key from a configured secret of any length. An empty secret gives the all-zero key.

@@ -8,8 +8,7 @@ namespace coterie {
 /// needs no allocations. It keeps at most limits::spare_buffers buffers of at most
 /// limits::spare_buffer_bytes each.
 
-/// Threads keep no buffers if AddressSanitizer is in use. Otherwise it could not report the use of
-/// a buffer that was given back.
+/// Buffers are not reused under AddressSanitizer, so that it can detect a use after give_back().
 #if defined(__SANITIZE_ADDRESS__)
 inline constexpr bool keeps_spare_buffers = false;
 #elif defined(__has_feature)
@@ -24,7 +23,7 @@ inline constexpr bool keeps_spare_buffers = true;
 
 /// Returns an empty buffer. It usually has allocated memory already.
 [[nodiscard]] Bytes spare_buffer();
-/// Takes a buffer that is not needed any more. It need not come from spare_buffer().
+/// Hands a buffer to this thread's pool for reuse. It does not have to come from spare_buffer().
 void give_back(Bytes buffer);
 
 /// Copies `bytes` into a spare buffer.

@@ -5,36 +5,41 @@
 
 namespace coterie::limits {
 
-// The most bytes that the other side of a TLS session may send in a row without any data.
+// The maximum number of consecutive bytes that a TLS session may receive without any application
+// data among them.
 inline constexpr std::size_t tls_handshake_bytes = 64U << 10;
-// After the handshake, the other side may send this many records without data, such as key updates.
+// The maximum number of TLS records without application data, such as key updates, that the other
+// side may send after the handshake.
 inline constexpr std::size_t tls_empty_records = 256;
-// With this many bytes of data, the other side earns back one of its records without data.
+// Each time this many bytes of application data arrive, the sender's allowance of empty TLS records
+// (tls_empty_records) is refilled by one.
 inline constexpr std::size_t tls_bytes_an_empty_record = 1024;
-// A TLS session fails if it receives bytes while more than this of its output has not been taken.
+// A TLS session fails if input arrives while more than this many bytes of output are waiting to be
+// sent. This keeps output from piling up when the other side never reads.
 inline constexpr std::size_t tls_unread_bytes = 64U << 10;
-// The most intermediate authorities between a certificate and a trusted authority.
+// The maximum number of intermediate CAs between a certificate and a trusted CA.
 inline constexpr int tls_chain_depth = 4;
 // A TLS 1.3 session changes its key after it has sent this many bytes. AES-GCM is safe only for a
 // limited amount of data under one key.
 inline constexpr std::size_t tls_bytes_a_key = 1U << 30;
-// A node remembers why it refused TLS connections: at most this many different messages about
-// nodes, and as many about clients.
+// The maximum number of distinct reasons for refused TLS connections that a node remembers. The
+// limit applies separately to peers and to clients.
 inline constexpr std::size_t tls_refusals = 16;
-// A node remembers a refused TLS connection for this time, and does not log the same refusal again
-// meanwhile.
+// How long a node remembers a refused TLS connection. Identical refusals are not logged again
+// during this time.
 inline constexpr std::chrono::seconds tls_refusal_memory{60};
 // The log warns of a certificate that expires within this time.
 inline constexpr std::chrono::days tls_expiry_warning{30};
-// The largest file with a password or another secret.
+// The maximum size of a file that holds a password or another secret.
 inline constexpr std::size_t secret_file_bytes = 64U << 10;
-// A client of the admin door has this time for its handshake and its whole request.
+// The time limit for a client of the admin door to finish its handshake and send its whole request.
 inline constexpr std::chrono::seconds admin_request_time{10};
-// The most bytes in the first line and the headers of a request to the admin door.
+// The maximum total size of the request line and headers of an HTTP request to the admin door.
 inline constexpr std::size_t admin_header_bytes = 128U << 10;
-// The most threads of the admin door that serve one other host.
+// The maximum number of admin door threads that serve a single remote host.
 inline constexpr std::size_t admin_threads_a_host = 8;
-// The most connections of one host that wait for its threads. The admin door closes further ones.
+// The maximum number of connections from one host that may wait for a free admin door thread.
+// Further connections are closed.
 inline constexpr std::size_t admin_queue_a_host = 32;
 
 }  // namespace coterie::limits

@@ -35,8 +35,8 @@ constexpr const char* intro =
     "  coterie-bench compare --html page.html        Coterie beside Redis, memcached and etcd\n"
     "  coterie-bench sweep --system coterie-commit   the peak rate, and latency at parts of it";
 
-/// The options as the user typed them. interpret() checks and converts them when CLI11 has read the
-/// command line.
+/// The options as the user typed them. interpret() validates and converts them after CLI11 has
+/// parsed the command line.
 struct Raw {
   std::vector<std::string> seeds;
   std::string values = "100";

@@ -21,8 +21,8 @@ struct Plots {
   std::string directory = ".";
 };
 
-/// The settings of the command that the user typed. If there is nothing to run, this is an exit
-/// code: parse_arguments() has then already printed the help, the version or an error.
+/// The settings of the command that the user typed, or an exit code if there is nothing to run. In
+/// that case parse_arguments() has already printed the help, the version or an error.
 using Asked = std::variant<int, Settings, Probes, CompareSettings, SweepSettings, Plots>;
 [[nodiscard]] Asked parse_arguments(int argc, char** argv);
 

@@ -18,7 +18,7 @@ std::chrono::milliseconds whole(double seconds) {
   return std::chrono::milliseconds(std::llround(seconds * 1000));
 }
 
-/// The options that both `compare` and `sweep` have.
+/// The options shared by the commands `compare` and `sweep`.
 struct Common {
   Settings load;
   std::string values = "100";

@@ -16,7 +16,7 @@ namespace coterie::bench {
 /// Defines and reads the options of the commands `compare` and `sweep`.
 class MoreCommands {
  public:
-  /// Adds both commands to `app`. Both arguments must outlive this object.
+  /// Adds the `compare` and `sweep` commands to `app`. Both arguments must outlive this object.
   MoreCommands(CLI::App& app, tool::Access& access);
   MoreCommands(const MoreCommands&) = delete;
   MoreCommands& operator=(const MoreCommands&) = delete;

@@ -41,7 +41,7 @@ ArrivalTimer::~ArrivalTimer() {
 }
 
 void ArrivalTimer::arm(Instant at) {
-  // A time of zero would mean that the timer is switched off.
+  // Use at least 1 ns, because a time of zero would disarm the timer.
   const auto ns = std::max<std::int64_t>(1, at.time_since_epoch().count());
   constexpr std::int64_t second = 1'000'000'000;
   const itimerspec when{.it_interval = {},

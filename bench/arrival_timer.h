@@ -8,8 +8,8 @@
 
 namespace coterie::bench {
 
-/// A timer for the operations of an open loop, which may be due at any microsecond. The event
-/// loop's own timers are too coarse: they count whole milliseconds. Destroy this object before its
+/// A high-resolution timer that starts the operations of an open-loop benchmark. The event loop's
+/// own timers are too coarse, because they count whole milliseconds. Destroy this object before its
 /// event loop, and never from within its callback.
 class ArrivalTimer {
  public:
@@ -18,8 +18,8 @@ class ArrivalTimer {
   ArrivalTimer& operator=(const ArrivalTimer&) = delete;
   ~ArrivalTimer();
 
-  /// Makes the event loop call the callback once, at the time `at`, or as soon as possible if `at`
-  /// has passed. A second call of arm() replaces the time of the first.
+  /// Schedules one call of the callback at time `at`, or as soon as possible if `at` has passed.
+  /// Calling arm() again reschedules the pending call.
   void arm(Instant at);
 
  private:

@@ -7,13 +7,13 @@
 
 namespace coterie::bench {
 
-/// The times at which the operations of an open loop are due. In an open loop, operations begin at
-/// these times, even if earlier operations have not ended yet.
+/// The start times of the operations in an open-loop benchmark. Each operation starts on schedule,
+/// even if earlier ones have not finished.
 class Arrivals {
  public:
   enum class Process : std::uint8_t {
-    poisson,  // at random intervals, like the requests of many users
-    fixed,    // at regular intervals
+    poisson,  // requests arrive at random intervals, as if from many independent users
+    fixed,    // requests arrive at regular intervals
   };
 
   /// `rate` is in operations per second, and must be above 0.

@@ -30,8 +30,7 @@ class Comparing {
       if (auto probed = probe(); !probed) return probed;
       const std::size_t count = out_.systems.size();
       for (std::size_t i = 0; i < count && !interrupted_; ++i) {
-        // Each round begins with a different system, so that no system always runs after the same
-        // one.
+        // Start each round with a different system, so that the order does not bias the results.
         measure(out_.systems[(round + i) % count], round);
       }
     }

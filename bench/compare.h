@@ -22,12 +22,12 @@ struct CompareSettings {
   std::size_t rounds = 3;
   std::vector<std::size_t> pipelines{1, 16};
   std::chrono::milliseconds probe_duration{1000};
-  /// True if the last round also measures the rate of writes at several numbers of connections.
+  /// True if the last round also measures write throughput at several connection counts.
   bool has_curve = true;
   std::string directory;
   std::string node;
   std::size_t shards = 1;
-  /// A text from the user that is printed with the results.
+  /// A user-supplied label that is printed with the results.
   std::string label;
   std::string json_file;
   std::string html_file;
@@ -37,7 +37,7 @@ struct CompareSettings {
 enum class Work : std::uint8_t { write, read };
 [[nodiscard]] std::string_view name(Work work);
 
-/// The result of one measurement: one system did one kind of work in one round.
+/// The result of measuring one system with one workload in one benchmark round.
 struct Cell {
   std::string system;
   Work work = Work::write;
@@ -47,8 +47,8 @@ struct Cell {
   PhaseReport phase;
 };
 
-/// The rate and latency of a system's writes at one number of connections. Each connection has one
-/// request in progress.
+/// A system's write throughput and latency at a given connection count, with one request in flight
+/// per connection.
 struct CurvePoint {
   std::string system;
   std::size_t connections = 0;
@@ -58,9 +58,9 @@ struct CurvePoint {
   bool is_quiet = false;
 };
 
-/// How fast the machine itself was in one round. This is measured without the compared systems.
+/// The raw speed of the machine in one benchmark round, measured without the systems under test.
 struct RoundProbes {
-  // Results of probe_echo(), by the number of messages in progress.
+  // The results of probe_echo(), keyed by the number of messages in flight.
   std::map<std::size_t, ProbeResult> echo;
   ProbeResult sync;
 };
@@ -75,13 +75,13 @@ struct Comparison {
   Machine machine;
   std::vector<System> systems;  // the systems that can be started on this machine
   std::vector<Skipped> skipped;
-  /// Systems that failed to start, and measurements that failed. For a measurement, `system` also
-  /// says which one it was, as in "round 2, etcd, read, pipeline 16".
+  /// Systems that failed to start, and measurements that failed. For a failed measurement, the
+  /// `system` field identifies it in full, as in "round 2, etcd, read, pipeline 16".
   std::vector<Skipped> failures;
   std::vector<RoundProbes> probes;
   std::vector<Cell> cells;
   std::vector<CurvePoint> curve;
-  /// How busy other programs kept the machine before the first system was started.
+  /// The load from other programs on the machine before the first system under test was started.
   Disturbance before;
   bool is_interrupted = false;
 };
@@ -93,12 +93,12 @@ struct Comparison {
                                          const std::function<void(const std::string&)>& on_step,
                                          const std::atomic<bool>& interrupted);
 
-/// Returns a table for people.
+/// Formats the comparison as a human-readable table.
 [[nodiscard]] std::string text_of(const Comparison& comparison);
 /// Returns everything that was measured, as JSON.
 [[nodiscard]] std::string json_of(const Comparison& comparison);
-/// Returns a short result as JSON, small enough to be kept in bench/results. It describes the
-/// machine, and has one line for each system and kind of work.
+/// Returns a JSON summary that is small enough to keep in bench/results. It describes the machine
+/// and has one line per system and workload.
 [[nodiscard]] std::string result_of(const Comparison& comparison);
 /// Returns an HTML page with plots.
 [[nodiscard]] std::string html_of(const Comparison& comparison);

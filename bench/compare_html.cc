@@ -11,8 +11,8 @@
 namespace coterie::bench {
 namespace {
 
-/// Returns the index of a system in the list of all systems. Its color depends on this index, so it
-/// is the same on every page.
+/// Returns the color index of a benchmarked system. This is its position in the list of all
+/// systems, so a system has the same color on every page.
 std::size_t color_of(std::string_view system) {
   const auto& all = all_systems();
   return static_cast<std::size_t>(std::ranges::find(all, system, &System::name) - all.begin());
@@ -91,7 +91,8 @@ LinePlot over_time(const Comparison& comparison, Work work, std::size_t pipeline
     Series series{.name = system, .color = color_of(system), .points = {}};
     double begun = -1;
     for (const Second& second : cell->phase.each_second) {
-      // The last second may be incomplete. Leave it out if it is too short for a reliable rate.
+      // The last one-second sample may be incomplete. Skip it if it is too short to give a reliable
+      // rate.
       if (second.is_warm_up || second.took_s < 0.5) continue;
       if (begun < 0) begun = second.ended_s - second.took_s;
       series.points.push_back(

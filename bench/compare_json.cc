@@ -15,8 +15,8 @@ using Json = nlohmann::ordered_json;
 
 constexpr int comparison_format = 1;
 
-/// Rounds a number to four digits. Further digits would have no meaning, because results differ by
-/// more than that from round to round.
+/// Rounds to four significant digits. Further digits would be noise, because results vary by more
+/// than that between benchmark rounds.
 double rounded(double number) {
   return std::isfinite(number) ? std::stod(fmt::format("{:.4g}", number)) : 0;
 }

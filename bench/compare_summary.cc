@@ -63,7 +63,7 @@ std::optional<Spread> ratio(const Cells& cells, const Cells& to) {
   });
 }
 
-/// Divides a result by the result of a probe. Returns 0 if the probe's result is 0.
+/// Returns `figure` as a fraction of the baseline measurement `of`, or 0 if `of` is 0.
 double part(double figure, double of) {
   return of > 0 ? figure / of : 0;
 }

@@ -8,7 +8,7 @@
 
 namespace coterie::bench {
 
-/// The median, the lowest and the highest value that a number had in several rounds.
+/// The median, minimum and maximum of one measurement across the benchmark rounds.
 struct Spread {
   double median = 0;
   double least = 0;
@@ -19,8 +19,8 @@ struct Spread {
 /// value.
 [[nodiscard]] Spread spread_of(std::vector<double> figures);
 
-/// One system's results for one kind of work. Rounds that other programs disturbed are left out,
-/// unless all rounds were disturbed. The counts and `bench_busy` always cover all rounds.
+/// One system's results for one workload. Rounds disturbed by other programs are excluded, unless
+/// all rounds were disturbed. The counts and `bench_busy` always cover all rounds.
 struct SummaryRow {
   std::string system;
   Work work = Work::write;
@@ -33,30 +33,32 @@ struct SummaryRow {
   /// The rate divided by the rate of the system `baseline` in the same round. Empty if `baseline`
   /// was not measured.
   std::optional<Spread> ratio;
-  /// The rate divided by the rate at which two threads exchanged small messages in the same round
-  /// (probe_echo()).
+  /// The request rate relative to an echo test in the same round, in which two threads exchange
+  /// small messages (probe_echo()).
   Spread of_echo;
   /// The median latency divided by the median time that one write and fdatasync took in the same
   /// round (probe_sync()).
   Spread p50_of_sync;
-  Spread cpu_us;  // CPU time of all server processes for one request
+  Spread cpu_us;  // CPU time per request, summed over all server processes
   Spread p50_ms;
   Spread p99_ms;
   Spread p99_9_ms;
-  double memory_mib = 0;  // memory of all server processes together: the median of the rounds
-  double bench_busy = 0;  // how busy the bench's own threads were in the busiest round, from 0 to 1
+  double memory_mib = 0;  // total memory of all server processes (median across rounds)
+  // The utilization of the benchmark's own threads in the busiest round, from 0 to 1.
+  double bench_busy = 0;
   std::uint64_t failed = 0;
   std::uint64_t missing = 0;
 
   [[nodiscard]] bool is_quiet() const { return quiet > 0; }
 };
 
-/// The system with which the rates of the others are compared.
+/// The reference system: the other systems' request rates are reported relative to this one.
 inline constexpr std::string_view baseline = "redis";
 
 [[nodiscard]] std::vector<SummaryRow> summary_of(const Comparison& comparison);
 
-/// Compares the writes of a system with those of another system that promises similar durability.
+/// A table row that compares the write performance of two systems with similar durability
+/// guarantees.
 struct PairRow {
   std::string system;
   std::string other;

@@ -59,8 +59,8 @@ std::string line(const SummaryRow& row) {
       row.failed > 0 ? "  failed: " + grouped(row.failed) : "");
 }
 
-/// Returns the lines after the table. They compare the write rates of systems that promise similar
-/// durability, and show the latency of a single writer.
+/// Returns the summary printed below the results table. It compares the write rates of systems with
+/// similar durability guarantees, and shows the latency of a single writer.
 std::string sideways(const Comparison& comparison) {
   std::string out;
   for (const PairRow& row : pairs_of(comparison)) {

@@ -18,9 +18,9 @@ class CoterieSession final : public Session {
         r_(target.r),
         w_(target.w),
         is_adding_(target.is_adding),
-        // The client's random numbers must not depend on --random-seed. Otherwise two runs with the
-        // same seed would use the same request ids, and nodes would take the puts of the second run
-        // for retries.
+        // The client's random numbers must not depend on --random-seed. Otherwise two benchmarks
+        // with the same seed would use the same request ids, and nodes would mistake the second
+        // one's puts for retries.
         core_({.clock = loop.clock(), .timers = loop.timers()}, target.client, target.seeds,
               Random(random_bits())),
         log_ins_(target.client.account, loop.timers(), core_),
@@ -55,8 +55,8 @@ class CoterieSession final : public Session {
 
   void write(const Flight& flight, const client::Context& context) {
     if (is_adding_) return add(flight);
-    // Puts in a linearizable bucket get no context. It would act as a condition there, and
-    // concurrent puts would fail.
+    // Send no context with a put to a linearizable bucket. There the context acts as a condition,
+    // so concurrent puts would fail.
     core_.write(client::Write::put(space_.key(flight.operation.record), listener_.next_value(),
                                    is_linearizable_ ? client::Context{} : context),
                 {.w = w_}, [this, flight](const Result<client::PutResult>& result) {

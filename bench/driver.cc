@@ -78,8 +78,8 @@ Result<void> Driver::connect() {
 }
 
 PhaseTally Driver::run(Phase phase) {
-  // This guard blocks SIGPIPE for the whole phase. Otherwise each turn of the loop would block it
-  // again, which takes time.
+  // Block SIGPIPE once for the whole benchmark phase. Otherwise the event loop would spend time
+  // blocking it on every turn.
   const NoBrokenPipes guard;
   const double cpu_before = thread_cpu_seconds();
   const client::Counters counters_before = counters();
@@ -138,8 +138,8 @@ void Driver::fill(std::size_t slot) {
 void Driver::on_arrival() {
   const Instant now = loop_.clock().now();
   Arrivals& arrivals = *phase_.arrivals;
-  // Operations may be due faster than this thread can begin them. So it begins only a limited
-  // number in each turn. Otherwise it would never read any answers.
+  // Operations may become due faster than this thread can start them. Start only a limited number
+  // per turn, or the thread would never get to read the answers.
   for (std::size_t i = 0; i < arrivals_a_turn && arrivals.next() <= now; ++i) {
     const Instant meant = arrivals.next();
     arrivals.advance();

@@ -23,17 +23,18 @@ struct Phase {
   /// Returns the next operation, or nullopt if there are no more.
   std::function<std::optional<Operation>(Instant begins)> next;
   std::function<Bytes()> next_value;
-  /// Operations that are due before this time are performed, but not counted.
+  /// The end of the warm-up. Operations scheduled before this time run, but are not measured.
   Instant measure_from;
   /// No operation begins at or after this time.
   Instant end = Instant::max();
-  /// Set for an open loop, in which operations begin at given times. If it is empty, the loop is
-  /// closed: an operation begins whenever another one has ended.
+  /// The start times of operations in an open-loop benchmark. If unset, the benchmark is
+  /// closed-loop: an operation starts whenever another one finishes.
   std::optional<Arrivals> arrivals;
-  /// The highest number of operations that an open loop may have in progress. Further operations
-  /// are not sent; PhaseTally::unsent counts them.
+  /// The maximum number of operations in flight in an open-loop benchmark. Further operations are
+  /// skipped and counted in PhaseTally::unsent.
   std::size_t backlog = 0;
-  /// If an operation of an open loop is late by more than this, it is not sent.
+  /// In an open-loop benchmark, an operation is skipped if it falls further behind schedule than
+  /// this.
   Duration late_most = std::chrono::hours(1);
 };
 
@@ -43,14 +44,14 @@ struct PhaseTally {
   /// Operations that were answered during the measured time. Extra reads that only fetch a context
   /// (Kind::resolve) do not count.
   std::uint64_t answered_in_window = 0;
-  /// The number of operations that an open loop did not send. The possible reasons are a full
-  /// Phase::backlog, a delay above Phase::late_most, and a session that has ended.
+  /// The number of operations that an open-loop benchmark skipped, because Phase::backlog was
+  /// reached, Phase::late_most was exceeded, or the session had ended.
   std::uint64_t unsent = 0;
   std::size_t backlog_most = 0;
   /// The longest time from sending an operation to its answer or failure.
   Duration longest_call{};
-  /// The longest turn of the event loop since the driver was made. Measured latencies may be too
-  /// high by up to this time, because the thread notices an answer only when a turn ends.
+  /// The longest turn of the event loop since the driver was created. Measured latencies may be
+  /// inflated by up to this amount, because the thread notices answers only between turns.
   Duration longest_turn{};
   /// The longest gap between two answers that one driver got after the warm-up.
   Duration longest_pause{};
@@ -62,7 +63,7 @@ struct PhaseTally {
   void add(const PhaseTally& other);
 };
 
-/// Performs operations on the connections of one thread. The connections are independent clients
+/// Runs benchmark operations on a group of connections. The connections act as independent clients
 /// that share an event loop. Only one thread at a time may use a driver, but any thread may call
 /// take_second() and stop().
 class Driver final : private SessionListener {
@@ -73,7 +74,7 @@ class Driver final : private SessionListener {
     /// all its drivers.
     std::size_t first_connection = 0;
     std::size_t connections = 1;
-    /// How many operations each connection has in progress in a closed loop.
+    /// The number of operations in flight per connection in a closed-loop benchmark.
     std::size_t pipeline = 1;
   };
 
@@ -84,9 +85,10 @@ class Driver final : private SessionListener {
 
   /// Waits until all clients are connected or have failed. Returns the first error.
   [[nodiscard]] Result<void> connect();
-  /// Performs the phase. Returns when the phase is over and all its operations have ended.
+  /// Runs one phase of the benchmark. Returns when the phase is over and all its operations have
+  /// completed.
   [[nodiscard]] PhaseTally run(Phase phase);
-  /// Makes run() begin no further operations.
+  /// Stops run() from starting new operations.
   void stop() { is_stopped_.store(true); }
   /// Returns the results of the operations that ended since the last call of this function,
   /// including those of the warm-up.

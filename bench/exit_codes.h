@@ -8,7 +8,7 @@ enum class Exit : int {
   failed = 1,       // some operations failed; the summary was printed
   usage = 2,        // the command line is wrong, or names something that does not exist
   unavailable = 5,  // no node could be reached
-  interrupted = 6,  // a signal ended the run; the summary so far was printed
+  interrupted = 6,  // a signal stopped the benchmark; a partial summary was printed
 };
 
 inline constexpr const char* exit_codes_help =

@@ -12,12 +12,12 @@
 
 namespace coterie::bench {
 
-/// The records of a run, numbered from 0. This class gives numbers to new records. It also
-/// remembers the newest known context of each loaded record, so that a put can replace the record's
-/// value. All threads share one object.
+/// The records of a benchmark run, numbered from 0. This class assigns numbers to new records. It
+/// also remembers the latest known context of each preloaded record, so that a put can replace the
+/// record's value. All threads share one object.
 class KeySpace {
  public:
-  /// The records with the numbers 0 to `loaded` - 1 exist already, or are loaded before the run.
+  /// Records 0 to `loaded` - 1 either exist already or are loaded before the benchmark starts.
   /// `loaded` must be at least 1.
   KeySpace(std::string bucket, std::string prefix, std::uint64_t loaded);
 
@@ -27,13 +27,13 @@ class KeySpace {
   /// Call this if loading has ended early and only the first `loaded` records exist. `loaded` must
   /// be at least 1. Call it before the first insert, while no other thread uses this object.
   void end_at(std::uint64_t loaded);
-  /// Returns the number of a new record.
+  /// Allocates the number for a new record.
   [[nodiscard]] std::uint64_t insert() { return next_.fetch_add(1); }
   /// Call this when an insert has ended, even if it failed. Otherwise readable() would never get
   /// past this record.
   void on_inserted(std::uint64_t record);
-  /// Returns how many records can be read, counted from record 0 without a gap. A record can be
-  /// read once it was loaded or its insert has ended.
+  /// Returns the number of consecutive readable records, starting at record 0. A record is readable
+  /// once it has been loaded or its insert has finished.
   [[nodiscard]] std::uint64_t readable() const { return readable_.load(); }
 
   /// Returns the newest known context of the record, or an empty context if none is known. Contexts

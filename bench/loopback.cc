@@ -38,7 +38,7 @@ FileDescriptor bound(int type, std::uint16_t port) {
   return socket;
 }
 
-/// Returns the lowest port that the kernel may choose by itself for a socket.
+/// Returns the first port of the kernel's ephemeral port range.
 std::uint16_t kernels_first_port() {
   std::ifstream in("/proc/sys/net/ipv4/ip_local_port_range");
   unsigned first = 0;
@@ -49,7 +49,7 @@ std::uint16_t kernels_first_port() {
 
 Result<std::vector<std::uint16_t>> free_ports(std::size_t count) {
   std::vector<std::uint16_t> ports;
-  // These open sockets occupy the ports that were found, so that no port is found twice.
+  // Keep a socket open on each port found so far, so that no port is picked twice.
   std::vector<FileDescriptor> held;
   Random random(random_bits());
   const std::uint16_t end = std::max<std::uint16_t>(kernels_first_port(), lowest_port + 1000);

@@ -16,11 +16,12 @@ struct Machine {
   double load_average = 0;
   std::string version;   // version of Coterie
   std::string compiler;  // compiler and build type
-  // The commit from which the program was built. It ends in "-dirty" if files had been changed.
+  // The commit from which the program was built. It ends in "-dirty" if there were uncommitted
+  // changes.
   std::string commit;
 };
 
-/// Returns the commit from which the program was built. Meson makes this function from
+/// Returns the commit from which the program was built. Meson generates this function from
 /// built_commit.cc.in.
 [[nodiscard]] const char* built_commit();
 

@@ -56,8 +56,8 @@ std::uint64_t disks_written_bytes(const std::string& blocks) {
   std::uint64_t sectors = 0;
   std::error_code none;
   for (const auto& block : std::filesystem::directory_iterator(blocks, none)) {
-    // Only real disks count. Other devices, such as loop devices, keep their data in memory or on a
-    // disk that counts already.
+    // Count only physical disks. Virtual devices, such as loop devices, keep their data in memory
+    // or on a disk that is already counted.
     if (!std::filesystem::exists(block.path() / "device", none)) continue;
     // The fields are "reads merged sectors ms writes merged SECTORS ...". A sector has 512 bytes.
     // See the kernel's Documentation/block/stat.rst.

@@ -54,7 +54,7 @@ std::string file_of(const std::string& svg) {
   const auto end = svg.find('>') + 1;  // where the <svg> tag ends
   std::string style = "<style>";
   style.append(colors).append(plot_style).append("</style>");
-  // The picture may be shown on a page of another color, so it needs its own background.
+  // The SVG image needs its own background, because it may be embedded in a page of any color.
   style += "<rect width=\"100%\" height=\"100%\" style=\"fill: var(--card)\"/>";
   return svg.substr(0, end) + style + svg.substr(end) + "\n";
 }

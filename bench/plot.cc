@@ -11,7 +11,7 @@ namespace {
 constexpr double width = 640;
 constexpr double height = 340;
 constexpr double left = 62;
-constexpr double right = 132;  // width of the space on the right for the names of the lines
+constexpr double right = 132;  // the right margin, which holds the line labels
 constexpr double top = 14;
 constexpr double bottom = 46;
 constexpr double label_gap = 13;
@@ -27,7 +27,7 @@ std::string text_at(double x, double y, std::string_view anchor, std::string_vie
                      anchor, kind, escaped(text));
 }
 
-/// Converts values to positions in the picture.
+/// Maps data values to image coordinates.
 class Scale {
  public:
   Scale(double least, double most, bool is_log, double from, double to)
@@ -52,8 +52,8 @@ struct Range {
   double most = 0;
 };
 
-/// Returns the lowest and the highest value that the axis can show. Returns nullopt if it can show
-/// none.
+/// Returns the range of the data along one axis, ignoring values that cannot be plotted, such as 0
+/// on a log scale. Returns nullopt if no values remain.
 std::optional<Range> range_of(const LinePlot& plot, double Series::Point::*value,
                               const Axis& axis) {
   std::optional<Range> range;
@@ -99,8 +99,7 @@ struct Label {
   const Series* series = nullptr;
 };
 
-/// Draws the names of the lines, each at the end of its line. If names would cover each other, they
-/// are moved apart.
+/// Draws a label at the end of each line. Labels that would overlap are moved apart.
 std::string labels_of(std::vector<Label> labels) {
   std::ranges::sort(labels, {}, &Label::wanted);
   double free_from = top;
@@ -217,7 +216,7 @@ std::vector<Tick> ticks_of(double least, double most, bool is_log) {
       for (const double step : {1.0, 2.0, 5.0}) {
         const bool is_above = !out.empty() && out.back().at >= most;
         if ((step > 1 && !is_narrow) || is_above) continue;
-        // This tick is not above the lowest value, so the ticks before it are not needed.
+        // Start the axis at the last tick that is at or below the lowest value.
         if (!out.empty() && decade * step <= least) out.clear();
         add(decade * step);
       }

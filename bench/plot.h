@@ -13,7 +13,7 @@ struct Axis {
   bool is_log = false;
 };
 
-/// A position on an axis, and the number that is written there.
+/// A tick mark: a position on an axis, and the number that labels it.
 struct Tick {
   double at = 0;
   std::string text;
@@ -21,13 +21,13 @@ struct Tick {
 
 struct Series {
   std::string name;
-  /// The index of a color in the page's list of colors. In a comparison, a system has the same
-  /// color in every plot.
+  /// An index into the HTML page's color palette. When several systems are compared, each has the
+  /// same color in every plot.
   std::size_t color = 0;
   struct Point {
     double x = 0;
     double y = 0;
-    std::string note;  // shown when the mouse is over the point; if empty, x and y are shown
+    std::string note;  // the point's tooltip; if empty, the tooltip shows x and y
   };
   std::vector<Point> points;
 };
@@ -44,7 +44,7 @@ struct Bar {
   std::string name;
   std::size_t color = 0;
   double value = 0;
-  /// The lowest and highest result, if the bar stands for several rounds. `value` is then the
+  /// The minimum and maximum, if the bar summarizes several measurements. `value` is then their
   /// median.
   double least = 0;
   double most = 0;
@@ -65,13 +65,13 @@ struct BarPlot {
 /// Returns round numbers for the ticks of an axis. There are at least two, and they cover the range
 /// from `least` to `most`.
 [[nodiscard]] std::vector<Tick> ticks_of(double least, double most, bool is_log);
-/// Writes 1234567 as 1.23M, and 0.0123 as 0.0123.
+/// Formats a number compactly: 1234567 becomes "1.23M", and 0.0123 stays "0.0123".
 [[nodiscard]] std::string short_number(double number);
 /// Escapes text for use in HTML or SVG.
 [[nodiscard]] std::string escaped(std::string_view text);
 
-/// Makes the contents of an SVG file. `svg` is a picture that svg_of() has returned. The file
-/// includes the colors, so that the picture can be shown without the page.
+/// Turns `svg`, a result of svg_of(), into a standalone SVG file by embedding the colors that the
+/// HTML page would otherwise supply.
 [[nodiscard]] std::string file_of(const std::string& svg);
 
 struct Figure {
@@ -80,8 +80,8 @@ struct Figure {
   std::string svg;
 };
 
-/// Returns an HTML page that loads no other files. It has light or dark colors, depending on the
-/// settings of the reader's system. `intro` and `tables` are HTML, not plain text.
+/// Returns a self-contained HTML page that follows the reader's light or dark system theme. `intro`
+/// and `tables` are HTML, not plain text.
 [[nodiscard]] std::string page_of(const std::string& title, const std::string& intro,
                                   const std::vector<Figure>& figures, const std::string& tables);
 

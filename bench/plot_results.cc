@@ -16,7 +16,7 @@ namespace {
 
 using ResultJson = nlohmann::json;
 
-/// One row of a result: the values by the names of their columns.
+/// One row of benchmark results, as a map from column name to value.
 using Row = std::map<std::string, ResultJson>;
 
 std::vector<Row> rows_of(const ResultJson& result) {
@@ -47,7 +47,8 @@ constexpr Measure measures[]{{"per_second", "throughput", "requests a second"},
                              {"cpu_us", "cpu", "CPU of all peers a request, µs"},
                              {"p99_ms", "p99", "99th percentile of latency, ms"}};
 
-// Indexes of colors in the page's list. The order is such that neighbors look different.
+// Indexes into the HTML page's color palette, ordered so that adjacent colors are easy to tell
+// apart.
 constexpr std::size_t well_apart[]{6, 0, 4, 7, 1, 5, 2, 3};
 
 /// Returns the title of the x axis. `dimension` names what differs between the measurements, such
@@ -60,8 +61,8 @@ std::string axis_of(const std::string& dimension) {
   return dimension;
 }
 
-/// Returns true if the same thing was measured with several lengths of the pipeline. The plot then
-/// has a line for each length.
+/// Returns true if the same benchmark was run with several pipeline depths. The plot then has one
+/// line per depth.
 bool has_pipelines(const std::vector<Row>& rows) {
   std::map<std::pair<std::string, double>, int> points;
   for (const Row& row : rows) {

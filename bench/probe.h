@@ -35,33 +35,32 @@ struct EchoOptions {
   std::size_t message_bytes = 128;
   std::chrono::milliseconds duration{2000};
 };
-/// Measures how fast messages can go to another thread and back, over TCP on loopback. In each
-/// turn, both threads do one read and one write for each connection, and nothing else.
+/// Measures the speed of round trips between two threads over loopback TCP. In each turn, both
+/// threads do one read and one write per connection, and nothing else.
 [[nodiscard]] Result<ProbeResult> probe_echo(const EchoOptions& options);
 
 struct QuorumOptions {
   std::size_t connections = 50;
   std::size_t pipeline = 1;
-  /// True if the messages have the sizes of a put, false if they have those of a get.
+  /// True to send messages as large as those of a put; false for those of a get.
   bool is_put = true;
-  /// The number of other nodes that the first node asks for each request: 2 for a put, and R-1 for
-  /// a get.
+  /// How many other nodes the coordinator contacts per request: 2 for a put, R-1 for a get.
   std::size_t asked = 2;
   std::chrono::milliseconds duration{2000};
 };
-/// Measures how fast the machine can exchange the messages of quorum requests. Three threads stand
-/// for three nodes with one shard each. A client sends each request to one of them. This node asks
-/// as many others as a coordinator would, and answers after the first vote. So the result shows how
-/// fast a cluster could be if it only sent and received messages.
+/// Measures how fast the machine can exchange the messages of quorum requests. Three threads
+/// simulate three nodes with one shard each. The thread that receives a client request contacts as
+/// many others as a coordinator would, and answers after the first reply. The result shows how fast
+/// a cluster could be if it did nothing but send and receive messages.
 [[nodiscard]] Result<ProbeResult> probe_quorum(const QuorumOptions& options);
 
 struct SyncOptions {
-  /// The directory in which the probe makes its file. It removes the file at the end.
+  /// The directory for the probe's temporary file, which is removed afterwards.
   std::string directory = ".";
   std::size_t write_bytes = 4096;
   std::chrono::milliseconds duration{2000};
 };
-/// Writes to a preallocated file again and again, and calls fdatasync after each write.
+/// Repeatedly writes to a preallocated file, calling fdatasync after each write.
 [[nodiscard]] Result<ProbeResult> probe_sync(const SyncOptions& options);
 
 /// The results that `coterie-bench probe` prints.

@@ -50,7 +50,7 @@ double echo(const std::vector<SocketPair>& pairs) {
   return thread_cpu_seconds();
 }
 
-/// Keeps `options.pipeline` messages in progress on each connection.
+/// Keeps `options.pipeline` messages in flight on each connection.
 Result<ProbeResult> drive(const std::vector<SocketPair>& pairs, const EchoOptions& options) {
   struct Connection {
     std::deque<Instant> sent;
@@ -95,8 +95,8 @@ Result<ProbeResult> drive(const std::vector<SocketPair>& pairs, const EchoOption
 }  // namespace
 
 Result<ProbeResult> probe_echo(const EchoOptions& options) {
-  // With at most this many bytes in progress, all messages fit into the socket's buffers. So no
-  // thread ever has to wait in send().
+  // The maximum number of bytes in flight per connection. This many fit into the socket's buffers,
+  // so send() never blocks.
   constexpr std::size_t in_progress_most = 64U << 10;
   if (options.message_bytes == 0 || options.pipeline == 0 || options.connections == 0 ||
       options.message_bytes * options.pipeline > in_progress_most) {

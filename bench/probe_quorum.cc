@@ -53,8 +53,8 @@ class Ends {
     out.resize(out.size() + bytes_of(step));
     std::memcpy(out.data() + out.size() - bytes_of(step), &message, sizeof message);
   }
-  /// Calls `take(end, message)` for each message that has arrived. Returns false if a connection
-  /// has ended.
+  /// Calls `take` with the connection number and the message, for each message that has arrived.
+  /// Returns false if a connection has closed.
   template <class Take>
   bool turn(Take take) {
     std::array<epoll_event, 256> events;
@@ -213,8 +213,8 @@ class Clients {
   ProbeResult result_;
 };
 
-/// Connects each node to the nodes that it asks. Two nodes that ask each other have two
-/// connections, as in Coterie.
+/// Connects each node to the `asked` nodes to which it sends requests. Two nodes that send requests
+/// to each other have two connections, as in Coterie.
 Result<void> link(std::array<Node, nodes>& all, std::size_t asked) {
   for (std::size_t i = 0; i < nodes; ++i) {
     for (std::size_t next = 1; next <= asked; ++next) {

@@ -38,8 +38,8 @@ Result<ProbeResult> probe_sync(const SyncOptions& options) {
   std::string path = options.directory + "/coterie-probe-XXXXXX";
   const FileDescriptor file(::mkostemp(path.data(), O_CLOEXEC));
   if (!file.is_open()) return io("a file in " + options.directory);
-  // Removes only the file's name. The kernel deletes the file when it is closed, even after an
-  // error.
+  // Unlink the file now. It stays usable while open, and the kernel cleans it up even if the probe
+  // fails.
   ::unlink(path.c_str());
   if (auto filled = fill(file.get()); !filled) return std::unexpected(filled.error());
 

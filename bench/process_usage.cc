@@ -12,7 +12,7 @@
 namespace coterie::bench {
 namespace {
 
-/// Returns the number at the beginning of a text. Blanks before it are skipped.
+/// Parses the number at the start of `text`, skipping leading whitespace.
 std::optional<std::uint64_t> number_at(std::string_view text) {
   const auto begin = text.find_first_not_of(" \t");
   if (begin == std::string_view::npos) return std::nullopt;
@@ -30,8 +30,8 @@ std::uint64_t named(std::string_view text, std::string_view name) {
   return number_at(text.substr(at + name.size())).value_or(0);
 }
 
-/// Returns the rest of the text, beginning with the field that has the number `index`. Fields are
-/// separated by blanks and counted from 0.
+/// Returns the text from field number `index` onwards. Fields are separated by spaces and numbered
+/// from 0.
 std::string_view field(std::string_view text, int index) {
   for (; index > 0; --index) {
     const auto blank = text.find(' ');
@@ -58,16 +58,16 @@ void ProcessUsage::add(const ProcessUsage& other) {
 
 Result<ProcessUsage> parse_usage(const UsageTexts& texts, double ticks_a_second) {
   const auto bad = [] { return fail(ErrorCode::corrupt, "not what /proc says of a process"); };
-  // See proc(5). Field 2 is the program's name in brackets. It may itself contain blanks and
-  // brackets, so the other fields are counted from the last bracket. Field 14 is utime and field 15
-  // is stime.
+  // See proc(5). Field 2 is the program name in parentheses. The name may itself contain spaces and
+  // parentheses, so count the later fields from the last ')'. Field 14 is utime and field 15 is
+  // stime.
   const auto bracket = texts.stat.rfind(')');
   if (bracket == std::string_view::npos || bracket + 2 > texts.stat.size()) return bad();
   const std::string_view rest = texts.stat.substr(bracket + 2);
   const auto user = number_at(field(rest, 11));
   const auto system = number_at(field(rest, 12));
   if (!user || !system) return bad();
-  // A process that has just ended has no lines about memory; they count as 0.
+  // /proc shows no memory figures for a process that has just exited, so they count as 0.
   return ProcessUsage{
       .user_seconds = static_cast<double>(*user) / ticks_a_second,
       .system_seconds = static_cast<double>(*system) / ticks_a_second,

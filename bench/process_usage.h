@@ -12,7 +12,7 @@ namespace coterie::bench {
 struct ProcessUsage {
   double user_seconds = 0;
   double system_seconds = 0;
-  /// Memory that the processes use in RAM. Memory that is mapped from files does not count.
+  /// The resident memory of the processes, excluding memory-mapped files.
   std::uint64_t resident_anon_bytes = 0;
   std::uint64_t resident_bytes = 0;
   /// Bytes that the processes have read with system calls (rchar in /proc/PID/io). For a server
@@ -24,8 +24,8 @@ struct ProcessUsage {
 };
 
 /// The contents of three files in /proc/PID; each field is named after its file. `io` is empty for
-/// another user's process, and its counters then count as 0. parse_usage() returns an error if
-/// `stat` is malformed.
+/// another user's process, in which case the I/O counters are reported as 0. parse_usage() returns
+/// an error if `stat` is malformed.
 struct UsageTexts {
   std::string_view stat;
   std::string_view status;
@@ -33,7 +33,7 @@ struct UsageTexts {
 };
 [[nodiscard]] Result<ProcessUsage> parse_usage(const UsageTexts& texts, double ticks_a_second);
 
-/// Adds up what these processes have used. Returns an error if one of them does not exist.
+/// Returns the total resource usage of the processes in `pids`, or an error if one does not exist.
 [[nodiscard]] Result<ProcessUsage> usage_of(const std::vector<int>& pids);
 
 }  // namespace coterie::bench

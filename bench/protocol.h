@@ -28,7 +28,7 @@ class Protocol {
   Protocol& operator=(const Protocol&) = delete;
   virtual ~Protocol() = default;
 
-  /// Appends a request that reads `key` to `out`.
+  /// Appends a read request for `key` to `out`.
   virtual void read(std::string_view key, std::string& out) = 0;
   virtual void write(std::string_view key, std::string_view value, std::string& out) = 0;
   /// Adds bytes that have arrived from the server.
@@ -40,16 +40,19 @@ class Protocol {
 
 using MakeProtocol = std::function<std::unique_ptr<Protocol>()>;
 
-/// The protocol of Redis: GET and SET. hiredis writes and parses it.
+/// Returns the protocol for Redis, which uses GET and SET. The hiredis library does the encoding
+/// and parsing.
 [[nodiscard]] std::unique_ptr<Protocol> resp_protocol();
-/// Like resp_protocol(), but WAIT follows each SET. So a write is answered when one replica has it.
+/// Like resp_protocol(), but sends WAIT after each SET, so a write completes only once one Redis
+/// replica has it.
 [[nodiscard]] std::unique_ptr<Protocol> waiting_resp_protocol();
-/// The protocol of memcached: its meta commands mg and ms.
+/// Returns the protocol for memcached, which uses the meta commands `mg` and `ms`.
 [[nodiscard]] std::unique_ptr<Protocol> memcache_protocol();
-/// The HTTP gateway of etcd: JSON over one connection that stays open.
+/// Returns the protocol for etcd's HTTP gateway: JSON over one persistent connection.
 [[nodiscard]] std::unique_ptr<Protocol> etcd_protocol();
-/// The protocol of etcd's own clients: gRPC. nghttp2 writes and parses its frames. The values of
-/// all unanswered requests on one connection must fit into etcd_grpc_window_bytes.
+/// Returns the gRPC protocol that etcd's own clients use. The nghttp2 library handles the HTTP/2
+/// frames. The values of all requests in flight on one connection must total at most
+/// etcd_grpc_window_bytes.
 [[nodiscard]] std::unique_ptr<Protocol> etcd_grpc_protocol();
 inline constexpr std::size_t etcd_grpc_window_bytes = 16U << 10;
 

@@ -32,7 +32,7 @@ std::optional<std::size_t> number(std::string_view text, int base) {
   return value;
 }
 
-/// The parts of an HTTP answer's head that are needed to read the body.
+/// The parts of an HTTP response header that are needed to read the body.
 struct Head {
   int status = 0;
   bool is_chunked = false;
@@ -141,7 +141,7 @@ class EtcdProtocol final : public Protocol {
 
   std::string body_;
   Received received_;
-  // One entry for each request without an answer: true for a write, and false for a read.
+  // One entry for each request in flight: true for a write, false for a read.
   std::deque<bool> are_writes_;
 };
 

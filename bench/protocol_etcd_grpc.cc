@@ -13,7 +13,7 @@ namespace {
 /// A gRPC message begins with one byte of flags and four bytes of length.
 constexpr std::size_t grpc_prefix_bytes = 5;
 
-/// Encodes a field of Protocol Buffers that holds bytes.
+/// Encodes a protobuf field of type `bytes`.
 std::string bytes_field(int number, std::string_view bytes) {
   std::string out(1, static_cast<char>(number << 3 | 2));
   std::size_t size = bytes.size();
@@ -28,7 +28,8 @@ std::string grpc_message(std::string_view fields) {
   return out.append(fields);
 }
 
-/// Returns true if an answer of etcd has only its first field, a header of less than 128 bytes.
+/// Returns true if an etcd response contains nothing but its header field. Assumes that the header
+/// is shorter than 128 bytes.
 bool has_only_header(std::string_view message) {
   constexpr std::size_t header_at = grpc_prefix_bytes + 2;
   return message.size() < header_at ||
@@ -40,7 +41,7 @@ std::string_view as_chars(const std::uint8_t* bytes, std::size_t size) {
 }
 
 nghttp2_nv http2_header(std::string_view name, std::string_view value) {
-  // nghttp2 copies these bytes and does not change them.
+  // The const_cast is safe, because nghttp2 only copies the bytes.
   const auto bytes = [](std::string_view text) {
     return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
   };
@@ -89,7 +90,7 @@ class EtcdGrpcProtocol final : public Protocol {
 
  private:
   struct Stream {
-    std::string request;  // the part that has not been sent yet
+    std::string request;  // the request bytes that have not been sent yet
     bool is_read = false;
     bool is_ok = false;
     bool is_closed = false;

@@ -84,7 +84,7 @@ class WaitingRespProtocol final : public Protocol {
 
  private:
   RespProtocol plain_;
-  std::deque<int> replies_due_;  // for each unanswered request: how many replies are missing
+  std::deque<int> replies_due_;  // for each pending request: the number of replies still expected
   Answer answer_;
 };
 

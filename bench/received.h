@@ -7,7 +7,7 @@
 
 namespace coterie::bench {
 
-/// Received bytes that are not parsed yet, for protocols that consist of lines.
+/// A buffer of received bytes that have not been parsed yet, for line-based protocols.
 class Received {
  public:
   void add(std::string_view bytes) {

@@ -99,8 +99,8 @@ class Copies final : public RepairedCopies {
   std::vector<replica::PartitionCopy> copies_;
 };
 
-/// Takes the place of the other node. Each question and each answer is encoded as a frame and
-/// decoded again, as for a real network.
+/// Simulates the remote node. Each request and reply is encoded as a frame and decoded again, as on
+/// a real network.
 class Other final : public OtherOwners {
  public:
   explicit Other(Copies& copies) : copies_(copies), answers_(copies.store(), copies) {}

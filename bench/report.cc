@@ -153,7 +153,7 @@ std::string text_of(const Report& report) {
   if (report.load) {
     out += fmt::format("\nloaded in {:.2f} s\n", report.load->seconds);
     Settings settings = report.settings;
-    settings.rate.reset();  // records are loaded in a closed loop, which has no given rate
+    settings.rate.reset();  // the load phase runs closed-loop, so it has no target rate
     out += phase_text(*report.load, settings);
   }
   if (report.run) {

@@ -14,9 +14,9 @@
 
 namespace coterie::bench {
 
-/// What happened in one second of a phase.
+/// The statistics for one second of a benchmark phase (load or run).
 struct Second {
-  double ended_s = 0;  // the end of this second, counted from the start of the phase
+  double ended_s = 0;  // when this one-second interval ended, relative to the start of the phase
   double took_s = 0;
   bool is_warm_up = false;
   std::uint64_t answered = 0;
@@ -32,14 +32,14 @@ struct Second {
 
 struct PhaseReport {
   PhaseTally total;
-  /// How long the measurement lasted, without the warm-up.
+  /// How long the measurement lasted, excluding the warm-up.
   double seconds = 0;
   std::vector<Second> each_second;
-  /// What the server processes used in the measured time. For memory, this is the amount at the
-  /// end.
+  /// The resource usage of the server processes during the measurement. Memory usage is sampled at
+  /// the end.
   std::optional<ProcessUsage> servers;
-  /// Bytes that all processes wrote to the machine's disks in the measured time. Known only if
-  /// `servers` is set.
+  /// The bytes that all processes wrote to the machine's disks during the measurement. Known only
+  /// if `servers` is set.
   std::uint64_t disk_bytes = 0;
   /// How much other programs disturbed the measurement. Known only if `servers` is set.
   std::optional<Disturbance> disturbance;
@@ -50,12 +50,12 @@ struct PhaseReport {
 
   /// Returns how many operations were answered per second.
   [[nodiscard]] double rate() const;
-  /// Returns the CPU time for a million answered operations, in seconds.
+  /// Converts `cpu_seconds` to CPU seconds per million answered operations.
   [[nodiscard]] double per_million(double cpu_seconds) const;
-  /// Returns the average number of bytes for an answered operation.
+  /// Returns `bytes` divided by the number of answered operations.
   [[nodiscard]] double per_operation(std::uint64_t bytes) const;
-  /// Returns how busy the bench's own threads were: 0 if they only waited, and 1 if they were
-  /// computing all the time. `threads` is their number.
+  /// Returns the CPU utilization of the benchmark's own threads, from 0 (always idle) to 1 (always
+  /// busy). `threads` is the number of these threads.
   [[nodiscard]] double bench_busy(std::size_t threads) const;
 };
 
@@ -66,18 +66,19 @@ struct Report {
   std::optional<PhaseReport> run;
 };
 
-/// If bench_busy() is higher than this, the bench itself may limit the rate of a closed loop.
+/// If bench_busy() exceeds this value, the benchmark tool itself may be the bottleneck of a
+/// closed-loop test.
 inline constexpr double bench_busy_much = 0.85;
 
-/// Returns the progress line of one second, without a line end.
+/// Formats one second's statistics as a progress line, without a trailing newline.
 [[nodiscard]] std::string second_line(const Second& second);
-/// Returns the summary for people.
+/// Returns a human-readable summary.
 [[nodiscard]] std::string text_of(const Report& report);
 /// Returns the summary for programs: one JSON object with "format": 1. Later versions may add
 /// fields, but do not change or remove any.
 [[nodiscard]] std::string json_of(const Report& report);
 
-/// Returns the results of `coterie-bench probe` for people.
+/// Returns the results of `coterie-bench probe` as human-readable text.
 [[nodiscard]] std::string text_of(const Probed& probed);
 /// Returns the results of `coterie-bench probe` as JSON.
 [[nodiscard]] std::string json_of(const Probed& probed);

@@ -1,9 +1,8 @@
-/// Counts the memory allocations of a put and of a get in Coterie's own code, from the call of the
-/// SDK to its callback. This code is the SDK, the encoding and decoding of messages, and the shards
-/// of three nodes (N=3, W=R=2) with their coordinators, copies and gates. There is no socket and no
-/// log: frames are passed on as bytes within the process, and the store is a MemoryStore. The
-/// program prints the allocations for each request, separately for each part of the code.
-/// bench/instructions runs this program under callgrind to count instructions.
+/// Counts the memory allocations that Coterie's own code makes for a put and for a get, from the
+/// SDK call to its callback. This covers the SDK, message encoding and decoding, and the shards of
+/// three nodes (N=3, W=R=2). There are no sockets and no log: frames are passed as bytes within the
+/// process, and the store is a MemoryStore. The program prints the allocations per request for each
+/// part of the code. bench/instructions runs it under callgrind to count instructions.
 
 #include <array>
 #include <cstdio>
@@ -32,7 +31,7 @@ constexpr std::array<const char*, 4> part_names{"rest", "client", "shards", "sto
 Part running = Part::rest;
 std::array<std::uint64_t, 4> allocations{};
 
-/// While an object of this class exists, allocations are counted for `part`.
+/// While an object of this class exists, allocations are attributed to `part`.
 class Running {
  public:
   explicit Running(Part part) : before_(running) { running = part; }
@@ -46,7 +45,7 @@ class Running {
 
 }  // namespace
 
-// The static analyzer reports a use after free in these functions, which is wrong.
+// The static analyzer falsely reports a use-after-free in these functions.
 #ifndef __clang_analyzer__
 void* operator new(std::size_t size) {
   ++allocations[static_cast<std::size_t>(running)];
@@ -67,7 +66,7 @@ namespace {
 constexpr std::size_t nodes = 3;
 constexpr std::size_t keys = 10'000;
 constexpr std::size_t in_progress = 16;
-// The bench delivers frames in turns. It checks the timers only once in this many turns.
+// While there are frames to deliver, the timers are checked only once in this many turns.
 constexpr std::size_t turns_a_timer = 64;
 constexpr std::uint16_t client_port = 7100;
 constexpr std::uint16_t peer_port = 7200;
@@ -102,7 +101,7 @@ std::shared_ptr<const RingView> make_view(std::shared_ptr<const Epoch> epoch) {
   return view;
 }
 
-/// A MemoryStore whose allocations are counted for Part::store.
+/// A MemoryStore whose allocations are attributed to Part::store.
 class CountedStore final : public Store {
  public:
   Result<Stored> read(Space space, BytesView key) const override {
@@ -118,8 +117,8 @@ class CountedStore final : public Store {
   }
   Result<LogPosition> append(std::span<Write> writes) override {
     const Running part(Part::store);
-    // The real store does not change the writes that it gets, but MemoryStore moves the data out of
-    // them. So MemoryStore gets a copy.
+    // Give MemoryStore a copy of the writes, because unlike the real store it moves the data out of
+    // them.
     std::vector<Write> taken(writes.begin(), writes.end());
     return store_.append(taken);
   }
@@ -153,7 +152,7 @@ class CountedStore final : public Store {
   MemoryStore store_{1024, MemoryStore::Durability::by_hand};
 };
 
-/// Passes calls on to another handler, and counts the allocations of that handler for `part`.
+/// Forwards calls to another handler, and attributes that handler's allocations to `part`.
 class CountedHandler final : public TransportHandler {
  public:
   CountedHandler(TransportHandler& handler, Part part) : handler_(handler), part_(part) {}
@@ -298,7 +297,7 @@ class Bench {
 
 bool run(bool are_puts, std::size_t count) {
   Bench bench;
-  if (!bench.run(true, 2 * keys)) return false;  // measure only after every key was written twice
+  if (!bench.run(true, 2 * keys)) return false;  // warm up by writing every key twice
   allocations.fill(0);
   if (!measured(bench, are_puts, count)) return false;
   std::printf("%s: allocations a request:", are_puts ? "put" : "get");

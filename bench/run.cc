@@ -90,8 +90,8 @@ class Bench {
     std::atomic<std::uint64_t> next = 0;
     auto report = perform(over_all(
         Kind::update, next, is_bounded ? clock_.now() + settings_.load_most : Instant::max()));
-    // Records are loaded in the order of their numbers, and all writes have ended. So exactly the
-    // first `next` records exist.
+    // Records are loaded in numerical order, and all writes have finished. So if the time limit cut
+    // loading short, exactly the first `next` records exist.
     if (is_bounded) space_->end_at(std::min(next.load(), settings_.records));
     return report;
   }
@@ -134,8 +134,8 @@ class Bench {
   }
 
  private:
-  /// Makes a phase for each driver. All drivers together perform one operation of this kind on each
-  /// record. No operation begins after `end`.
+  /// Creates one phase per driver. Together, the drivers perform one operation of `kind` on every
+  /// record. No operation starts after `end`.
   std::vector<Phase> over_all(Kind kind, std::atomic<std::uint64_t>& next, Instant end) {
     std::vector<Phase> phases;
     const Instant now = clock_.now();
@@ -183,16 +183,17 @@ class Bench {
     for (const auto& tally : tallies) report.total.add(tally);
     const Instant last = report.total.last_answer;
     report.seconds = seconds(std::min(end, std::max(last, from)) - from);
-    // If a phase is limited by time, it took exactly that time, even if its last answer came a
-    // little earlier.
+    // For a phase with a time limit, report the limit as its duration, even if the last reply
+    // arrived slightly earlier.
     if (settings_.count == 0 && end != Instant::max() && !report.is_interrupted) {
       report.seconds = seconds(end - from);
     }
     return report;
   }
 
-  /// Waits until all drivers have ended, and reports each second. Also measures the servers'
-  /// resource usage from `from` to `end`. This measurement stops early if the drivers end first.
+  /// Waits for all driver threads to finish, and reports progress once a second. Also measures the
+  /// servers' resource usage between `from` and `end`, or until the drivers finish if that is
+  /// sooner.
   Result<void> watch(const std::atomic<std::size_t>& working, Instant from, Instant end,
                      PhaseReport& report) {
     const Instant begun = clock_.now();
@@ -223,8 +224,8 @@ class Bench {
   }
 
   void account(const Sample& before, const Sample& after, PhaseReport& report) const {
-    // The work of the servers and that of other programs can be distinguished only if the process
-    // ids of the servers are known.
+    // Without the servers' process ids, their resource usage cannot be told apart from that of
+    // other programs.
     if (settings_.server_pids.empty()) return;
     const double servers = after.servers.cpu_seconds() - before.servers.cpu_seconds();
     const double bench = after.bench.cpu_seconds() - before.bench.cpu_seconds();
@@ -286,8 +287,8 @@ class Bench {
 }  // namespace
 
 MakeSession coterie_target(const Settings& settings, KeySpace& space) {
-  // The driver already limits how many operations are in progress, but not the extra reads that
-  // fetch contexts. To leave room for those, the client's own limit is twice as high.
+  // The driver limits its operations in flight, but does not count the extra reads that fetch
+  // contexts. To leave room for those reads, the client's limit defaults to twice the driver's.
   const client::Options options{
       .deadline = settings.deadline,
       .in_flight = settings.in_flight > 0 ? settings.in_flight

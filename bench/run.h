@@ -20,19 +20,19 @@ struct RunEvents {
 /// The system to measure. If this is left empty, the bench connects to Settings::seeds.
 struct Target {
   MakeSession make_session;
-  /// The records of the run. If several runs share this object, they also share the contexts, so
-  /// that puts replace the values of earlier runs. If it is null, the run makes a new one.
+  /// The keys that the benchmark uses, with their contexts. Share this object between benchmark
+  /// runs so that puts replace the values that earlier runs wrote. If null, run() creates one.
   std::shared_ptr<KeySpace> space;
 };
 
-/// Loads records and performs the measured run, as the settings say. Blocks until the end. If
-/// `interrupted` becomes true, it ends early, and the report says so. Returns an error if the
-/// cluster cannot be reached, if a server process does not exist, or if the bucket is unknown.
+/// Loads the records and runs the benchmark that `settings` describes. Blocks until it is done. If
+/// `interrupted` becomes true, the benchmark stops early and the report says so. Returns an error
+/// if the cluster is unreachable, a server process does not exist, or the bucket is unknown.
 [[nodiscard]] Result<Report> run(const Settings& settings, const RunEvents& events,
                                  const std::atomic<bool>& interrupted, const Target& target = {});
 
-/// Makes sessions for the Coterie cluster at the seeds in the settings, with their R and W. `space`
-/// must outlive the sessions.
+/// Returns a factory for sessions that connect to the Coterie cluster at Settings::seeds and use
+/// the configured R and W. `space` must outlive the sessions.
 [[nodiscard]] MakeSession coterie_target(const Settings& settings, KeySpace& space);
 
 }  // namespace coterie::bench

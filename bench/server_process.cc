@@ -30,8 +30,8 @@ constexpr std::size_t last_words_bytes = 1500;
 [[noreturn]] void become(char* const* arguments, int log, pid_t parent) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(127);
-  // The process gets a process group of its own, so that Ctrl-C does not reach it. The bench ends
-  // the process itself.
+  // Put the server in its own process group, so that Ctrl-C does not reach it. The benchmark is
+  // responsible for stopping the server.
   ::setpgid(0, 0);
   sigset_t none;
   ::sigemptyset(&none);

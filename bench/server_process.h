@@ -14,8 +14,7 @@ namespace coterie::bench {
 /// A directory that is removed with everything in it when this object is destroyed.
 class TemporaryDirectory {
  public:
-  /// Makes a new directory in `below`. If `below` is empty, the new directory is in the system's
-  /// directory for temporary files.
+  /// Creates a directory inside `below`, or inside the system's temp directory if `below` is empty.
   [[nodiscard]] static Result<TemporaryDirectory> make(const std::string& below);
   TemporaryDirectory(TemporaryDirectory&& other) noexcept : path_(std::move(other.path_)) {
     other.path_.clear();
@@ -31,9 +30,9 @@ class TemporaryDirectory {
   std::string path_;
 };
 
-/// A program that runs in the background until this object is destroyed. The kernel kills the
-/// program when the thread that started it ends, so the program also ends if the bench is killed.
-/// For this reason, start it from the main thread.
+/// A program that runs in the background until this object is destroyed. Start it from the main
+/// thread: the kernel kills the program when the starting thread exits, which ensures that it never
+/// outlives the benchmark.
 class ServerProcess {
  public:
   /// `command` begins with the program's path. The program's output is appended to the file `log`.
@@ -41,13 +40,12 @@ class ServerProcess {
       const std::vector<std::string>& command, const std::string& log);
   ServerProcess(const ServerProcess&) = delete;
   ServerProcess& operator=(const ServerProcess&) = delete;
-  /// Asks the program to end and waits for it. Kills it if that takes too long.
+  /// Asks the program to exit and waits for it. Kills it after a timeout.
   ~ServerProcess();
 
   [[nodiscard]] int pid() const { return pid_; }
   [[nodiscard]] bool has_ended();
-  /// Asks the program to end, but does not wait for it. Call this for several programs, so that
-  /// they end at the same time.
+  /// Asks the program to exit without waiting for it, so that several can shut down in parallel.
   void ask_to_end();
   /// Returns the last part of the program's output, for error messages.
   [[nodiscard]] std::string last_words() const;
@@ -59,15 +57,14 @@ class ServerProcess {
   bool has_ended_ = false;
 };
 
-/// Returns the path of a program, or nullopt if it is not installed. If `name` has a slash, it is
-/// already a path. Otherwise the program is searched in PATH, /usr/bin and /usr/sbin.
+/// Returns the path of a program, or nullopt if it is not installed. A `name` that contains a slash
+/// is treated as a path. Any other name is looked up in PATH, /usr/bin and /usr/sbin.
 [[nodiscard]] std::optional<std::string> find_program(const std::string& name);
 /// Returns the path of a file in the directory of the running program.
 [[nodiscard]] std::string beside_this_program(const std::string& name);
 
-/// Returns `count` different ports on loopback that are free for both TCP and UDP. They are lower
-/// than the ports that the kernel chooses by itself, so that other programs do not get them by
-/// chance.
+/// Returns `count` distinct loopback ports that are free for both TCP and UDP. They are below the
+/// ephemeral port range, so the kernel will not hand them to other programs.
 [[nodiscard]] Result<std::vector<std::uint16_t>> free_ports(std::size_t count);
 
 /// Returns true if a server on loopback accepts connections at this port.
@@ -76,8 +73,8 @@ class ServerProcess {
 /// the status is not 200.
 [[nodiscard]] std::optional<std::string> http_get(std::uint16_t port, const std::string& path);
 
-/// Waits until `is_ready` returns true. Returns an error if a server process ends before that, or
-/// if it takes longer than `seconds`. The error contains the last output of a server.
+/// Waits until `is_ready` returns true. Fails if a server process exits first, or after a timeout
+/// of `seconds`. The error message includes the end of a server's output.
 [[nodiscard]] Result<void> wait_until_ready(
     const std::vector<std::unique_ptr<ServerProcess>>& processes,
     const std::function<bool()>& is_ready, double seconds);

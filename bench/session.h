@@ -13,8 +13,8 @@
 
 namespace coterie::bench {
 
-/// An operation in progress. `session` is the number of its session in the driver. `begun` is when
-/// the operation was due, and `asked` is when it really began.
+/// An operation in flight. `session` is the index of its session in the benchmark driver. `begun`
+/// is the scheduled start time, and `asked` is the actual start time.
 struct Flight {
   std::size_t session = 0;
   Operation operation;
@@ -22,20 +22,19 @@ struct Flight {
   Instant asked;
 };
 
-/// Sessions tell this object how their operations have ended. The driver implements it.
+/// Receives the outcome of each operation from a Session. The benchmark driver implements it.
 class SessionListener {
  public:
   virtual ~SessionListener() = default;
   [[nodiscard]] virtual Bytes next_value() = 0;
   virtual void on_answered(const Flight& flight, bool is_missing) = 0;
   virtual void on_failed(const Flight& flight, const Error& error) = 0;
-  /// Performs one more operation on the record of `flight`. It does not count as a part of the
-  /// workload. The session must call this before it reports how `flight` has ended.
+  /// Performs an extra operation on the same record as `flight`. It is not counted as part of the
+  /// workload. The session must call this before it reports the outcome of `flight`.
   virtual void follow_up(const Flight& flight, Kind kind) = 0;
 };
 
-/// One independent client of the measured system. It runs on the event loop and the thread of its
-/// driver.
+/// One independent client of the system under test. It runs on the benchmark driver's event loop.
 class Session {
  public:
   Session() = default;
@@ -45,21 +44,21 @@ class Session {
 
   /// Calls `done` once, when the client is connected or has failed to connect.
   virtual void when_ready(std::function<void(const Result<void>&)> done) = 0;
-  /// Begins an operation. When it has ended, the session tells the listener. A session may hold the
-  /// request back until flush() is called.
+  /// Starts an operation, and notifies the SessionListener when it completes. The session may
+  /// buffer the request until flush() is called.
   virtual void perform(const Flight& flight) = 0;
-  /// Sends the requests that perform() held back, unless the session will soon send them by itself.
+  /// Sends the requests that perform() buffered, unless the session is about to send them anyway.
   virtual void flush() {}
-  /// Fails the operations whose deadline has passed. Does nothing if the client does that by
-  /// itself.
+  /// Fails the operations whose deadline has passed. Does nothing if the underlying client library
+  /// enforces deadlines itself.
   virtual void expire(Instant) {}
   /// Returns false if the session can perform no further operations.
   [[nodiscard]] virtual bool is_alive() const { return true; }
   [[nodiscard]] virtual client::Counters counters() const { return {}; }
 };
 
-/// Makes a session. Its last argument is the number of the session, which is unique in a run.
-/// `listener` must outlive the session.
+/// A factory for sessions. The last argument is the session's number, which is unique within one
+/// benchmark. `listener` must outlive the session.
 using MakeSession =
     std::function<std::unique_ptr<Session>(UvLoop& loop, SessionListener& listener, std::size_t)>;
 

@@ -20,10 +20,10 @@ inline constexpr std::size_t connections_most = 10'000;
 inline constexpr std::size_t threads_most = 64;
 inline constexpr std::size_t backlog_default = 10'000;
 inline constexpr std::size_t backlog_most = 10'000'000;
-/// How long a run with --count may take if there is no --duration.
+/// The time limit of a benchmark run that has --count but no --duration.
 inline constexpr std::chrono::hours count_run_most{1};
 
-/// The settings of a run. The defaults are those of the command line.
+/// The settings of a benchmark run. The default values are also the command-line defaults.
 struct Settings {
   std::vector<Address> seeds = {{.host = "127.0.0.1", .port = 7400}};
   tool::Access access = {};
@@ -40,21 +40,20 @@ struct Settings {
   std::size_t connections = 50;
   std::size_t pipeline = 1;
   std::size_t threads = 1;
-  /// Operations begin at this rate per second, whether or not earlier ones have ended (open loop).
-  /// If it is empty, an operation begins whenever another has ended (closed loop).
+  /// The number of operations to start per second, whether or not earlier ones have finished (open
+  /// loop). If unset, an operation starts whenever another one finishes (closed loop).
   std::optional<double> rate;
   Arrivals::Process process = Arrivals::Process::poisson;
   std::size_t backlog = backlog_default;
-  /// How many unanswered requests one client may have. If 0, the limit is set so high that the run
-  /// never reaches it.
+  /// The maximum number of requests in flight per client. 0 means effectively unlimited.
   std::size_t in_flight = 0;
 
   bool is_loading = false;
-  /// Loading ends after this time. The run then uses the records that exist. 0 means that loading
-  /// ends when all records are loaded.
+  /// The time limit for loading records, or 0 for no limit. If it is reached, the benchmark uses
+  /// the records loaded so far.
   std::chrono::milliseconds load_most{0};
-  /// True if all contexts are read before the run. The puts of the run then replace the stored
-  /// values.
+  /// Whether to read the context of every record before the benchmark starts, so that its puts
+  /// replace the stored values instead of adding siblings.
   bool is_learning = false;
   bool is_running = true;
   std::chrono::milliseconds warm_up{2000};
@@ -69,12 +68,11 @@ struct Settings {
   std::vector<int> server_pids;
 
   bool is_json = false;
-  /// True if a line is printed on standard error each second.
+  /// Whether to print a progress line to standard error every second.
   bool has_progress = false;
 };
 
-/// Returns the number of connections of a thread. The connections are spread evenly over the
-/// threads.
+/// Returns how many connections `thread` gets. The connections are spread evenly over the threads.
 [[nodiscard]] inline std::size_t connections_of(const Settings& settings, std::size_t thread) {
   return settings.connections / settings.threads +
          (thread < settings.connections % settings.threads ? 1 : 0);

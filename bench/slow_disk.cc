@@ -1,6 +1,6 @@
-// A library that makes a disk seem slow. Start coterie-node with it in LD_PRELOAD.
-// COTERIE_SLOW_WHILE names a file. While that file exists, every file write takes COTERIE_SLOW_MS
-// milliseconds longer. Writes to LMDB's files are not delayed.
+// A library that simulates a slow disk. Load it into coterie-node with LD_PRELOAD. While the file
+// named by COTERIE_SLOW_WHILE exists, every file write is delayed by COTERIE_SLOW_MS milliseconds,
+// except writes to LMDB's files.
 
 #include <dlfcn.h>
 #include <sys/types.h>
@@ -17,7 +17,7 @@ namespace {
 
 template <class Function>
 Function real(const char* name) {
-  // dlsym returns a function as an object pointer. POSIX promises that it can be converted back.
+  // dlsym returns void*. POSIX guarantees that the result can be cast to a function pointer.
   return reinterpret_cast<Function>(dlsym(RTLD_NEXT, name));
 }
 

@@ -8,7 +8,7 @@
 
 namespace coterie::bench {
 
-/// A TCP connection on loopback that has both its ends in this process.
+/// A loopback TCP connection with both ends in this process.
 struct SocketPair {
   FileDescriptor client;
   FileDescriptor server;

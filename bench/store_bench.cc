@@ -38,7 +38,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t batch = 100;
-// The number of puts that are prepared at once. Preparing them is not measured.
+// Puts are generated in chunks of this size. The time to generate them is not measured.
 constexpr std::uint64_t chunk = 100000;
 constexpr std::uint32_t partitions = 1024;
 
@@ -178,8 +178,8 @@ class Bench {
     return put;
   }
 
-  /// Writes random keys, each with an append of its own. At most `window` puts wait for their sync
-  /// at the same time.
+  /// Writes random keys, one per append() call. At most `window` puts may be waiting for a log sync
+  /// at any time.
   void puts(const char* what, std::uint64_t window) {
     Random random(window);
     std::vector<Put> made;
@@ -216,7 +216,7 @@ class Bench {
   /// No put asks for a sync, and each turn has only a few puts.
   void turns() {
     constexpr std::uint64_t puts_a_turn = 10;
-    constexpr std::uint64_t pauses = 50;  // loop_.turn() runs once after this many flushes
+    constexpr std::uint64_t pauses = 50;  // the number of flushes between two calls to loop_.turn()
     Random random(3);
     std::vector<Duration> took;
     took.reserve(records_ / puts_a_turn + 1);
@@ -250,11 +250,11 @@ class Bench {
     return made;
   }
 
-  /// Appends the puts and calls flush() after every ten, as a node does at the end of a loop turn.
-  /// Returns the CPU seconds that this thread used for that.
+  /// Appends the puts in `made`, and calls flush() after every ten to imitate the turns of a node's
+  /// event loop. Returns the CPU time that this thread used, in seconds.
   [[nodiscard]] double append_turns(std::vector<Put>& made) {
     constexpr std::size_t puts_a_turn = 10;
-    constexpr std::size_t pause = 1000;  // loop_.turn() runs once after this many puts
+    constexpr std::size_t pause = 1000;  // the number of puts between two calls to loop_.turn()
     double cpu = 0;
     for (std::size_t i = 0; i < made.size();) {
       const auto before = cpu_seconds(RUSAGE_THREAD);

@@ -10,13 +10,13 @@
 
 namespace coterie::bench {
 
-/// A system with loaded records, which can be measured several times. start() starts a new system,
-/// which ends when this object is destroyed. at_seeds() uses a Coterie cluster that is already
-/// running.
+/// The database system being benchmarked, loaded with records and reusable for several
+/// measurements. start() launches a new system, which is stopped when this object is destroyed.
+/// at_seeds() uses a Coterie cluster that is already running.
 class Subject {
  public:
   struct Options {
-    /// Says how many records to load, or for how long (`load_most`).
+    /// Specifies the number of records to load, and the time limit for loading (`load_most`).
     Settings settings;
     /// The directory in which the servers' data directories are made. If it is empty, the system's
     /// directory for temporary files is used.
@@ -25,15 +25,16 @@ class Subject {
     std::size_t shards = 1;
   };
 
-  /// Starts the system and loads its records.
+  /// Starts the database system to be measured, and loads the benchmark's records into it.
   [[nodiscard]] static Result<Subject> start(const System& system, const Options& options,
                                              const std::atomic<bool>& interrupted);
-  /// Loads records into the cluster at the settings' seeds.
+  /// Connects to a running cluster through the seed addresses in `settings`, and loads the
+  /// benchmark's records into it.
   [[nodiscard]] static Result<Subject> at_seeds(const Settings& settings,
                                                 const std::atomic<bool>& interrupted);
 
-  /// Performs one run with these settings and returns the result. The records and server processes
-  /// in `settings` are ignored, because this object has its own.
+  /// Runs one measurement and returns its report. The records and server processes specified in
+  /// `settings` are ignored, because this object has its own.
   [[nodiscard]] Result<PhaseReport> measure(Settings settings,
                                             const std::atomic<bool>& interrupted) const;
 
@@ -46,7 +47,7 @@ class Subject {
   void adapt(Settings& settings) const;
 
   std::optional<TemporaryDirectory> directory_;
-  // Must be declared after directory_. The servers then end before their directory is removed.
+  // Declared after directory_, so that the servers stop before their directory is removed.
   std::optional<RunningSystem> running_;
   bool has_pipeline_ = true;
   std::vector<int> pids_;

@@ -71,8 +71,8 @@ Result<void> hold(const Subject& subject, Sweep& out,
 }  // namespace
 
 bool is_rising(const std::vector<double>& rates) {
-  // The search for the highest rate ends after this many steps in a row without a gain. One step is
-  // not enough, because other programs may have disturbed it.
+  // The search for the highest request rate stops after this many consecutive measurements without
+  // improvement. A single one is not enough, because other programs may have disturbed it.
   constexpr std::size_t patience = 2;
   if (rates.size() <= patience) return true;
   const auto last = rates.end() - patience;

@@ -15,9 +15,10 @@ struct SweepSettings {
   /// The load: connections, records, value sizes and the mix of reads and writes. The seeds are
   /// used only if `system` is empty.
   Settings load;
-  /// The system to start. If it is empty, the cluster at the seeds is measured.
+  /// The system to start and measure. If empty, the bench measures the running cluster at the seed
+  /// addresses.
   std::string system;
-  /// The fixed rates at which latency is measured, as fractions of the highest rate.
+  /// The fixed rates at which latency is measured, as fractions of the peak throughput.
   std::vector<double> shares{0.25, 0.5, 0.75, 0.9};
   std::string directory;
   std::string node;
@@ -26,16 +27,16 @@ struct SweepSettings {
   std::string html_file;
 };
 
-/// The result of a closed loop with `pipeline` operations in progress on each connection.
+/// The result of a closed-loop test with `pipeline` operations in flight on each connection.
 struct RampStep {
   std::size_t pipeline = 1;
   PhaseReport phase;
 };
 
-/// The result of an open loop that runs at a fraction of the highest rate.
+/// The result of an open-loop test at a fraction of the peak throughput.
 struct LoadStep {
   double share = 0;
-  double rate = 0;  // the rate at which operations were due
+  double rate = 0;  // the target rate, in operations per second
   PhaseReport phase;
 };
 
@@ -44,20 +45,19 @@ struct Sweep {
   Machine machine;
   std::uint64_t records = 0;
   std::vector<RampStep> ramp;
-  /// The highest rate that any closed loop has reached, in operations per second.
+  /// The highest throughput of any closed-loop test, in operations per second.
   double peak = 0;
   std::vector<LoadStep> loads;
   bool is_interrupted = false;
 };
 
-/// `rates` are the rates of closed loops with more and more operations in progress. Returns true if
-/// it is worth trying even more operations. Returns false if the last two steps have not raised the
-/// rate.
+/// Returns true if it is worth trying a deeper pipeline, and false if the last two steps did not
+/// increase the throughput. `rates` has the throughput at each pipeline depth tried so far.
 [[nodiscard]] bool is_rising(const std::vector<double>& rates);
 
-/// Loads the records, and finds the highest rate by running closed loops with growing pipelines.
-/// Then measures latency with open loops at fractions of that rate. Blocks until it is done.
-/// Returns the errors of run(), and an error if the system is unknown or not installed.
+/// Loads the records, and finds the peak throughput by running closed-loop tests with increasing
+/// pipeline depth. Then measures latency with open-loop tests at fractions of that peak. Blocks
+/// until done. Fails if run() fails, or if the system under test is unknown or not installed.
 [[nodiscard]] Result<Sweep> sweep(const SweepSettings& settings,
                                   const std::function<void(const std::string&)>& on_step,
                                   const std::atomic<bool>& interrupted);

@@ -21,7 +21,7 @@ struct Place {
   std::size_t shards = 1;  // number of shards of each Coterie node
 };
 
-/// A system that runs on this machine. It ends when this object is destroyed.
+/// A system under test that is running on this machine. The destructor stops its processes.
 struct RunningSystem {
   RunningSystem() = default;
   RunningSystem(RunningSystem&&) = default;
@@ -29,7 +29,7 @@ struct RunningSystem {
   ~RunningSystem();
 
   std::vector<std::unique_ptr<ServerProcess>> processes;
-  /// Makes sessions that are connected to this system. `settings` are those of the run.
+  /// Returns a factory for client sessions with this system, given the benchmark's settings.
   std::function<MakeSession(const Settings& settings, KeySpace& space)> sessions;
 
   [[nodiscard]] std::vector<int> pids() const;
@@ -38,16 +38,16 @@ struct RunningSystem {
 /// A system that can be measured, such as etcd or a Coterie cluster.
 struct System {
   std::string_view name;
-  std::string_view title;  // the name that people see, with the settings that matter
+  std::string_view title;  // the display name, including the relevant settings
   std::string_view program;
   std::string_view package;  // name of the Debian package; empty for Coterie
-  /// False if a connection can have only one request in progress. Where other systems get a longer
-  /// pipeline, such a system gets more connections.
+  /// False if a connection can have only one request in flight. The benchmark then opens more
+  /// connections instead of pipelining.
   bool has_pipeline = true;
   Result<RunningSystem> (*start)(const System& system, const Place& place);
 };
 
-/// Returns all systems, in the order in which tables list them.
+/// Returns all systems, in the order in which they appear in the benchmark results.
 [[nodiscard]] const std::vector<System>& all_systems();
 /// Returns the systems in a comma-separated list of names. "redis-aof" and "coterie" each select
 /// two systems, and "all" selects every system. Returns an error if a name is unknown.

@@ -19,8 +19,7 @@ std::string address(std::uint16_t port) {
   return "127.0.0.1:" + std::to_string(port);
 }
 
-/// Returns the configuration file of the node with the number `i`. The node's first port is
-/// ports[doors.size() * i].
+/// Returns the configuration file of node `i`. The node's first port is ports[doors.size() * i].
 std::string configuration(const System& system, const Place& place,
                           const std::vector<std::uint16_t>& ports, std::size_t i) {
   const std::string number = std::to_string(i);

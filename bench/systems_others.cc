@@ -28,7 +28,8 @@ std::string ask_redis(std::uint16_t port, const std::string& command) {
       redisConnectWithTimeout("127.0.0.1", port, patience), redisFree);
   if (!context || context->err != 0) return {};
   redisSetTimeout(context.get(), patience);
-  // redisCommand takes a format string. This is safe, because no command here has a percent sign.
+  // redisCommand treats its argument as a format string. That is safe here, because none of our
+  // commands contains a percent sign.
   void* const raw = redisCommand(context.get(), command.c_str());
   const std::unique_ptr<redisReply, void (*)(redisReply*)> reply(
       static_cast<redisReply*>(raw), [](redisReply* each) { freeReplyObject(each); });
@@ -129,7 +130,7 @@ Result<RunningSystem> start_memcached(const System& system, const Place& place) 
   if (!ports) return std::unexpected(ports.error());
   const std::uint16_t port = ports->front();
   RunningSystem running;
-  // By default memcached uses only 64 MB, and would forget records beyond that.
+  // By default memcached uses only 64 MB, and would evict records once that is full.
   std::vector<std::string> options{"-p", text(port), "-l",   "127.0.0.1", "-U",
                                    "0",  "-m",       "4096", "-c",        "20000"};
   if (::geteuid() == 0) options.insert(options.end(), {"-u", "root"});

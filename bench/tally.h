@@ -25,7 +25,7 @@ struct KindTally {
 
 struct ErrorTally {
   std::uint64_t count = 0;
-  std::string message;  // the message of the first of these errors
+  std::string message;  // the message of the first error counted
 };
 
 /// The results of operations, by kind and by error.
@@ -39,8 +39,8 @@ struct Tally {
   [[nodiscard]] const KindTally& of(Kind kind) const {
     return by_kind[static_cast<std::size_t>(kind)];
   }
-  /// Returns the sum of all kinds except `resolve`, because reads of this kind are not part of the
-  /// workload.
+  /// Returns the totals for all kinds of operations except Kind::resolve. Those extra reads only
+  /// fetch a context and are not part of the workload.
   [[nodiscard]] KindTally operations() const;
 };
 

@@ -50,7 +50,7 @@ void WireTransport::receive(ConnectionId connection) {
     end.reader.settle();
   }
   arrived.clear();
-  // The allocated memory is kept for the next bytes.
+  // Put the empty buffer back, so that its memory is reused.
   if (end.arrived.empty()) end.arrived = std::move(arrived);
 }
 

@@ -17,8 +17,8 @@ namespace coterie::bench {
 
 class Wires;
 
-/// Connects a part of a benchmark with other parts in the same process. Frames are encoded and
-/// parsed as for a real socket. Nothing is ever lost.
+/// An in-process transport between the components of a benchmark. Frames are encoded and parsed as
+/// they would be for a real socket, and are never lost.
 class WireTransport final : public Transport {
  public:
   using MakeHello = std::function<wire::Hello()>;
@@ -36,8 +36,8 @@ class WireTransport final : public Transport {
   struct End {
     WireTransport* other = nullptr;
     ConnectionId there;
-    Bytes arrived;  // received bytes that are not read yet
-    Bytes unsent;   // frames that wait until the connection is open
+    Bytes arrived;  // bytes that have arrived but have not been read yet
+    Bytes unsent;   // frames queued until the connection opens
     bool is_waiting = false;
     FrameReader reader{limits::frame_bytes};
   };

@@ -44,7 +44,7 @@ WireChannel::WireChannel(UvLoop& loop, const Address& server, std::unique_ptr<Pr
     : loop_(loop), protocol_(std::move(protocol)), events_(std::move(events)) {
   socket_ = connect_to(server);
   if (socket_ < 0) {
-    // The constructor must not call a callback. So the event loop reports the error in its next
+    // Callbacks must not run inside the constructor, so report the error in the event loop's next
     // turn.
     loop_.timers().start(Duration::zero(),
                          [this, number = errno] { break_off(broken("connecting", number)); });

@@ -44,8 +44,8 @@ class WireChannel {
   void expect(const Flight& flight) { waiting_.push_back(flight); }
   /// Sends the requests in the buffer.
   void flush();
-  /// Returns the operations that wait for their answers, oldest first. If the connection fails, the
-  /// owner of the channel must report them as failed.
+  /// Returns the operations in flight, oldest first. If the connection fails, the code that uses
+  /// the channel must report them as failed.
   [[nodiscard]] std::deque<Flight>& waiting() { return waiting_; }
   void break_off(const Error& error);
 

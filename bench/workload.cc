@@ -98,7 +98,7 @@ Kind Workload::next_kind() {
   if ((unit -= mix_.update) < 0) return Kind::update;
   if ((unit -= mix_.insert) < 0) return Kind::insert;
   if (mix_.read_modify_write > 0) return Kind::read_modify_write;
-  // The shares may add up to a little less than 1, because they are rounded.
+  // Reached only if rounding makes the probabilities in `mix_` add up to slightly less than 1.
   return mix_.read > 0 ? Kind::read : Kind::update;
 }
 

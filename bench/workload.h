@@ -24,10 +24,10 @@ enum class Kind : std::uint8_t {
 inline constexpr std::size_t kinds = 5;
 [[nodiscard]] std::string_view name(Kind kind);
 
-/// How often each record is chosen.
+/// The distribution from which keys are chosen.
 enum class Keys : std::uint8_t {
   uniform,
-  zipfian,  // some records are chosen much more often, as in YCSB
+  zipfian,  // a few records are chosen far more often than the rest, as in YCSB
   latest,   // like zipfian, but new records are chosen more often than old ones
 };
 [[nodiscard]] std::string_view name(Keys keys);
@@ -42,8 +42,8 @@ struct Mix {
   Keys keys = Keys::uniform;
 };
 
-/// Returns the mix of YCSB's core workload A, B, C, D or F (Cooper et al., SoCC 2010). The letter
-/// may be small or capital. Workload E is not supported, because it scans.
+/// Returns the operation mix of YCSB's core workload A, B, C, D or F (Cooper et al., SoCC 2010).
+/// `letter` is case-insensitive. Workload E is not supported, because it uses scans.
 [[nodiscard]] Result<Mix> ycsb(std::string_view letter);
 
 struct ValueSizes {
@@ -59,14 +59,15 @@ struct Operation {
   std::uint64_t record = 0;
 };
 
-/// Draws random operations. The same seed and the same key space give the same operations.
+/// Generates random operations. The same seed and key space always give the same sequence.
 class Workload {
  public:
   /// `space` must outlive this object. Workloads of several threads may share it.
   Workload(const Mix& mix, const ValueSizes& sizes, KeySpace& space, Random random);
 
   [[nodiscard]] Operation next();
-  /// Returns a random text as a value. A server cannot compress it to almost nothing.
+  /// Returns the next value to write. It is random text, so that a server cannot compress it to
+  /// almost nothing.
   [[nodiscard]] Bytes next_value();
 
  private:
@@ -78,7 +79,8 @@ class Workload {
   KeySpace& space_;
   Random random_;
   ScrambledZipfian zipfian_;
-  std::optional<Zipfian> ages_;  // draws how old the chosen record is; only for Keys::latest
+  // The distribution of the chosen record's age. Used only for Keys::latest.
+  std::optional<Zipfian> ages_;
   Bytes noise_;
 };
 

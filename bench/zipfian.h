@@ -6,7 +6,7 @@
 
 namespace coterie::bench {
 
-/// The exponent that YCSB uses. The item with the number i, counted from 0, is drawn in proportion
+/// The exponent that YCSB uses. Item i, counting from 0, is drawn with a probability proportional
 /// to 1 / (i + 1)^theta.
 inline constexpr double zipfian_theta = 0.99;
 
@@ -15,21 +15,21 @@ inline constexpr double zipfian_theta = 0.99;
 /// frequent.
 class Zipfian {
  public:
-  /// `items` must be at least 1. The time that this constructor takes grows in proportion to
-  /// `items`.
+  /// `items` must be at least 1. Takes time proportional to `items`.
   explicit Zipfian(std::uint64_t items);
-  /// `zeta` is the result of zeta() for an earlier object with the same number of items. With it,
-  /// this constructor is fast for any number of items.
+  /// Skips the slow computation of zeta. Pass the zeta() of an earlier object with the same number
+  /// of items.
   Zipfian(std::uint64_t items, double zeta);
 
   /// Returns a number below items().
   [[nodiscard]] std::uint64_t next(Random& random) const;
-  /// Raises the number of items. The time that this takes grows with the number of new items. If
-  /// `items` is lower than the present number, nothing changes.
+  /// Increases the number of items, in time proportional to the number added. Does nothing if
+  /// `items` is lower than the current number.
   void grow(std::uint64_t items);
 
   [[nodiscard]] std::uint64_t items() const { return items_; }
-  /// The sum of 1 / (i + 1)^theta over all items. The share of item i is 1 / (i + 1)^theta / zeta.
+  /// The sum of 1 / (i + 1)^theta over all items.
+  /// The probability of item i is 1 / (i + 1)^theta / zeta.
   [[nodiscard]] double zeta() const { return zeta_; }
 
  private:
@@ -41,9 +41,9 @@ class Zipfian {
   double eta_ = 0;
 };
 
-/// Draws numbers like YCSB's scrambled zipfian distribution. It first draws one of ten billion
-/// ranks with Zipfian, and then hashes the rank to one of `items` items. So the frequent items are
-/// spread over the whole range, and how frequent they are does not depend on `items`.
+/// Draws numbers from YCSB's scrambled zipfian distribution: picks one of ten billion ranks with
+/// Zipfian, then hashes the rank to a number below `items`. This spreads the popular items over the
+/// whole range, and makes their popularity independent of `items`.
 class ScrambledZipfian {
  public:
   explicit ScrambledZipfian(std::uint64_t items);

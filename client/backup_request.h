@@ -10,7 +10,8 @@ namespace coterie::client {
 
 class Client;
 
-/// A request of a backup or a restore (base/wire/backup.h). It is not part of the public SDK.
+/// A request sent during a backup or a restore (base/wire/backup.h). It is not part of the public
+/// SDK.
 struct BackupRequest {
   std::string bucket;
   PartitionId partition;  ///< the partition to scan, if there is no partition key

@@ -41,7 +41,7 @@ struct ApplyCall {
 struct ScanCall {
   Range range;
   PartitionId partition;  // used only if the range has no partition key
-  Bytes cursor;           // the cursor that the server gave
+  Bytes cursor;           // the scan cursor returned by the node
   ScanOptions options;
   Callback<ScanPage> done;
 };
@@ -57,7 +57,7 @@ struct Call {
     queued,   // waits until the ring is known and Options::in_flight allows another call
     waiting,  // waits until the connection to its node has room for it
     sent,
-    pausing,  // waits for the time of its next try
+    pausing,  // waiting until the next retry is due
   };
   using Request = std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall>;
 
@@ -75,23 +75,23 @@ struct Call {
   Instant timer_at;
   std::uint32_t tries = 0;
   std::optional<Error> last_error;
-  /// The error of the last try that was really sent. It comes from the node's answer, or says why
-  /// there was no answer.
+  /// The error from the last attempt that was actually sent: either the node's error reply, or the
+  /// reason why no reply came.
   std::optional<Error> last_sent_error;
   bool was_last_sent = false;
 
-  // The fields from `sent` to `next_step` describe the current try.
+  // The fields from `sent` to `next_step` describe the current attempt.
   Instant sent;
   TryId current;
   Target target;
   RunId run;
   EpochNumber epoch;
-  /// The end of the current try, or of the pause before the next try.
+  /// When the current attempt times out, or when the next retry is due.
   Instant next_step;
-  /// Nodes that earlier tries have asked. The next try prefers other nodes.
+  /// The nodes used by earlier attempts. A retry prefers other nodes.
   SmallVector<NodeId, 3> asked;
 
-  /// True if an earlier try of this write may have been executed.
+  /// True if an earlier attempt of this write may have been executed.
   bool is_in_doubt = false;
   /// The number that this client gave to a change of a register (see ChangeNumbers), or 0 for other
   /// calls. Every owner recognises a repeated change by this number, so a retry may go to any
@@ -105,8 +105,9 @@ struct Call {
     return std::holds_alternative<WriteCall>(request) ||
            (apply != nullptr && !only_reads(apply->batch));
   }
-  /// Returns true for a write whose field `change` is 0, as in buckets that are not linearizable.
-  /// Only the node that got the first try can recognise a retry of such a write.
+  /// Returns true for a write with `change` == 0, as in buckets that are not linearizable. Once a
+  /// node may have executed such a write, retries must go to that node, because no other node can
+  /// recognise them.
   [[nodiscard]] bool is_bound() const { return is_write() && change == 0; }
   /// Returns true for a read that waits for a change. The node answers it when the partition key
   /// has changed, or shortly before the deadline.

@@ -7,9 +7,9 @@
 
 namespace coterie::client {
 
-/// Numbers the changes that a client makes in linearizable buckets, and remembers which of them
-/// have ended. Nodes recognise a change by its number, so they do not execute it twice if it is
-/// sent again. They can forget the result of a change that has ended.
+/// Numbers a client's changes to linearizable buckets, and tracks which ones have completed. Nodes
+/// use the numbers to recognise retries, so that no change is executed twice. Once a change has
+/// completed, nodes can discard its saved result.
 class ChangeNumbers {
  public:
   /// `client` is a random number other than 0. It distinguishes the changes of this client from
@@ -25,7 +25,7 @@ class ChangeNumbers {
   [[nodiscard]] RequestId id(std::uint64_t number) const {
     return {.high = client_, .low = number};
   }
-  /// Returns the greatest number N for which all changes from 1 to N have ended.
+  /// Returns the highest N such that this client's changes 1 to N have all completed.
   [[nodiscard]] std::uint64_t answered_through() const {
     return open_.empty() ? last_ : *open_.begin() - 1;
   }

@@ -21,8 +21,8 @@ struct Condition {
   [[nodiscard]] static Condition none() { return {}; }
   [[nodiscard]] static Condition absent() { return {.kind = wire::Condition::absent}; }
   [[nodiscard]] static Condition present() { return {.kind = wire::Condition::present}; }
-  /// The condition holds if the record still has this revision. The revision grows when somebody
-  /// changes the record. With 0, the condition holds if the record is absent.
+  /// Returns a condition that holds if the record still has this revision, that is, if nobody has
+  /// changed it since. Revision 0 means that the record must not exist.
   [[nodiscard]] static Condition revision(std::uint64_t revision) {
     return {.kind = wire::Condition::revision, .at = revision};
   }
@@ -52,8 +52,8 @@ struct Change {
   }
   /// Removes all records of the partition key, however many there are.
   [[nodiscard]] static Change clear() { return {.action = wire::Action::clear}; }
-  /// Adds `amount` to the record's value, which must be a whole number in decimal digits. An absent
-  /// record counts as 0.
+  /// Adds `amount` to the record's value, which must be a decimal integer. A missing record counts
+  /// as 0.
   [[nodiscard]] static Change add(Bytes sort_key, std::int64_t amount) {
     return {.sort_key = std::move(sort_key), .action = wire::Action::add, .amount = amount};
   }
@@ -61,7 +61,7 @@ struct Change {
     return {
         .sort_key = std::move(sort_key), .action = wire::Action::append, .value = std::move(value)};
   }
-  /// Sets how long an existing record lives from now on. Zero means that it never expires.
+  /// Sets an existing record's time to live, counted from now. Zero means that it never expires.
   [[nodiscard]] static Change expire(Bytes sort_key, std::chrono::milliseconds time_to_live) {
     return {.sort_key = std::move(sort_key),
             .action = wire::Action::expire,
@@ -81,14 +81,14 @@ struct Change {
   std::chrono::milliseconds time_to_live{0};
 };
 
-/// Steps on records with one partition key. They happen together or not at all.
+/// Operations ("steps") on records that share a partition key. They are applied atomically.
 struct Batch {
   std::string bucket = "default";
   Bytes partition_key{};
   std::vector<Change> steps{};
   /// If set, the batch waits until the partition key's revision is greater than this number, or
-  /// until shortly before the deadline. Such a batch must only read. A partition key that was never
-  /// written has revision 0.
+  /// until shortly before the deadline. Such a batch must be read-only. A partition key that was
+  /// never written has revision 0.
   std::optional<std::uint64_t> after_revision{};
 };
 
@@ -97,8 +97,8 @@ struct Batch {
                              [](const Change& step) { return step.action == wire::Action::read; });
 }
 
-/// The state of a record after a batch. If the batch was not applied, this is the state that it
-/// found.
+/// The state of a record after a batch. If the batch was not applied, this is the record's
+/// unchanged state.
 struct Found {
   bool is_present = false;
   std::uint64_t revision = 0;    ///< the revision at which the record was last written
@@ -109,7 +109,7 @@ struct Found {
 };
 
 struct Applied {
-  /// False if a condition did not hold. Nothing was changed then.
+  /// False if a condition did not hold, in which case nothing was changed.
   bool is_applied = false;
   /// If `is_applied` is false: the index of the first step whose condition did not hold.
   std::size_t failed = 0;

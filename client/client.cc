@@ -108,8 +108,8 @@ class Client::Impl {
         done(fail(ErrorCode::overloaded, "too many calls are in progress in this client"));
       });
     }
-    // post() fails if the mailbox is full or the loop has stopped. Neither does harm: a full
-    // mailbox already contains a call of drain(), and close() calls drain() after the loop has
+    // post() fails if the mailbox is full or the loop has stopped. Both cases are harmless: a full
+    // mailbox already contains a call to drain(), and close() calls drain() after the loop has
     // stopped.
     if (inbox_.size() == 1) (void)loop_.mailbox().post([this] { drain(); });
   }
@@ -135,7 +135,7 @@ class Client::Impl {
     return std::move(*out);
   }
 
-  /// Runs `look` on the loop's thread, where it may read the core, and returns its result.
+  /// Runs `look` on the event loop's thread, where reading core_ is safe, and returns the result.
   template <class Look>
   auto look(Look look) const {
     using T = decltype(look(core_));

@@ -22,19 +22,19 @@
 
 namespace coterie::client {
 
-/// A client of one cluster. It learns the ring, sends each request to a shard that owns the key,
+/// A client for one cluster. It fetches the ring, sends each request to a shard that owns the key,
 /// and keeps a connection to each shard that it talks to. No function throws.
 ///
-/// Without Options::background_thread, only one thread at a time may use the client, and the client
-/// works only during poll() and the blocking calls. With it, any thread may call any function at
-/// any time.
+/// With Options::background_thread, all functions are thread-safe. Without that option, only one
+/// thread at a time may use the client, and requests make progress only inside poll() and the
+/// blocking calls.
 ///
-/// Callbacks must not make blocking calls: these fail with `refused`.
+/// Callbacks must not make blocking calls; such calls fail with `refused`.
 class Client final {
  public:
-  /// Connects to the cluster and learns the ring.
-  /// Errors: `invalid_argument` if an option is wrong; `unavailable` if no seed can be reached or
-  /// none knows the ring yet. The message names each seed with its reason.
+  /// Connects to the cluster and fetches the ring. Returns `invalid_argument` if an option is
+  /// wrong, and `unavailable` if no seed node is reachable or knows the ring yet. The error message
+  /// says why each seed failed.
   [[nodiscard]] static Result<Client> connect(const Options& options);
   Client(Client&& other) noexcept;
   Client& operator=(Client&& other) noexcept;
@@ -52,20 +52,20 @@ class Client final {
   /// the same key.
   [[nodiscard]] Result<PutResult> put(const Key& key, Bytes value, const Context& context,
                                       const PutOptions& options = {});
-  /// Writes a value without replacing anything. If the key already has a value, both are siblings
-  /// afterwards.
+  /// Writes a value without replacing anything. If the key already has a value, the two values
+  /// become siblings.
   [[nodiscard]] Result<PutResult> put_blind(const Key& key, Bytes value,
                                             const PutOptions& options = {});
   /// Deletes the values that `context` covers.
   [[nodiscard]] Result<PutResult> remove(const Key& key, const Context& context,
                                          const PutOptions& options = {});
   [[nodiscard]] Result<PutResult> write(Write write, const PutOptions& options = {});
-  /// Reads many keys at once. The results are in the order of the keys. Each read may fail
-  /// separately, and has the full deadline for itself.
+  /// Reads many keys concurrently, and returns the results in the same order. Each read succeeds or
+  /// fails independently, and gets the full timeout.
   [[nodiscard]] std::vector<Result<GetResult>> get_many(std::span<const Key> keys,
                                                         const GetOptions& options = {});
-  /// Does many writes at once. The results are in the order of the writes. Each write may fail
-  /// separately, and has the full deadline for itself.
+  /// Runs many writes concurrently, and returns their results in the same order. Each write
+  /// succeeds or fails independently, and gets the full timeout.
   [[nodiscard]] std::vector<Result<PutResult>> write_many(std::vector<Write> writes,
                                                           const PutOptions& options = {});
   /// Reads the next page of a range. Begin with an empty cursor. Each page is merged from the
@@ -82,8 +82,8 @@ class Client final {
   /// false in its result.
   [[nodiscard]] Result<Applied> apply(const Batch& batch, const ApplyOptions& options = {});
 
-  // The next functions do the same as the blocking calls above, but return at once. `done` gets the
-  // result later.
+  // Asynchronous versions of the blocking calls above. They return immediately and pass the result
+  // to the callback `done` later.
 
   void get(Key key, GetOptions options, Callback<GetResult> done);
   void write(Write write, PutOptions options, Callback<PutResult> done);
@@ -97,13 +97,14 @@ class Client final {
   /// Waits for events and handles them, for at most the given time. Callbacks run during this call.
   /// Does nothing if the client has a background thread, or if a callback calls it.
   void poll(std::chrono::nanoseconds at_most);
-  /// Returns when no call is in progress. Without a background thread, it calls poll() until then.
+  /// Blocks until no calls are in flight. If the client has no background thread, this function
+  /// calls poll() while it waits.
   void run_until_idle();
 
   /// Returns the number of calls in progress.
   [[nodiscard]] std::size_t pending() const;
   [[nodiscard]] Counters counters() const;
-  /// Returns the number of partitions of the ring that this client knows now.
+  /// Returns the number of partitions in the client's current view of the ring.
   [[nodiscard]] std::uint32_t partitions() const;
   /// Returns the names of the buckets that this client knows now.
   [[nodiscard]] std::vector<std::string> buckets() const;

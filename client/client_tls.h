@@ -11,7 +11,8 @@ class Tls;
 
 namespace coterie::client {
 
-/// Reads a client's TLS files. Returns null if the options name none. Error: invalid_argument.
+/// Reads a client's TLS files. Returns null if `options` specifies no files. Error:
+/// invalid_argument.
 [[nodiscard]] Result<std::shared_ptr<Tls>> load_tls(const TlsOptions& options);
 
 }  // namespace coterie::client

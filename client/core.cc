@@ -85,8 +85,8 @@ Callback<GetResult> ClientCore::resolving(const Key& key, const GetOptions& opti
     const PutOptions put{.deadline = std::max(left, std::chrono::milliseconds(1))};
     write(std::move(back), put,
           [read = std::move(*read), done = std::move(done)](Result<PutResult> written) mutable {
-            // If writing the merged value back has failed, the caller still gets this value. The
-            // next read merges the siblings again.
+            // Return the merged value even if writing it back failed. The next read will merge the
+            // siblings again.
             if (written) read.context = std::move(written->context);
             done(std::move(read));
           });
@@ -181,8 +181,8 @@ Result<void> ClientCore::accept(const Call::Request& request, std::chrono::milli
   return validate(request);
 }
 
-/// Makes queued calls start in the next turn of the loop. Does nothing while an event is being
-/// handled, because queued calls start at the end of each event.
+/// Schedules the queued calls to start in the next turn of the loop. Does nothing inside an event
+/// handler, because queued calls start at the end of each event anyway.
 void ClientCore::wake() {
   if (events_ > 0 || is_waking_) return;
   is_waking_ = true;
@@ -214,8 +214,8 @@ void ClientCore::settle() {
     auto ready = std::exchange(ready_, {});
     for (auto& done : ready) done(source_.ring().epoch);
   }
-  // When requests are sent, some calls may end, for example because their deadline has passed. This
-  // may make room for queued calls, so the loop tries again.
+  // Sending requests may finish some calls, for example those that have timed out. That makes room
+  // for queued calls, so repeat.
   do {
     start_queued();
     links_.pump();
@@ -231,7 +231,7 @@ void ClientCore::on_ring(const Ring& /*before*/) {
 }
 
 void ClientCore::on_unreachable(const Error& why) {
-  if (source_.is_known()) return;  // calls can still use the old ring
+  if (source_.is_known()) return;  // calls can still use the cached ring
   const Event event(*this);
   auto ready = std::exchange(ready_, {});
   for (auto& done : ready) done(std::unexpected(why));
@@ -303,8 +303,9 @@ void ClientCore::expire(Call& call) {
 
 void ClientCore::finish(Call& call, Error error) {
   ++counters_.failed;
-  // Every owner recognises a change by its number, even if earlier tries went to other owners. So
-  // if an owner answers that it did not execute the change, no earlier try has executed it either.
+  // A register change has a number that lets any owner recognise a retry, even if earlier attempts
+  // went to other owners. So if an owner refuses the change for good, no earlier attempt has
+  // executed it either.
   const bool is_decided = call.change != 0 && error.code != ErrorCode::expired &&
                           executed(error.code) == Executed::no && !retryable(error.code);
   if (call.is_in_doubt && !is_decided) {
@@ -314,8 +315,8 @@ void ClientCore::finish(Call& call, Error error) {
                         "); read the key before writing it again"};
   } else if (error.code == ErrorCode::io || error.code == ErrorCode::closed ||
              error.code == ErrorCode::unknown_outcome) {
-    // These error codes say how one try failed, which does not help the caller. Report
-    // `unavailable`, which tells the caller that nothing was executed.
+    // `io`, `closed` and `unknown_outcome` describe only the last attempt. Report `unavailable`
+    // instead, which tells the caller that nothing was executed.
     error.code = ErrorCode::unavailable;
   }
   fail_with(take_out(call), std::move(error));

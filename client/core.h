@@ -29,8 +29,8 @@
 namespace coterie::client {
 
 /// The logic of a client: routing, retries and deadlines. It uses only the clock, timers and
-/// transport that it is given, and runs on their event loop's thread. The class `Client` passes in
-/// those of a libuv loop; the simulator passes in simulated ones.
+/// transport that it is given, and runs on their event loop's thread. `Client` supplies libuv
+/// implementations of these; the simulator supplies simulated ones.
 class ClientCore final : public TransportHandler, private LinkUser {
  public:
   struct Environment {
@@ -46,14 +46,14 @@ class ClientCore final : public TransportHandler, private LinkUser {
   /// Calls close().
   ~ClientCore() override;
 
-  /// Begins to look for the ring. Must be called once, before any other function. The transport
-  /// must live until close().
+  /// Starts fetching the ring from the seed nodes. Must be called once, before any other function.
+  /// The transport must stay alive until close().
   void attach(Transport& transport);
   /// Fails all calls with `closed` and closes the connections. Later calls fail at once.
   void close();
 
-  /// Each of these functions starts a call. Its callback runs later, from a timer or an event of
-  /// the transport. After close(), the callback runs at once.
+  /// Each of these functions starts a call. The callback runs later, from a timer or a network
+  /// event. After close(), the callback runs immediately.
   void get(Key key, const GetOptions& options, Callback<GetResult> done);
   void write(Write write, const PutOptions& options, Callback<PutResult> done);
   void scan(Range range, const Cursor& cursor, const ScanOptions& options, Callback<ScanPage> done);
@@ -76,9 +76,9 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void on_closed(ConnectionId connection, const Error& why) override;
 
  private:
-  /// A guard that every event handler creates first. Handlers may call each other, so guards may
-  /// nest. When the outermost one is destroyed, the core starts queued calls and the links send
-  /// what they can.
+  /// A scope guard that every event handler creates on entry. Handlers may call each other, so
+  /// guards may nest. When the outermost guard is destroyed, ClientCore starts queued calls and
+  /// flushes its links.
   class Event {
    public:
     explicit Event(ClientCore& core) : core_(core) { ++core_.events_; }
@@ -93,7 +93,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
     ClientCore& core_;
   };
 
-  // The next functions handle a call from its beginning to its callback. Most of them are in
+  // The following functions take a call from its start to its callback. Most are defined in
   // core.cc.
   void start(Call::Request request, std::optional<std::chrono::milliseconds> deadline,
              const Result<void>& checked = {});
@@ -117,7 +117,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   [[nodiscard]] Call::Request take_out(Call& call);
   [[nodiscard]] Call* find(CallId id) { return calls_.find(id); }
 
-  // The next functions handle the single tries of a call. They are in core_tries.cc.
+  // The following functions handle the individual attempts of a call. Defined in core_tries.cc.
   void route(Call& call);
   [[nodiscard]] std::optional<Target> choose(const Call& call, const Bucket& bucket,
                                              PartitionId partition);
@@ -156,7 +156,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   TimerId wake_;
 
   CallTable calls_;
-  std::size_t bytes_ = 0;    // the memory that all calls in progress take, in bytes
+  std::size_t bytes_ = 0;    // the memory used by all calls in progress
   std::size_t started_ = 0;  // calls that count towards the limit Options::in_flight
   std::deque<CallId> queue_;
   std::vector<Callback<std::shared_ptr<const Epoch>>> ready_;

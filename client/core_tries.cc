@@ -12,12 +12,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The node gets an earlier deadline than the call has, so that its answer can still arrive in
-/// time. The two deadlines differ by at most this much.
+/// The maximum safety margin that is subtracted from the deadline sent to a node. It leaves time
+/// for the answer to reach the client before the call times out.
 constexpr std::chrono::milliseconds answer_margin_most = 100ms;
 
-/// A node counts as silent if it has not answered for `slow_answers` x its recent average latency.
-/// RetryOptions::read_attempt is the minimum for this wait.
+/// A node counts as silent once it has not answered for this multiple of its recent average
+/// latency, or for RetryOptions::read_attempt if that is longer.
 constexpr int slow_answers = 4;
 
 std::uint32_t wire_deadline_ms(Duration left) {
@@ -40,8 +40,8 @@ void ClientCore::route(Call& call) {
   ++call.tries;
   const std::string& name = bucket_of(call.request);
   const auto* bucket = epoch.bucket(name);
-  // The bucket may be so new that this client's ring does not contain it yet. Another try may
-  // succeed with a newer ring.
+  // The bucket may be so new that this client's epoch does not list it yet. A retry may succeed
+  // with a newer epoch.
   if (bucket == nullptr) return on_failure(call, unknown_bucket(name, epoch), false);
   const PartitionId partition = partition_of(call.request, epoch, bucket->id);
   if (partition.value >= epoch.partitions()) {
@@ -111,7 +111,7 @@ void ClientCore::wait_for(Call& call, const Target& target) {
 bool ClientCore::drop_late(CallId id) {
   Call* call = find(id);
   if (call == nullptr || !comes_too_late(*call, env_.clock.now())) return false;
-  // The call is not `waiting` any more, because the link has taken it out of its queue.
+  // The call leaves the `waiting` state, because it is no longer in the link's queue.
   call->state = Call::State::pausing;
   shed(*call);
   return true;
@@ -120,7 +120,7 @@ bool ClientCore::drop_late(CallId id) {
 std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) {
   Call* call = find(id);
   if (call == nullptr || call->state != Call::State::waiting) return std::nullopt;
-  // The call is not `waiting` any more, because the link has taken it out of its queue.
+  // The call leaves the `waiting` state, because it is no longer in the link's queue.
   call->state = Call::State::pausing;
   const Instant now = env_.clock.now();
   const Epoch& epoch = *source_.ring().epoch;
@@ -185,16 +185,16 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
       envelope);
 }
 
-/// Tells the link how long this call has waited without an answer. Scans do not count, because
-/// their time depends on how much they read.
+/// Tells the link how long this call has waited without an answer. Scans are ignored, because their
+/// latency depends on how much they read.
 void ClientCore::note_silence(const Call& call, Instant now) {
   if (std::holds_alternative<ScanCall>(call.request)) return;
   links_.on_silence(call.target, call.is_write(), now - call.sent, now);
 }
 
-/// Tells the link how long the node took to answer with this error. Only errors that mean "not in
-/// time" count: a real answer would have taken even longer. A node sends all other errors at once,
-/// so they say nothing about its latency.
+/// Reports the latency of an error reply to the link. Only errors that can result from a timeout
+/// count, because a successful reply would have taken even longer. A node sends all other errors
+/// immediately, so they say nothing about its latency.
 void ClientCore::note_late_error(const Call& call, ErrorCode code, Instant now) {
   const bool is_late = code == ErrorCode::expired || code == ErrorCode::unavailable ||
                        code == ErrorCode::unknown_outcome;
@@ -202,8 +202,9 @@ void ClientCore::note_late_error(const Call& call, ErrorCode code, Instant now) 
   links_.on_late_error(call.target, call.is_write(), now - call.sent, now);
 }
 
-/// Returns true if an unsent call has used up over half of its time, and its answer would probably
-/// come after its deadline. Such a call is not sent, because it would only delay other calls.
+/// Returns true if an unsent call has used more than half of its timeout, and its answer would
+/// probably arrive after its deadline. Such a call is not sent, because it would only delay other
+/// calls.
 bool ClientCore::comes_too_late(const Call& call, Instant now) const {
   const Duration left = call.deadline - now;
   return call.asked.empty() && now - call.began > left && left < 2 * links_.latency(call.target);
@@ -228,8 +229,8 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
   const bool is_error = header.kind == wire::Kind::error;
   const bool is_current =
       call != nullptr && call->state == Call::State::sent && call->current == sent.id;
-  // The reply may belong to an earlier try of the call. Its result can still be used, but its error
-  // does not matter any more.
+  // The reply may belong to an earlier attempt of the call. Such a late reply is still used if it
+  // reports success, and ignored if it is an error.
   if (call == nullptr || (is_error && !is_current)) {
     ++counters_.replies_late;
     return;
@@ -282,9 +283,9 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   try_again(call, next, was_sent);
 }
 
-/// Returns the error to report to the caller. If the last try could not be sent, this is the error
-/// of an earlier try that was sent, because it tells the caller more. The message then also says
-/// why the last try could not be sent.
+/// Returns the error to report to the caller. If the last attempt could not be sent, prefers the
+/// more informative error of an earlier attempt that was sent. The message then also says why the
+/// last attempt could not be sent.
 Error ClientCore::reason(const Call& call) {
   if (call.was_last_sent || !call.last_sent_error) return *call.last_error;
   Error told = *call.last_sent_error;
@@ -303,7 +304,7 @@ void ClientCore::try_again(Call& call, NextTry where, bool was_sent) {
   const auto pause = next_pause(call, was_sent);
   if (!pause) return finish(call, reason(call));
   if (was_sent) ++counters_.retries;
-  // Count the retry here only if it must go to the same node. route() counts all other tries.
+  // Count the attempt here only if it must go to the same node. route() counts all other attempts.
   if (where == NextTry::same_node) ++call.tries;
   try_after(call, *pause);
 }
@@ -316,15 +317,15 @@ void ClientCore::try_after(Call& call, Duration pause) {
   arm(call, call.next_step, now);
 }
 
-/// Returns true if the link has had no answer for much longer than its usual latency.
+/// Returns true if the link has been waiting for an answer much longer than it usually does.
 bool ClientCore::is_silent(const Target& target, Instant now) const {
   const Duration patience =
       std::max<Duration>(options_.retry.read_attempt, slow_answers * links_.latency(target));
   return links_.is_silent(target, patience, now);
 }
 
-/// Handles a call that has waited long for its link. If the link gets no answers, the call moves to
-/// another owner that does answer.
+/// Handles a call that has been queued on its link for too long. If the link is unresponsive, moves
+/// the call to another owner that is responding.
 void ClientCore::look_for_other(Call& call, Instant now) {
   arm(call, std::min(call.deadline, now + options_.retry.read_attempt), now);
   const bool is_fixed = call.is_in_doubt && call.is_bound();
@@ -340,9 +341,8 @@ void ClientCore::look_for_other(Call& call, Instant now) {
   wait_for(call, *other);
 }
 
-/// Handles a call whose node has not answered for a while. The call is tried again if another try
-/// is allowed. Otherwise it goes on waiting until its deadline, because the answer may only be
-/// late.
+/// Handles the timeout of one attempt. Retries the call if that is allowed. Otherwise the call
+/// keeps waiting until its deadline, because the answer may still arrive.
 void ClientCore::on_silence(Call& call) {
   call.last_error = Error{.code = ErrorCode::io, .message = "the node did not answer in time"};
   call.last_sent_error = call.last_error;
@@ -362,11 +362,11 @@ void ClientCore::on_silence(Call& call) {
   try_after(call, *pause);
 }
 
-/// Returns the pause before the next try, or nullopt if the call may not be tried again.
+/// Returns the backoff before the next attempt, or nullopt if the call must not be retried.
 std::optional<Duration> ClientCore::next_pause(const Call& call, bool was_sent) {
   if (call.tries >= options_.retry.attempts) return std::nullopt;
   const Duration pause = pause_before(call, was_sent);
-  // If the next try would begin after the deadline, it is useless.
+  // Do not retry if the deadline would pass during the backoff.
   if (env_.clock.now() + pause >= call.deadline) return std::nullopt;
   // A retry after `overloaded` does not use the retry budget, because the link already sends fewer
   // requests after this error (see Window).
@@ -378,9 +378,9 @@ std::optional<Duration> ClientCore::next_pause(const Call& call, bool was_sent) 
   return pause;
 }
 
-/// Returns how long to wait before the next try. There is no pause if the first try failed because
-/// of its connection, since the other owners probably work. But a write that may have been executed
-/// always gets a pause.
+/// Returns the backoff before the next attempt. It is zero if the first attempt failed with a
+/// connection error, because the other owners are probably reachable. A write that may have been
+/// executed always backs off.
 Duration ClientCore::pause_before(const Call& call, bool was_sent) {
   const bool is_link_lost = !was_sent || call.last_error->code == ErrorCode::closed;
   if (call.tries == 1 && is_link_lost && !call.is_in_doubt) return Duration::zero();

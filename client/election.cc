@@ -41,7 +41,7 @@ Result<std::optional<Leader>> Election::leader(Client& client) const {
 Result<std::optional<Leader>> Election::next_leader(Client& client, std::uint64_t known,
                                                     std::chrono::milliseconds at_most) const {
   constexpr std::chrono::milliseconds longest_watch = 10s;
-  // A longer time, such as milliseconds::max(), would overflow below.
+  // Cap the timeout, because a value such as milliseconds::max() would overflow below.
   at_most = std::clamp<std::chrono::milliseconds>(at_most, 0ms, limits::time_to_live_most);
   const SystemClock clock;
   const Instant began = clock.now();

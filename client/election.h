@@ -20,22 +20,23 @@ struct Leader {
   bool operator==(const Leader&) const = default;
 };
 
-/// An election of one leader. Leadership is a lock whose holder publishes a value. Any thread may
-/// call any function at any time.
+/// Elects a single leader. Leadership is a lock whose holder publishes a value. All functions are
+/// thread-safe.
 class Election final {
  public:
-  /// LockOptions::name is the name of the election. campaign() replaces LockOptions::holder.
+  /// LockOptions::name is the name of the election. LockOptions::holder is overridden by the value
+  /// passed to campaign().
   explicit Election(LockOptions options) : options_(std::move(options)) {}
 
-  /// Waits until this process is the leader. It is the leader as long as Lock::is_held() is true.
-  /// Lock::release() resigns. Errors: those of Lock::acquire().
+  /// Waits until this process is the leader. It remains the leader as long as Lock::is_held() is
+  /// true. Call Lock::release() to resign. Errors: those of Lock::acquire().
   [[nodiscard]] Result<Lock> campaign(Bytes value) const;
   /// Returns the leader, or nullopt if there is none. A leader that has died is still returned
   /// until the next one is elected.
   [[nodiscard]] Result<std::optional<Leader>> leader(Client& client) const;
-  /// Waits until there is a leader whose token is not `known`, and returns this leader. Returns
-  /// nullopt if there is none after `at_most`. To follow an election, pass 0 first, and then the
-  /// token of the last result each time.
+  /// Waits for a leader whose fencing token differs from `known`, and returns that leader. Returns
+  /// nullopt if the timeout `at_most` expires first. To follow leadership changes, pass 0 in the
+  /// first call and the previous leader's token in each later call.
   [[nodiscard]] Result<std::optional<Leader>> next_leader(Client& client, std::uint64_t known,
                                                           std::chrono::milliseconds at_most) const;
 

@@ -19,7 +19,8 @@ namespace coterie::client {
                                        BucketId bucket);
 /// Returns how much memory a request takes while it is in progress.
 [[nodiscard]] std::size_t bytes_of(const Call::Request& request);
-/// Checks what can be checked without asking a node, such as the sizes of key, value and context.
+/// Runs the checks on a request that do not need a node, such as the size limits for key, value and
+/// context.
 [[nodiscard]] Result<void> validate(const Call::Request& request);
 [[nodiscard]] Bytes encode(const Call::Request& request, BucketId bucket,
                            const wire::Envelope& envelope);
@@ -27,12 +28,12 @@ namespace coterie::client {
 /// recognize it by its id and do not execute it twice.
 struct ChangeName {
   RequestId id;  ///< zero if the request only reads
-  /// All changes of this client with numbers up to this one have ended. The client will not send
-  /// them again.
+  /// All of this client's changes up to and including this sequence number have finished. The
+  /// client will not retry them.
   std::uint64_t answered_through = 0;
-  std::uint32_t age_ms = 0;  ///< the time since the first try of the request; 0 in the first try
-  /// True if the node that got the previous try has not answered. The owner that gets this try must
-  /// then coordinate the request itself, and not forward it to that node.
+  std::uint32_t age_ms = 0;  ///< the time since the request's first attempt; 0 on that attempt
+  /// True if the previous attempt went to a node that did not answer. The owner that receives this
+  /// retry must then coordinate it, instead of forwarding it to that node.
   bool follows_silence = false;
 };
 /// Encodes a request for a linearizable bucket. A scan must name a partition key.
@@ -57,7 +58,8 @@ struct ScanPlace {
   Bytes cursor;
 };
 [[nodiscard]] Cursor encode_place(const ScanPlace& place);
-/// Error: `invalid_argument` if the cursor does not come from a scan.
+/// Decodes a scan cursor into a position. Error: `invalid_argument` if the cursor is not one that a
+/// scan returned.
 [[nodiscard]] Result<ScanPlace> decode_place(const Cursor& cursor);
 
 }  // namespace coterie::client

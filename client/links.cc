@@ -14,8 +14,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Backoff dial_backoff{.least = 50ms, .most = 2s};
-/// A node that is reported dead may still answer. So the client keeps a connection with unanswered
-/// requests open until such a node has sent nothing for this long.
+/// A node that is reported dead may still answer. If requests to it are in flight, the client
+/// closes the connection only after the node has been silent for this long.
 constexpr Duration silence_of_dead = 1s;
 
 bool is_gone(const Ring::Node* node) {
@@ -71,8 +71,8 @@ void Links::set_ring(const Ring& ring) {
     const bool has_moved =
         is != nullptr && is->address && link->dialled != Address{} && link->dialled != *is->address;
     if (has_moved) link->was_open = false;
-    // If a machine fails, its connections may seem open. A long silence shows that the node is
-    // really gone.
+    // Connections to a failed machine may still appear open. If requests are in flight, treat the
+    // node as gone only after a long silence.
     const bool is_silent = link->unanswered.empty() || now - link->heard_at >= silence_of_dead;
     const bool has_died = !is_gone(was) && is_gone(is) && is_silent;
     if (link->connection.value != 0 && (has_moved || has_died)) leave(*link);
@@ -103,8 +103,8 @@ void Links::withdraw(const Target& target, CallId call) {
 }
 
 void Links::pump() {
-  // The loop works on the links in `touched`, while links that get new work are added to
-  // `touched_`. Both vectors keep their memory for the next call.
+  // Iterate over a second vector, because pumping a link may add links to `touched_`. Both vectors
+  // keep their capacity for the next call.
   auto touched = std::exchange(pumped_, {});
   while (!touched_.empty()) {
     touched.clear();
@@ -258,7 +258,7 @@ std::optional<Error> Links::unreached(const Target& target) const {
   return unreached(*link, "");
 }
 
-/// Closes the connection to a node that has died or has another address now.
+/// Closes the connection to a node that has died or changed its address.
 void Links::leave(Link& link) {
   transport_->close(link.connection);
   lose(link, {.code = ErrorCode::closed, .message = "the node does not answer at its old address"},
@@ -285,8 +285,8 @@ void Links::on_go_away(ConnectionId connection, std::uint32_t retry_after_ms) {
   part(link);
 }
 
-/// Closes the connection to a stopping node if all requests on it are answered. A stopping node
-/// waits until its clients have closed their connections.
+/// Closes the connection to a node that is shutting down, if no requests are in flight on it. Such
+/// a node waits for its clients to close their connections.
 void Links::part(Link& link) {
   if (!link.is_leaving || !link.unanswered.empty()) return;
   transport_->close(link.connection);
@@ -332,8 +332,8 @@ Duration Links::latency(const Target& target) const {
 void Links::on_refusal(const Target& target, Duration retry_after) {
   ++env_.counters.refused;
   Link& from = link(target);
-  // The pause is partly random. Otherwise all clients that a node refused would come back at the
-  // same time.
+  // Add jitter to the delay. Otherwise all clients that a node refused would retry at the same
+  // time.
   const Duration pause = retry_after + jitter(random_, retry_after / 2);
   from.window.on_refusal(from.unanswered.size() + 1, env_.clock.now(), pause);
 }

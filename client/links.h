@@ -29,8 +29,8 @@ class LinkUser {
   /// Called when the connection has room for the request of this call. Returns the frame to send,
   /// or nullopt if the call has ended and there is nothing to send.
   virtual std::optional<Bytes> next_frame(CallId call, TryId id, RunId run) = 0;
-  /// Called before a waiting call is sent. If its answer would come too late, this function ends
-  /// the call and returns true.
+  /// Called just before a queued call is sent. If the answer could not arrive before the call's
+  /// deadline, fails the call and returns true.
   virtual bool drop_late(CallId call) = 0;
   /// Called when a waiting call cannot be sent over its link, for example because the node is dead.
   /// The call is no longer in the link's queue.
@@ -41,10 +41,9 @@ class LinkUser {
   virtual void on_link_due() = 0;
 };
 
-/// Keeps a connection to each shard that the client talks to. A connection is opened when it is
-/// first needed. If it is lost, it is opened again when calls wait for it, but only after a pause.
-/// The pauses are random, and grow with each failure. Calls wait here until their connection is
-/// open and has room for them.
+/// Keeps a connection to each shard that the client talks to. A connection is opened on first use.
+/// A lost connection is reopened if calls are waiting for it, after a random delay that grows with
+/// each failure. Calls are queued here until their connection is open and has room for them.
 class Links {
  public:
   struct Environment {
@@ -68,30 +67,30 @@ class Links {
   void attach(Transport& transport) { transport_ = &transport; }
   /// Closes all connections without calling the LinkUser.
   void stop();
-  /// Tells the links the new addresses and states of the nodes. If a node is dead and has no open
-  /// connection, the calls that wait for it end with LinkUser::on_not_sent().
+  /// Updates the links with the nodes' new addresses and states. If a node is dead and has no open
+  /// connection, the calls queued for it are reported to LinkUser::on_not_sent().
   void set_ring(const Ring& ring);
 
-  /// Adds the call to the queue of this link. LinkUser::next_frame() or on_not_sent() follows
-  /// later, but never within enqueue().
+  /// Queues the call on the link to `target`. LinkUser::next_frame() or on_not_sent() is called
+  /// later, never from within enqueue().
   void enqueue(const Target& target, CallId call);
   /// Takes a waiting call out of the link's queue.
   void withdraw(const Target& target, CallId call);
   /// Sends all requests that can be sent. Call this at the end of each event.
   void pump();
 
-  /// The state of one link. ClientCore compares these states to choose the owner that it asks.
+  /// The state of one link. ClientCore compares these states to choose which owner to ask.
   struct Prospect {
     /// False if the node cannot be reached at present, is stopping or has asked for a pause.
     bool is_usable = true;
-    /// The number of requests that wait for this link or for an answer.
+    /// The number of requests that are queued or in flight on this link.
     std::size_t load = 0;
   };
   [[nodiscard]] Prospect prospect(const Target& target, Instant now) const;
   /// If no connection to the target has ever been open, returns an error that names its address and
   /// the node that reported this address. Otherwise returns nullopt.
   [[nodiscard]] std::optional<Error> unreached(const Target& target) const;
-  /// Returns true if requests wait for an answer and the link has been silent for `time`.
+  /// Returns true if requests are in flight and no answer has arrived for `time`.
   [[nodiscard]] bool is_silent(const Target& target, Duration time, Instant now) const;
 
   [[nodiscard]] bool owns(ConnectionId connection) const {
@@ -103,14 +102,14 @@ class Links {
   /// Returns the request that this reply answers, or nullopt if there is none.
   [[nodiscard]] std::optional<Sent> on_reply(ConnectionId connection, std::uint64_t request_id,
                                              Instant now);
-  /// Tells the link that the node has answered after the time `took`. Fast answers raise the number
-  /// of requests that the node may have at the same time. Slow answers lower it.
+  /// Reports that the node answered a request after `took`. Fast answers raise the link's limit on
+  /// requests in flight, and slow answers lower it.
   void on_done(const Target& target, bool is_scan, bool is_write, Duration took, Instant now);
-  /// Tells the link that a request still has no answer after the time `so_far`. This may lower the
-  /// number of requests that the node may have at the same time.
+  /// Reports that a request is still unanswered after `so_far`. This may lower the link's limit on
+  /// requests in flight.
   void on_silence(const Target& target, bool is_write, Duration so_far, Instant now);
-  /// Tells the link that the node has answered with an error because it could not finish a request
-  /// in time. `took` is the time until this error came. A real answer would have taken longer.
+  /// Reports that the node answered with a timeout error after `took`. A successful answer would
+  /// have taken even longer.
   void on_late_error(const Target& target, bool is_write, Duration took, Instant now);
   /// Returns the average latency of recent answers on this link, or zero before the first answer.
   [[nodiscard]] Duration latency(const Target& target) const;
@@ -132,8 +131,8 @@ class Links {
     std::deque<CallId> waiting;
     Unanswered unanswered;
     Window window{limits::client_requests_a_connection};
-    // When the node's silence began, for is_silent(). It is reset by each answer, and by a request
-    // that is sent while no other is unanswered.
+    // The time from which is_silent() measures. It is reset whenever an answer arrives, and when a
+    // request is sent with no others in flight.
     Instant heard_at;
   };
 
@@ -157,7 +156,7 @@ class Links {
   std::map<Target, std::unique_ptr<Link>> links_;
   std::unordered_map<ConnectionId, Link*> by_connection_;
   std::vector<Link*> touched_;
-  // Used only within pump(). It is kept between calls so that its memory can be used again.
+  // Scratch space for pump(), kept as a member to avoid repeated allocations.
   std::vector<Link*> pumped_;
   std::uint64_t last_try_ = 0;
 };

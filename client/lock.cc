@@ -19,13 +19,13 @@ namespace {
 using namespace std::chrono_literals;
 using std::chrono::milliseconds;
 
-/// The longest time for which one request waits for a change of the lock's records.
+/// The maximum time that a single watch request waits for the lock to change.
 constexpr milliseconds longest_watch = 10s;
 constexpr milliseconds shortest_watch = 200ms;
-/// The pause after a request that has failed.
+/// The delay before retrying a failed request.
 constexpr milliseconds pause_after_error = 100ms;
 
-/// Unlike CLOCK_MONOTONIC, this clock also counts the time for which the machine was suspended.
+/// Unlike CLOCK_MONOTONIC, this clock keeps counting while the machine is suspended.
 Instant time_since_boot() {
   timespec time{};
   clock_gettime(CLOCK_BOOTTIME, &time);
@@ -46,15 +46,15 @@ Result<void> check_lock(const LockOptions& options) {
   return {};
 }
 
-/// Returns the Batch that takes the lock. It is applied only if the lock's records still have the
-/// revisions that `waiter` remembers.
+/// Returns the Batch that acquires the lock. The batch succeeds only if the lock's records still
+/// have the revisions that `waiter` last saw.
 Batch taking(const LockOptions& options, const Waiter& waiter, const Lease& lease) {
   const Bytes lease_key(lease_sort_key);
   return {
       .bucket = options.bucket,
       .partition_key = options.name,
-      // The lock's records must never expire, even if the bucket has a default time to live. Expiry
-      // depends on the nodes' clocks, which can be wrong.
+      // The lock's records must never expire, even if the bucket has a default time to live.
+      // Otherwise a node with a wrong clock could release the lock too early.
       .steps = {
           Change::put({}, options.holder).when(Condition::revision(waiter.lock_revision())),
           Change::put(lease_key, encode(lease)).when(Condition::revision(waiter.lease_revision())),
@@ -73,8 +73,7 @@ struct Taken {
   Tenure tenure;
 };
 
-/// Waits for the lock and takes it. It watches the lock's records until the lock may be taken, and
-/// then tries to take it.
+/// Acquires a lock: watches its records until it becomes available, then tries to take it.
 class Acquisition {
  public:
   Acquisition(Client& client, const LockOptions& options)
@@ -101,8 +100,8 @@ class Acquisition {
       } else if (takes && found->is_applied) {
         const Tenure tenure(options_.time_to_live, now);
         if (after < tenure.warns_at()) return Taken{found->records[0].revision, tenure};
-        // The request took the lock, but its answer came so late that somebody else may have taken
-        // over. So start again. If nobody has, this process takes the lock again at once.
+        // The request acquired the lock, but the reply came so late that another process may have
+        // taken it over. Start again: if the lock is still ours, it is reacquired immediately.
         waiter_ = Waiter(lease_);
       } else {
         revision_ = found->revision;
@@ -124,8 +123,8 @@ class Acquisition {
   [[nodiscard]] milliseconds deadline_of_taking() const {
     return std::min(options_.time_to_live / 2, options_.client.deadline);
   }
-  /// Returns the deadline of a request that watches the lock. The answer comes when the lock
-  /// changes, when it may be taken, or when LockOptions::wait is over.
+  /// Returns the timeout for a request that watches the lock. The request returns when the lock
+  /// changes, when its lease runs out, or when LockOptions::wait has elapsed.
   [[nodiscard]] milliseconds deadline_of_watch(Instant now) const {
     Duration time = waiter_.takes_at() - now;
     if (options_.wait) time = std::min<Duration>(time, *options_.wait - (now - began_));
@@ -139,12 +138,12 @@ class Acquisition {
   Lease lease_;
   Waiter waiter_;
   Instant began_;
-  std::uint64_t revision_ = 0;  // the last known revision of the partition key
+  std::uint64_t revision_ = 0;  // the last known revision of the lock's register
 };
 
 }  // namespace
 
-/// Renews a lock on a thread of its own.
+/// Keeps renewing a lock from a background thread.
 class Lock::Holder {
  public:
   Holder(Client client, LockOptions options, const Lease& lease, const Taken& taken)
@@ -188,8 +187,8 @@ class Lock::Holder {
 
   void run() {
     name_thread("lock");
-    // The error to report if the lock is lost although no renewal has failed. This happens if the
-    // process was stopped for too long.
+    // The error to report if the lock is lost without any renewal having failed, which happens if
+    // the process was paused for too long.
     Error trouble{.code = ErrorCode::expired, .message = "the lock was not renewed in time"};
     Instant next = tenure_.renews_at();
     while (!waits_for_release(next)) {
@@ -212,11 +211,12 @@ class Lock::Holder {
     }
   }
 
-  /// Waits until the lock is released, but not longer than `until`. Returns true if it was
+  /// Waits until the lock is released or the deadline `until` passes. Returns true if the lock was
   /// released.
   bool waits_for_release(Instant until) {
     std::unique_lock lock(mutex_);
-    // wait_for() does not count the time for which the machine is suspended, so each wait is short.
+    // Wait at most a second at a time, because wait_for()'s clock stops while the machine is
+    // suspended.
     while (!is_released_ && time_since_boot() < until) {
       released_.wait_for(lock, std::min<Duration>(until - time_since_boot(), 1s));
     }
@@ -245,8 +245,8 @@ class Lock::Holder {
   LockOptions options_;
   Bytes lease_;
   std::uint64_t token_;
-  Tenure tenure_;                 // only used by the lock's thread
-  std::atomic<Instant> ends_at_;  // from this time on, somebody else may have the lock
+  Tenure tenure_;                 // used only by the renewal thread
+  std::atomic<Instant> ends_at_;  // when the lease ends and another process may take the lock
   std::mutex mutex_;
   std::condition_variable released_;
   bool is_released_ = false;
@@ -261,8 +261,8 @@ Lock::~Lock() = default;
 Result<Lock> Lock::acquire(LockOptions options) {
   if (auto good = check_lock(options); !good) return std::unexpected(good.error());
   options.client.background_thread = false;
-  // A renewal must succeed within a third of the time to live. Keep each try short, so that there
-  // is time to ask other nodes if one is silent.
+  // A renewal must succeed within a third of the lock's time to live. Use a short timeout per
+  // attempt, to leave time to try other nodes if one does not respond.
   auto& attempt = options.client.retry.read_attempt;
   attempt = std::min(attempt, options.time_to_live / 15);
   auto client = Client::connect(options.client);
@@ -283,8 +283,8 @@ std::uint64_t Lock::token() const {
 }
 
 Change Lock::guard() const {
-  // A moved-from `Lock` has the fencing token 0, and a condition on revision 0 holds while the lock
-  // is free. So such a `Lock` uses a revision that no record has.
+  // The guard of a moved-from `Lock` must always fail. Its token is 0, but a condition on revision
+  // 0 would succeed while the lock is free, so use a revision that no record can have.
   constexpr auto never = std::numeric_limits<std::uint64_t>::max();
   return Change::read({}).when(Condition::revision(holder_ == nullptr ? never : token()));
 }

@@ -22,18 +22,18 @@ struct LockOptions {
   std::string bucket = "default";
   /// The name of the lock. It is the partition key of the lock's records.
   Bytes name{};
-  /// A text that tells others who holds the lock. It is the value of the lock's record.
+  /// Identifies the holder to other clients. It is stored as the value of the lock's record.
   Bytes holder{};
   /// If the holder dies, another process can take the lock after about this time. It must be at
   /// least a second and at most a day.
   std::chrono::milliseconds time_to_live{15'000};
-  /// How long Lock::acquire() waits for the lock. If it is zero, acquire() tries only once. If it
-  /// is nullopt, acquire() waits for ever. Only a waiter that waits longer than the time to live
-  /// can take over from a holder that has died.
+  /// How long Lock::acquire() waits for the lock. Zero means try once, and nullopt means wait
+  /// forever. To take over from a holder that has died, this must be longer than the time to live.
   std::optional<std::chrono::milliseconds> wait{};
   /// Warns the holder to stop the work that the lock protects. The lock's thread calls it at most
   /// once, in one of two cases:
-  /// - The lock was not renewed for two thirds of its time to live. The last third is left to stop.
+  /// - The lock was not renewed for two thirds of its time to live. The holder has the remaining
+  ///   third to stop its work.
   /// - Somebody else has taken the lock.
   ///
   /// The function must not release or destroy the lock.
@@ -53,17 +53,16 @@ class Lock final {
   /// Releases the lock.
   ~Lock();
 
-  /// Returns true as long as nobody else can have the lock.
+  /// Returns true as long as it is certain that nobody else holds the lock.
   [[nodiscard]] bool is_held() const;
   /// Returns the fencing token. It is greater than the tokens of all earlier holders.
   [[nodiscard]] std::uint64_t token() const;
-  /// Returns a step to add to a Batch with the lock's partition key. The batch is then applied only
-  /// if this lock was not released and nobody else has taken it. If every write has this step,
-  /// former holders cannot change the records any more.
+  /// Returns a condition to add to a Batch that uses the lock's partition key. The batch is then
+  /// applied only if this lock has not been released or taken by someone else. If every write
+  /// includes this condition, former holders can no longer change the records.
   [[nodiscard]] Change guard() const;
-  /// Stops the renewals and releases the lock. Errors: `condition_failed` if the lock had been lost
-  /// before. After any other error, the next holder gets the lock only when the time to live has
-  /// passed.
+  /// Stops renewing the lock and releases it. Fails with `condition_failed` if the lock was already
+  /// lost. After any other error, the next holder has to wait until the time to live has passed.
   [[nodiscard]] Result<void> release();
 
  private:

@@ -33,11 +33,11 @@ void Waiter::on_seen(const Found& lock, const Found& lease, Instant now) {
   }
   if (is_same) return;
   const auto seen = decode_lease(lease.value);
-  // If the lease has the waiter's own id, an earlier request of this waiter has taken the lock. The
-  // answer to that request was lost or came too late.
+  // If the lease carries this client's id, one of the client's earlier requests already acquired
+  // the lock, but the reply was lost or arrived too late.
   const bool is_own = seen && seen->id == own_.id;
-  // If the lease cannot be read, somebody has written the lock's records by hand. The waiter then
-  // uses the time to live from its own lease.
+  // An unreadable lease means that somebody has edited the lock's records by hand. In that case,
+  // use the time to live of this client's own lease.
   takes_at_ = is_own ? now : now + (seen ? seen->time_to_live : own_.time_to_live);
 }
 

@@ -17,8 +17,8 @@ void LogIns::stop() {
 }
 
 void LogIns::on_open(ConnectionId connection, const wire::Hello& theirs) {
-  // Do not log in at a node whose version has no accounts. It would close the connection when it
-  // gets the unknown log-in frame.
+  // Skip the log-in if the node's version does not support accounts. Such a node would not
+  // recognize the log-in frame and would close the connection.
   if (account_.user.empty() || (theirs.features & wire::accounts_feature) == 0) {
     return handler_.on_open(connection, theirs);
   }
@@ -27,7 +27,7 @@ void LogIns::on_open(ConnectionId connection, const wire::Hello& theirs) {
                          .message = "the node did not answer the log-in in time"});
   });
   waiting_[connection] = {.theirs = OwnedHello(theirs), .timer = timer};
-  // If sending fails, on_closed() follows.
+  // A failure to send is reported later through on_closed().
   (void)transport_->send(connection,
                          wire::encode(wire::LogIn{account_.user, account_.password}, {}));
 }

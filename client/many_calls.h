@@ -13,9 +13,9 @@
 
 namespace coterie::client {
 
-/// Runs one call for each item, at most limits::client_batch_window of them at once, and delivers
-/// the results in the order of the items. Each of its calls holds a shared pointer to this object,
-/// so that it lives until the last call has ended.
+/// Runs one call for each item, at most limits::client_batch_window at once, and delivers the
+/// results in the order of the items. Each call holds a shared pointer that keeps this object alive
+/// until the last call completes.
 template <class Item, class T>
 class ManyCalls final : public std::enable_shared_from_this<ManyCalls<Item, T>> {
  public:
@@ -32,7 +32,7 @@ class ManyCalls final : public std::enable_shared_from_this<ManyCalls<Item, T>> 
   void run() { fill(); }
 
  private:
-  /// Starts further calls. It uses a loop, because a closed client runs each callback at once. If
+  /// Starts more calls. This is a loop because a closed client runs each callback immediately: if
   /// each callback started the next call, the recursion could become very deep.
   void fill() {
     if (is_filling_) return;

@@ -24,13 +24,13 @@ using Durability = wire::Durability;
 /// the bucket allows it.
 using Sloppy = wire::Sloppy;
 
-/// Settings for retries. The client repeats a request only if that is safe.
+/// Settings for retries. The client retries a request only if it is safe to do so.
 struct RetryOptions {
-  /// The highest number of tries for one call, including the first.
+  /// The maximum number of attempts per call, including the first.
   std::uint32_t attempts = 6;
-  /// The limit for the pause between tries. It begins at `backoff_least` and doubles with each try,
-  /// up to `backoff_most`. The client pauses for a random 50 to 100 % of the limit, or longer if
-  /// the server asked for that.
+  /// The backoff between attempts starts at `backoff_least` and doubles with each attempt, up to
+  /// `backoff_most`. The actual delay is a random 50% to 100% of the backoff, or longer if the
+  /// server asks for a longer one.
   std::chrono::milliseconds backoff_least{10};
   std::chrono::milliseconds backoff_most{1000};
   /// Limits how much load retries add to a cluster in trouble. Each call adds `budget_ratio` to a
@@ -44,7 +44,8 @@ struct RetryOptions {
 
 /// The paths of PEM files for TLS.
 struct TlsOptions {
-  /// The authority that signed the nodes' certificates. If it is empty, the client uses no TLS.
+  /// The certificate of the authority that signed the nodes' certificates. If empty, the client
+  /// does not use TLS.
   std::string authority{};
   /// A user's certificate and its private key, to log in without a password.
   std::string certificate{};
@@ -59,15 +60,15 @@ struct Account {
 
 /// Settings of a client.
 struct Options {
-  /// Client addresses ("host:port") of any nodes of the cluster. One that answers is enough.
+  /// The client addresses ("host:port") of some of the cluster's nodes. Only one of them needs to
+  /// be reachable.
   std::vector<std::string> seeds = {"127.0.0.1:7400"};
-  /// The time that a call may take, with all its tries. The options of a single call can set
-  /// another time.
+  /// The timeout for a call, including all its retries. Individual calls can override it in their
+  /// options.
   std::chrono::milliseconds deadline = limits::request_deadline_default;
-  /// How many calls may wait for answers from nodes at the same time. Further calls queue in the
-  /// client.
+  /// The maximum number of calls in flight. Further calls are queued in the client.
   ///
-  /// The queue is limited, too: new calls fail with `overloaded` if the calls in progress exceed
+  /// The queue is limited, too: new calls fail with `overloaded` if the pending calls exceed
   /// limits::client_calls or limits::client_bytes.
   std::size_t in_flight = 1024;
   RetryOptions retry{};
@@ -110,8 +111,8 @@ struct PutOptions {
 struct ScanOptions {
   std::optional<std::chrono::milliseconds> deadline{};
   Quorum r{};
-  /// The highest number of records in a page, up to limits::scan_page_records. 0 means as many as
-  /// fit into a page.
+  /// The maximum number of records per page, up to limits::scan_page_records. 0 means as many as
+  /// fit.
   std::uint32_t page_records = 0;
 };
 

@@ -11,20 +11,20 @@
 
 namespace coterie::client {
 
-/// A put or a delete. Make it with one of the functions below. Their names say whether the write
+/// A put or a delete. Create one with the functions below, whose names say whether the write
 /// replaces the values that you have read, or replaces nothing.
 struct Write {
-  /// Makes a put that replaces the values that `context` covers; take the context from a get of the
-  /// same key. A value that somebody else has written since that get stays as a sibling.
+  /// Creates a put that replaces the values covered by `context`, which should come from a get of
+  /// the same key. Any value written since that get remains as a sibling.
   [[nodiscard]] static Write put(Key key, Bytes value, Context context) {
     return {std::move(key), std::move(value), std::move(context), false};
   }
-  /// Makes a put that replaces nothing. If the key already has a value, both are siblings
-  /// afterwards.
+  /// Creates a put that replaces nothing. If the key already has a value, the old and the new value
+  /// become siblings.
   [[nodiscard]] static Write put_blind(Key key, Bytes value) {
     return {std::move(key), std::move(value), Context(), false};
   }
-  /// Makes a delete of the values that `context` covers.
+  /// Creates a write that deletes the values covered by `context`.
   [[nodiscard]] static Write remove(Key key, Context context) {
     return {std::move(key), Bytes(), std::move(context), true};
   }
@@ -39,10 +39,10 @@ struct Write {
 /// whole bucket, in the order of the tokens.
 struct Range {
   std::string bucket = "default";
-  /// Empty means the whole bucket.
+  /// The partition key to scan. If empty, the whole bucket is scanned.
   Bytes partition_key{};
   /// The scan begins at `sort_key_from` and ends before `sort_key_to`. An empty `sort_key_to` means
-  /// that there is no end. Set them only together with `partition_key`.
+  /// no upper bound. Both fields require `partition_key` to be set.
   Bytes sort_key_from{};
   Bytes sort_key_to{};
   /// Limits the scan to one partition of the bucket, so that you can scan several at the same time.

@@ -25,15 +25,16 @@ struct Key {
 };
 
 /// What a client has seen of a key. A put or delete with this context replaces exactly the values
-/// that the client had seen. It is valid only for the key with which it was read, and its bytes
-/// have no meaning for the client.
+/// that the client had seen. A context is valid only for the key that it was read from, and its
+/// bytes are opaque to the client.
 class Context {
  public:
   Context() = default;
-  /// Restores a context from bytes(), if you kept it elsewhere, for example in a form or a cookie.
+  /// Rebuilds a context from the result of bytes(), for example after storing it in a web form or a
+  /// cookie.
   [[nodiscard]] static Context from_bytes(Bytes bytes) { return Context(std::move(bytes)); }
   [[nodiscard]] const Bytes& bytes() const { return bytes_; }
-  /// Returns true if the cluster had no record of the key, not even of a delete.
+  /// Returns true if the cluster had no record of the key, not even a tombstone.
   [[nodiscard]] bool is_empty() const { return bytes_.empty(); }
 
   bool operator==(const Context&) const = default;
@@ -68,20 +69,20 @@ struct GetResult {
   /// How many fallbacks answered in place of owners. If this is not 0, the result may lack values
   /// that only the missing owners hold.
   std::uint16_t stand_ins = 0;
-  /// The revision at which the record was last written. Only in linearizable buckets, else 0.
+  /// The revision at which the record was last written, or 0 if the bucket is not linearizable.
   std::uint64_t revision = 0;
 
   [[nodiscard]] bool is_found() const { return !siblings.empty(); }
   /// Returns the value of the key. Errors: `not_found` if the key has no value, `too_many_siblings`
   /// if it has several. Set GetOptions::resolver to merge them.
   [[nodiscard]] Result<Bytes> one_value() const { return client::one_value(siblings); }
-  /// Returns the value of the key, or `if_absent` if it has none. Use it to change a value and put
-  /// it back. The only error is `too_many_siblings`.
+  /// Returns the value of the key, or `if_absent` if it has none. This is convenient for
+  /// read-modify-write. The only error is `too_many_siblings`.
   [[nodiscard]] Result<Bytes> one_value_or(Bytes if_absent) const {
     return is_found() ? one_value() : std::move(if_absent);
   }
-  /// Returns the value without copying it. The pointer is valid as long as this result. It is
-  /// nullptr if the key has no value or several values, so check it first.
+  /// Returns a pointer to the value, or nullptr if the key has no value or several values. The
+  /// pointer is valid for the lifetime of this result.
   [[nodiscard]] const Bytes* value() const {
     return siblings.size() == 1 ? &siblings.front().value : nullptr;
   }
@@ -97,10 +98,10 @@ struct PutResult {
   std::uint16_t siblings = 0;
   /// True if fewer owners hold the write than the bucket's W asks for.
   bool is_weak = false;
-  /// How many fallbacks hold the write in place of owners. They hand it over when the owners are
-  /// back.
+  /// The number of fallbacks that stored the write in place of owners. They forward it when those
+  /// owners are reachable again.
   std::uint16_t stand_ins = 0;
-  /// The revision that the write got. Only in linearizable buckets, else 0.
+  /// The revision assigned to the write, or 0 if the bucket is not linearizable.
   std::uint64_t revision = 0;
 };
 
@@ -114,7 +115,7 @@ struct ScanRecord {
   [[nodiscard]] Result<Bytes> one_value() const { return client::one_value(siblings); }
 };
 
-/// The place where the next page of a scan begins. Its bytes have no meaning for the client.
+/// The position at which the next page of a scan begins. Its bytes are opaque to the client.
 struct Cursor {
   Bytes bytes{};
 
@@ -122,14 +123,14 @@ struct Cursor {
 };
 
 struct ScanPage {
-  /// The records of this page. It may be empty although more pages follow.
+  /// The records of this page. The list may be empty even if more pages follow.
   std::vector<ScanRecord> records{};
   Cursor next{};
   /// True if no page follows.
   bool is_last = false;
 };
 
-/// Counts what a client has done since it was made.
+/// Statistics of a client since it was created.
 struct Counters {
   std::uint64_t calls = 0;
   std::uint64_t succeeded = 0;
@@ -138,13 +139,13 @@ struct Counters {
   std::uint64_t in_doubt = 0;
   std::uint64_t tries = 0;
   std::uint64_t retries = 0;
-  /// Tries that a node refused because it was overloaded. The client then sends it fewer requests
-  /// at the same time.
+  /// Attempts that a node refused because it was overloaded. The client then sends fewer concurrent
+  /// requests to that node.
   std::uint64_t refused = 0;
-  /// Calls that were never sent, because they had waited until too little time was left. They
+  /// Calls that were never sent because they were queued until too close to their deadline. They
   /// failed with `overloaded`.
   std::uint64_t shed = 0;
-  /// Calls that were not tried again because the retry budget was used up.
+  /// Calls that were not retried because the retry budget was exhausted.
   std::uint64_t retries_denied = 0;
   std::uint64_t deadlines_passed = 0;
   std::uint64_t dials = 0;
@@ -152,11 +153,11 @@ struct Counters {
   std::uint64_t connections_lost = 0;
   std::uint64_t ring_requests = 0;
   std::uint64_t ring_changes = 0;
-  /// Replies that could not be read. `replies_late` counts replies that came too late to be
+  /// Replies that could not be decoded. `replies_late` counts replies that arrived too late to be
   /// used.
   std::uint64_t replies_malformed = 0;
   std::uint64_t replies_late = 0;
-  /// Reads whose siblings a resolver merged.
+  /// Reads whose siblings were merged by a resolver.
   std::uint64_t resolved = 0;
 };
 

@@ -4,8 +4,8 @@
 
 namespace coterie::client {
 
-/// Limits retries to a share of the calls, so that clients do not multiply the load of a cluster in
-/// trouble. Each call adds a little to the budget, and each retry takes 1 from it.
+/// Limits retries to a fraction of all calls, so that clients do not multiply the load on a
+/// struggling cluster. Each call adds a small amount to the budget, and each retry costs 1.
 class RetryBudget {
  public:
   RetryBudget(double ratio, double burst) : ratio_(ratio), burst_(burst), tokens_(burst) {}

@@ -6,11 +6,11 @@
 
 namespace coterie::client {
 
-/// Describes how one try of a call failed.
+/// Describes how one attempt at a call failed.
 struct TryFailure {
   ErrorCode code = ErrorCode::internal;
   /// True if the request may have reached the node. If false, the request was certainly not
-  /// executed, whatever the code says.
+  /// executed, regardless of the error code.
   bool was_sent = true;
 };
 
@@ -18,7 +18,7 @@ struct TryFailure {
 enum class NextTry : std::uint8_t {
   none,      // do not try again: the call fails
   anywhere,  // try again at any owner
-  // Try again only at the same node, in the same run of its process, with the same request id.
+  // Retry only on the same node, with the same request id, and only if the node has not restarted.
   same_node,
 };
 

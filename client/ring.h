@@ -31,8 +31,8 @@ struct Ring {
     /// The address of the node's client door, or nullopt if it is not known.
     std::optional<Address> address;
 
-    /// Returns the shard of this node that holds the partition, or nullopt if no connection to the
-    /// node is possible yet.
+    /// Returns the connection target for `partition`: the shard of this node that holds it. Returns
+    /// nullopt if the client cannot connect to the node yet.
     [[nodiscard]] std::optional<Target> target(PartitionId partition) const;
   };
 
@@ -46,7 +46,7 @@ struct Ring {
 /// Reads a ring reply. If it has no newer epoch, the one in `before` is kept. Errors:
 /// - corrupt: the epoch is damaged, or neither the reply nor `before` has one
 /// - unsupported_version: the epoch has a newer format
-/// - refused: the epoch belongs to another cluster than the one in `before`
+/// - refused: the epoch belongs to a different cluster from the one in `before`
 [[nodiscard]] Result<Ring> read_ring(const wire::RingReply& reply, const Ring& before);
 
 }  // namespace coterie::client

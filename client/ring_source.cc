@@ -50,9 +50,8 @@ void RingSource::refresh() {
   }
 }
 
-/// Starts a search for a node that answers. First it tries the living nodes of the ring, then the
-/// seeds, then the other nodes. Each group is in random order, so that clients spread over the
-/// nodes.
+/// Starts looking for a node to fetch the ring from. Tries the live members first, then the seeds,
+/// then the remaining members. Each group is shuffled to spread clients across the nodes.
 void RingSource::begin_round() {
   failures_.clear();
   denial_.reset();
@@ -96,8 +95,8 @@ void RingSource::ask() {
   const EpochNumber have = ring_.epoch == nullptr ? EpochNumber{} : ring_.epoch->number();
   Bytes frame = wire::encode(wire::RingRequest{.have = have}, {.request_id = ++request_id_});
   arm(answer_time, &RingSource::on_silence);
-  // If the connection has just broken, send() fails. That error can be ignored, because on_closed()
-  // follows.
+  // send() fails if the connection has just broken. Ignore the error, because on_closed() will be
+  // called and will handle it.
   (void)transport_->send(connection_, std::move(frame));
 }
 
@@ -147,8 +146,8 @@ void RingSource::take(BytesView body) {
   events_.on_ring(before);
 }
 
-/// Closes the connection to a stopping node, because the node waits for its clients to do so. If a
-/// request has no answer yet, the connection is closed after the answer.
+/// Closes the connection if the node is shutting down, because the node waits for its clients to
+/// disconnect. If a request is in flight, the connection stays open until the reply arrives.
 void RingSource::part() {
   if (!is_leaving_ || state_ != State::resting) return;
   if (transport_ != nullptr) transport_->close(connection_);
@@ -167,8 +166,8 @@ bool RingSource::on_closed(ConnectionId connection, const Error& why) {
   connection_ = {};
   is_open_ = false;
   is_leaving_ = false;
-  // If no request was waiting for an answer, there is nothing to do. The next refresh opens a new
-  // connection.
+  // Try the next node only if a refresh of the ring is in progress. Otherwise the next refresh will
+  // open a new connection.
   if (state_ != State::resting) try_next(why.message, why.code);
   return true;
 }

@@ -16,8 +16,8 @@
 
 namespace coterie::client {
 
-/// Keeps the ring up to date. It uses a connection of its own, at first to a seed and later to any
-/// node of the ring. If a node does not answer, the next one is tried.
+/// Keeps the client's view of the ring up to date. This class has its own connection, first to a
+/// seed node and later to any member. If a node does not answer, the next one is tried.
 class RingSource {
  public:
   struct Environment {
@@ -27,7 +27,8 @@ class RingSource {
   };
   struct Events {
     std::function<void(const Ring& before)> on_ring;
-    /// Called when none of the addresses has answered. The search goes on after a pause.
+    /// Called when the ring could not be fetched from any known address. The addresses are retried
+    /// after a pause.
     std::function<void(const Error& why)> on_unreachable;
   };
 
@@ -37,16 +38,16 @@ class RingSource {
   RingSource& operator=(const RingSource&) = delete;
   ~RingSource();
 
-  /// Starts to look for the ring.
+  /// Starts fetching the ring over `transport`.
   void attach(Transport& transport);
   void stop();
-  /// Asks for the ring now, unless a request is under way already.
+  /// Requests the ring now, unless a request is already in flight.
   void refresh();
 
   [[nodiscard]] bool is_known() const { return ring_.epoch != nullptr; }
   [[nodiscard]] const Ring& ring() const { return ring_; }
 
-  // The next functions handle events of the transport. They return true if `connection` belongs to
+  // The following functions handle transport events. They return true if `connection` belongs to
   // this object. Otherwise they do nothing and return false.
   bool on_open(ConnectionId connection);
   bool on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
@@ -78,14 +79,14 @@ class RingSource {
   State state_ = State::idle;
   ConnectionId connection_;
   bool is_open_ = false;
-  bool is_leaving_ = false;  // the node has said that it is stopping
+  bool is_leaving_ = false;  // the connected node has announced that it is shutting down
   std::uint64_t request_id_ = 0;
   TimerId timer_;
   // The addresses that have not been asked for the ring yet. The last element is tried next.
   std::vector<Address> untried_;
   std::optional<Address> address_;
-  std::vector<std::string> failures_;  // why each address tried so far did not work
-  // Set if a node has refused the log-in during the current search for the ring.
+  std::vector<std::string> failures_;  // the reason for the failure of each address tried so far
+  // The error, if a node has refused the login during the current attempt to fetch the ring.
   std::optional<Error> denial_;
   std::uint32_t rounds_failed_ = 0;
 };

@@ -6,8 +6,8 @@
 namespace coterie::client {
 namespace {
 
-/// After a node has answered or failed, the client trusts this observation more than the state that
-/// gossip reports, but only for this long. By then, gossip has normally noticed a failure, too.
+/// For this long after a node has answered or failed, the client trusts its own observation over
+/// what gossip reports. After that, gossip has normally caught up.
 constexpr Duration memory = std::chrono::seconds(1);
 
 bool is_recent(Instant when, Instant now) {

@@ -9,14 +9,14 @@
 
 namespace coterie::client {
 
-/// Remembers how nodes have answered this client. The ring's list of dead nodes comes from a single
-/// node, which may be cut off or may not have noticed a failure yet. So the client's own recent
-/// observations count more.
+/// Tracks which nodes have recently answered this client and which have failed. The client trusts
+/// these observations more than the ring's list of dead nodes, because that list comes from a
+/// single node, which may be isolated or may not have noticed a failure yet.
 class Standing {
  public:
   void on_answer(NodeId node, Instant now);
-  /// Notes a failed try. If the error means that something is wrong with the node, the client
-  /// prefers all other nodes for a second.
+  /// Records a failed attempt. If the error suggests that the node is unhealthy, the client prefers
+  /// other nodes for one second.
   void on_failure(NodeId node, ErrorCode code, Instant now);
 
   static constexpr int doubt_most = 2;

@@ -11,11 +11,11 @@
 namespace coterie::client {
 
 using CallId = Id<struct CallTag, std::uint64_t>;
-/// Identifies one try of a call. It is the request id in the frame.
+/// Identifies one attempt of a call. It is sent as the frame's request id.
 using TryId = Id<struct TryTag, std::uint64_t>;
 
-/// The requests of one connection that have no answer yet, in the order in which they were sent.
-/// Answers arrive in about the same order.
+/// The pending requests of one connection, in the order in which they were sent. Answers arrive in
+/// roughly the same order.
 class Unanswered {
  public:
   struct Request {
@@ -43,7 +43,7 @@ class Unanswered {
     drop_taken();
     return taken;
   }
-  /// Removes and returns all requests that are left, in their order.
+  /// Removes and returns all remaining requests, in the order in which they were sent.
   [[nodiscard]] std::vector<Request> take_all() {
     std::vector<Request> left = std::exchange(requests_, {});
     std::erase_if(left, [](const Request& request) { return request.call.value == 0; });

@@ -6,9 +6,9 @@
 namespace coterie::client {
 namespace {
 
-// The smallest window, in requests. If the window is below 1, the link sends nothing for pause / (2
-// * window), where `pause` is the time that the overloaded shard asked for. So the link waits at
-// most 8 times that long, and never longer than hold_most.
+// The minimum window size, in requests. An overloaded shard asks the client to pause. A window
+// below 1 scales that pause by 1 / (2 * window), so by a factor of at most 8. The resulting wait is
+// capped at hold_most.
 constexpr double least_size = 1.0 / 16;
 constexpr int latency_weight = 8;
 constexpr std::chrono::seconds hold_most(1);
@@ -28,8 +28,8 @@ Duration Window::allowed(const Kind& kind) {
 }
 
 void Window::on_answer(const Answer& answer, Instant now) {
-  // The request was sent before the window shrank, so its latency says nothing about the present
-  // size.
+  // Ignore requests sent before the window last shrank: their latency does not reflect the current
+  // window size.
   if (now - answer.took < shrunk_at_) return;
   Kind& kind = kinds_[answer.is_write ? 1 : 0];
   kind.least = std::min(kind.least, answer.took);

@@ -8,24 +8,24 @@
 
 namespace coterie::client {
 
-/// Limits the unanswered requests on a link to about as many as the shard can serve without long
-/// waits. The window grows in steps and shrinks by factors (Chiu and Jain, 1989). Two signs make it
-/// shrink:
+/// Limits the requests in flight on a link to about as many as the shard can serve without long
+/// delays. The window uses additive increase and multiplicative decrease (Chiu and Jain, 1989). Two
+/// signals make it shrink:
 ///
-/// - Requests wait in a queue (Nichols and Jacobson, "Controlling Queue Delay", 2012): every answer
-///   in an interval was more than limits::client_latency_target slower than the fastest recent one.
+/// - Requests are queuing (Nichols and Jacobson, "Controlling Queue Delay", 2012): every reply in
+///   an interval was more than limits::client_latency_target slower than the fastest recent one.
 ///   Only the sender can see such a queue, because the requests wait in socket buffers. A slow disk
-///   looks the same, so this sign alone never makes the window very small.
-/// - The shard refuses a request. This halves the window. Further refusals count only after a
-///   pause. If the window falls below one request, the link sends nothing for a while.
+///   looks the same, so this signal alone never makes the window very small.
+/// - The shard refuses a request. This halves the window, and further refusals are ignored for a
+///   short time. If the window falls below one request, the link sends nothing for a while.
 ///
 /// The window grows only while at least half of it is in use. At first it can double with each
-/// round trip. Once either sign has appeared, it grows by at most a sixteenth per round trip.
+/// round trip. Once either signal has occurred, it grows by at most a sixteenth per round trip.
 class Window {
  public:
   explicit Window(std::size_t most);
 
-  /// Returns the number of requests that may be unanswered, at least 1.
+  /// Returns the number of requests that may be in flight, which is at least 1.
   [[nodiscard]] std::size_t size() const { return size_ < 1 ? 1 : static_cast<std::size_t>(size_); }
   /// Returns the time before which the link must not send anything.
   [[nodiscard]] Instant held_until() const { return held_until_; }
@@ -35,26 +35,27 @@ class Window {
   struct Answer {
     bool is_write = false;
     Duration took{};
-    /// The number of unanswered requests just before this answer, including the answered one.
+    /// The number of requests in flight just before this reply arrived, including the one answered.
     std::size_t under_way = 0;
   };
   void on_answer(const Answer& answer, Instant now);
-  /// Notes that a request still has no answer after the time `so_far.took`.
+  /// Call this when a request is still unanswered. `so_far.took` is how long it has been in flight.
   void on_silence(const Answer& so_far, Instant now);
-  /// Notes that the shard reported a timeout after the time `error.took`. A real answer would have
-  /// taken longer. The error may concern only one partition, so it counts only if no answer in the
-  /// current limits::queue_delay_interval was faster.
+  /// Call this when the shard reports a timeout. `error.took` is then a lower bound on the latency.
+  /// Because the timeout may affect only one partition, it is ignored if any reply in the current
+  /// limits::queue_delay_interval was faster.
   void on_late_error(const Answer& error, Instant now);
-  /// Notes the answer to a scan. Its latency does not count, because it depends on how much was
-  /// read.
+  /// Call this when a scan reply arrives. Scan latency is ignored, because it depends on how much
+  /// data was read.
   void on_scan(std::size_t under_way);
-  /// Notes that the shard refused one of `under_way` requests. Until `pause` has passed, further
-  /// refusals do not count: they answer requests that were sent before this refusal.
+  /// Call this when the shard refuses a request; `under_way` is the number of requests in flight.
+  /// Further refusals are ignored for `pause`, because they concern requests that were sent before
+  /// this refusal.
   void on_refusal(std::size_t under_way, Instant now, Duration pause);
 
  private:
-  /// The latencies of reads, or those of writes. They are kept apart because even the fastest write
-  /// takes longer than the fastest read.
+  /// Latency statistics for one kind of request: reads or writes. The two are tracked separately,
+  /// because even the fastest write is slower than the fastest read.
   struct Kind {
     // The lowest latency in the current interval, which lasts limits::queue_delay_interval.
     Duration least = Duration::max();
@@ -65,8 +66,8 @@ class Window {
   };
 
   [[nodiscard]] static bool is_known(const Kind& kind);
-  /// Returns the highest normal latency. A slower answer suggests that requests wait in a queue.
-  /// Call it only if is_known(kind) is true.
+  /// Returns the latency threshold above which a reply suggests that requests are queuing. Requires
+  /// is_known(kind).
   [[nodiscard]] static Duration allowed(const Kind& kind);
   void grow(std::size_t under_way);
   void shrink(double to, Instant now);

@@ -79,8 +79,8 @@ void Cipher::take_gossip(Decrypted packet, Received& out) {
   }
 }
 
-/// Handles a challenge or a response, which proves how old its sender's packets are. Then checks
-/// the packets of that sender that were held back until this proof came.
+/// Handles a challenge or response packet, which lets this node tell the sender's fresh packets
+/// from replayed ones. Then checks the packets from that sender that were waiting for this proof.
 void Cipher::take_proof(const Decrypted& proof, Received& out) {
   const auto admit = [&](const Stamp& stamp) {
     const bool is_fresh = guard_.admit(proof.arrived, stamp) == ReplayGuard::Verdict::fresh;

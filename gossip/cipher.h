@@ -16,12 +16,13 @@
 
 namespace coterie::gossip {
 
-/// Stands between class Gossip and the network. It encrypts and decrypts packets, and drops forged
-/// and replayed ones.
+/// The layer between class Gossip and the network. It encrypts and decrypts packets, and drops
+/// forged and replayed ones.
 ///
-/// A receiver cannot tell the age of the first packet from a process. So it keeps the packet and
-/// sends a challenge, which the sender answers. Each of these two messages repeats the stamp of the
-/// message before it, and thus proves that it was sent after that one.
+/// A receiver cannot tell whether the first packet from a process is a replay. So it holds the
+/// packet back and sends a challenge, which the sender answers. The challenge and the answer each
+/// echo the unique Stamp of the preceding message, which proves that they were sent after that
+/// message.
 class Cipher {
  public:
   struct Options {
@@ -33,10 +34,10 @@ class Cipher {
   };
   /// What the caller must do after a packet has arrived.
   struct Received {
-    std::vector<Bytes> packets;  ///< give these plain packets to Gossip::on_packet()
-    std::optional<Bytes> reply;  ///< send this back to the sender
-    /// Set if a node seems to use a key that is unknown here. The caller must exchange keys with
-    /// that node. The value is the node's short_id().
+    std::vector<Bytes> packets;  ///< plaintext packets to pass to Gossip::on_packet()
+    std::optional<Bytes> reply;  ///< a packet to send back to the sender
+    /// The short_id() of a node that seems to use a gossip key that this node lacks. If this is
+    /// set, the caller must exchange keys with that node.
     std::optional<std::uint32_t> other_key_at;
   };
 
@@ -44,10 +45,11 @@ class Cipher {
   Cipher(Instant now, const Options& options, const KeySet& keys)
       : options_(options), keys_(keys), started_(now) {}
 
-  /// Returns the bytes to send for a plain packet, or nullopt if the key for it is still missing.
+  /// Returns the bytes to send for a plaintext packet, or nullopt if this node does not have the
+  /// encryption key yet.
   [[nodiscard]] std::optional<Bytes> send(Instant now, BytesView packet);
   [[nodiscard]] Received receive(Instant now, BytesView packet);
-  /// Adds the numbers of packets that this object has dropped to `counters`, and returns the sums.
+  /// Returns `counters` with this object's counts of dropped packets added.
   [[nodiscard]] Counters add_drops(Counters counters) const;
 
  private:

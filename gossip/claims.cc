@@ -11,7 +11,7 @@ namespace {
 
 // If a node sends outdated news about members, this node sends back at most this many corrections.
 constexpr std::size_t stale_most = 4;
-// This node reports other nodes that claim to have its address, but at most this many.
+// The maximum number of nodes that are reported for claiming this node's address.
 constexpr std::size_t conflicts_most = 64;
 
 }  // namespace
@@ -74,9 +74,9 @@ void Claims::hear_of_self(const AliveClaim& claim, Outbox& out) {
   if (claim.incarnation < self.incarnation || core_.leaving) return;
   const bool same = claim.address == self.address && claim.meta == self.meta;
   if (claim.incarnation == self.incarnation && same) return;
-  // The claim says that this node is alive, but this process did not make it. Either an earlier run
-  // of this node made it, or a copy of its data directory runs elsewhere. Only a running copy sends
-  // such claims again and again, and it sends them from another address.
+  // The claim says that this node is alive, but this process did not send it. It comes either from
+  // an earlier run of this node, or from a process that runs on a cloned data directory. Only a
+  // clone keeps sending such claims from another address, so report each one.
   if (claim.address != self.address) {
     Member there = self;
     there.address = claim.address;
@@ -108,8 +108,8 @@ void Claims::hear(Instant now, const SuspectClaim& claim, Outbox& out) {
   Member* member = core_.table.find(claim.id);
   if (member == nullptr) return;
   if (claim.incarnation < member->incarnation) return note_stale(claim.id);
-  // A dead or left member is not suspected again. If it has come back, it announces that itself
-  // with a higher incarnation.
+  // Ignore suspicions about a member that is dead or has left. If the member comes back, it
+  // announces itself with a higher incarnation.
   if (!is_living(*member)) return;
 
   const auto found = core_.suspicions.find(claim.id);
@@ -276,8 +276,8 @@ bool Claims::answer_for_self(const NodeId& id, std::uint64_t incarnation) {
 }
 
 void Claims::refute(std::uint64_t incarnation) {
-  // Real incarnations never come near this limit, so the claim is false. If this node answered with
-  // a higher incarnation, it would have no higher one left for its next answer.
+  // Ignore a claim whose incarnation is near the maximum, which real nodes never reach. Refuting it
+  // would leave this node no higher incarnation for refuting later claims.
   if (incarnation + 1 >= incarnation_end) return;
   core_.self().incarnation = incarnation + 1;
   ++core_.counters.refutations;

@@ -23,28 +23,28 @@ class Claims {
 
   void hear(Instant now, const AliveClaim& claim, Outbox& out);
   void hear(Instant now, const SuspectClaim& claim, Outbox& out);
-  /// Handles another node's claim that a member is dead. Believes it only if this node already
-  /// suspects the member. Otherwise the member only becomes a suspect, with the sender `messenger`
-  /// as its accuser. The sender may have missed the news that the member is alive.
+  /// Handles a claim by the node `messenger` that a member is dead. The claim is accepted only if
+  /// this node already suspects the member, because `messenger` may have missed the news that the
+  /// member is alive. Otherwise the member becomes a suspect, with `messenger` as its accuser.
   void hear(Instant now, const DeadClaim& claim, const NodeId& messenger, Outbox& out);
   void hear(Instant now, const LeftClaim& claim, Outbox& out);
-  /// Merges one entry from the member table of `sender`. If the entry calls a living member dead,
-  /// this node only suspects the member, which can then refute the claim. This matters when two
-  /// halves of a cluster meet again and each believes the other dead.
+  /// Merges one entry from the member table of `sender`. If the entry reports a live member as
+  /// dead, this node only suspects the member, which can then refute the claim. This matters after
+  /// a network split, when each half of the cluster believes that the other is dead.
   void merge(Instant now, const TableEntry& entry, const NodeId& sender, Outbox& out);
 
   /// Makes `target` a suspect, because this node's own probe of it failed.
   void accuse(Instant now, const NodeId& target, Outbox& out);
-  /// Declares those suspects dead that have not refuted their suspicion in time.
+  /// Declares a suspected member dead if it has not refuted the suspicion in time.
   void give_up(Instant now, Outbox& out);
   /// Returns when give_up() is next due, or Instant::max() if there is no suspect.
   [[nodiscard]] Instant next_deadline() const;
-  /// Call this after this process was stalled. It gives each suspect that much more time before it
-  /// is declared dead, and at least enough time to answer one more ping.
+  /// Call this after this process has stalled. Extends the timeout of each suspected member by
+  /// `stalled`, and leaves the member at least enough time to answer one more ping.
   void forgive(Instant now, Duration stalled);
   /// Removes members from the member table once they have been `dead` or `left` for `forget_after`.
   void forget(Instant now, Outbox& out);
-  /// Spreads this node's own entry as a rumour.
+  /// Spreads this node's own member table entry as a rumour.
   void announce_self();
 
   /// Returns the members about which this node has received outdated claims since the last call.
@@ -57,8 +57,8 @@ class Claims {
   void add(Instant now, const AliveClaim& claim, Outbox& out);
   void add_departed(Instant now, const TableEntry& entry, Outbox& out);
   void begin_suspicion(Instant now, Member& member, const SuspectClaim& claim, Outbox& out);
-  /// Answers a claim that is about this node itself, and returns true. Returns false and does
-  /// nothing if the claim is about another member.
+  /// Handles a claim about this node itself, refuting it if necessary, and returns true. Returns
+  /// false and does nothing if the claim is about another member.
   bool answer_for_self(const NodeId& id, std::uint64_t incarnation);
   void refute(std::uint64_t incarnation);
   void note_stale(const NodeId& id);

@@ -37,8 +37,8 @@ struct Core {
   ProbeRound round;
   LocalHealth health;
   PeerClocks clocks;
-  /// Members that joined or came back during the current call of a Gossip method. Before the call
-  /// ends, this node pings them to read their clocks.
+  /// Members that joined or came back during the current call into Gossip. Before that call
+  /// returns, this node pings them to measure their clock offsets.
   std::vector<NodeId> newcomers;
   Counters counters;
 

@@ -14,8 +14,8 @@ constexpr std::size_t stamp_at = 14;
 constexpr std::size_t content_at = stamp_at + stamp_bytes;
 static_assert(encryption_bytes == content_at + crypto_aead_xchacha20poly1305_ietf_ABYTES);
 static_assert(sizeof(Key::Secret) == crypto_aead_xchacha20poly1305_ietf_KEYBYTES);
-/// A packet is refused if its sender's uptime is this high or higher. So sums of uptimes never
-/// overflow.
+/// A packet is rejected if its sender's uptime is at or above this limit, so that adding uptimes
+/// cannot overflow.
 constexpr std::uint64_t uptime_end_ns = 1ULL << 61;
 
 }  // namespace

@@ -12,7 +12,7 @@
 /// The wire format of an encrypted packet. It is little-endian:
 ///
 ///   u32 magic, u8 version 2, u8 kind, u32 key id, u32 short id of the sender,
-///   stamp (128-bit process, u64 uptime in ns), encrypted content, 128-bit tag
+///   stamp (128 random bits per process, u64 uptime in ns), encrypted content, 128-bit tag
 ///
 /// The cipher is XChaCha20-Poly1305, and the stamp is its nonce. The tag covers the header, too.
 namespace coterie::gossip {
@@ -23,7 +23,8 @@ inline constexpr std::size_t encryption_bytes = 54;
 struct EncryptedHeader {
   enum class Kind : std::uint8_t {
     gossip = 1,  ///< contains an ordinary gossip packet (gossip/packet.h)
-    /// Asks a node to prove that its packet is recent. It contains the Stamp of that packet.
+    /// Asks a node to prove that a packet it sent is recent. The challenge contains that packet's
+    /// Stamp.
     challenge = 2,
     response = 3,  ///< answers a challenge, and contains the Stamp of that challenge
   };
@@ -39,10 +40,12 @@ struct EncryptedHeader {
 
 /// Returns true if the packet begins with the magic and version of an encrypted packet.
 [[nodiscard]] bool is_encrypted(BytesView packet);
-/// Returns nullopt if the packet is malformed. The header may be forged until decrypt() succeeds.
+/// Returns nullopt if the packet is malformed. Do not trust the header until decrypt() has
+/// succeeded, because it could be forged.
 [[nodiscard]] std::optional<EncryptedHeader> read_encrypted_header(BytesView packet);
 [[nodiscard]] Bytes encrypt(const EncryptedHeader& header, BytesView content, const Key& key);
-/// Returns the content, or nullopt if the packet was changed or made with another key.
+/// Returns the decrypted content, or nullopt if the packet was modified or encrypted with another
+/// key.
 [[nodiscard]] std::optional<Bytes> decrypt(BytesView packet, const Key& key);
 
 [[nodiscard]] Bytes encode_stamp(const Stamp& stamp);

@@ -12,7 +12,7 @@ constexpr auto repeat_after = std::chrono::seconds(1);
 
 void EpochWatch::compare(Instant now, const EpochMark& ours, const Member& sender, Outbox& out) {
   if (sender.epoch.number > ours.number) {
-    // Report the same epoch only once a second, but a newer epoch at once.
+    // Report the same epoch at most once a second, but report a newer epoch immediately.
     if (now < ahead_again_ && sender.epoch.number <= ahead_reported_) return;
     ahead_reported_ = sender.epoch.number;
     ahead_again_ = now + repeat_after;

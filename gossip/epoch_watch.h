@@ -6,9 +6,10 @@
 
 namespace coterie::gossip {
 
-/// Compares the epoch in each received packet with this node's own. Reports an epoch that is newer,
-/// or that has the same number but another hash. Repeats a report at most once a second, but
-/// reports an even newer epoch at once.
+/// Compares the epoch named in each received gossip packet with this node's own epoch. Reports an
+/// epoch that is newer, or that has the same number but a different hash. Repeated reports are
+/// limited to one per second, but an epoch newer than the last reported one is reported
+/// immediately.
 class EpochWatch {
  public:
   void compare(Instant now, const EpochMark& ours, const Member& sender, Outbox& out);

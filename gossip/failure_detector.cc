@@ -10,8 +10,10 @@ namespace coterie::gossip {
 namespace {
 
 constexpr std::size_t errands_most = 256;
-constexpr std::size_t suspects_asked_most = 32;  // the most suspects to ping in a gossip interval
-constexpr std::size_t newcomers_asked_most = 8;  // the most new members to ping in one call
+// the maximum number of suspected nodes to ping per gossip interval
+constexpr std::size_t suspects_asked_most = 32;
+// the maximum number of new members to ping in one call
+constexpr std::size_t newcomers_asked_most = 8;
 
 }  // namespace
 
@@ -93,8 +95,9 @@ void FailureDetector::conclude(Instant now, Outbox& out) {
     return;
   }
   ++core_.counters.probes_failed;
-  // If a member that was asked for help cannot reach the target, it sends a nack. If it sends
-  // neither an ack nor a nack, the fault is probably at this node and not at the target.
+  // A helper (a member asked to ping the target for this node) sends a nack if it cannot reach the
+  // target. If a helper does not reply at all, the fault probably lies with this node, not the
+  // target.
   const std::int64_t silent = std::int64_t{probe.helpers} - std::int64_t{probe.nacks};
   core_.health.add(probe.helpers > 0 ? std::max<std::int64_t>(silent, 0) : 1);
   claims_.accuse(now, probe.target, out);
@@ -125,9 +128,9 @@ void FailureDetector::on_nack(const Nack& nack) {
   ++probe_->nacks;
 }
 
-/// Returns true if the target's address in the request is numeric, or is the address that this node
-/// knows for the target. Otherwise other nodes could make this one ask the name service for any
-/// name.
+/// Returns true if the target's address in the request is numeric, or matches the address that this
+/// node already has for the target. Without this check, other nodes could make this node look up
+/// arbitrary names in DNS.
 bool FailureDetector::may_resolve(const PingRequest& request) const {
   if (is_numeric_host(request.address.host)) return true;
   const Member* target = core_.table.find(request.target);
@@ -173,8 +176,8 @@ void FailureDetector::ask_suspects(Instant now, Outbox& out) {
   std::sort(urgent.begin(), urgent.end());
   if (urgent.size() > suspects_asked_most) urgent.resize(suspects_asked_most);
   for (const auto& [deadline, id] : urgent) {
-    // The ack to this ping is ignored. A suspect that is alive sends a higher incarnation in the
-    // same packet, and only that ends the suspicion.
+    // The ack to this ping is ignored. If the suspected node is alive, it sends a higher
+    // incarnation along with the ack, and only that clears the suspicion.
     ping(now, *core_.table.find(id), next_sequence_++, out);
   }
 }

@@ -15,17 +15,17 @@
 
 namespace coterie::gossip {
 
-/// Probes the members in turn, first directly and then through other members. It also probes
-/// members for others that ask for it (SWIM, section 4.1). As in Lifeguard, section IV-A, it uses
-/// nacks, and waits longer while this node itself is slow.
+/// Probes the members in turn, first directly and then indirectly through other members. It also
+/// runs indirect probes on behalf of other members (SWIM, section 4.1). As in Lifeguard, section
+/// IV-A, it uses nacks, and lengthens its timeouts while this node itself is slow.
 class FailureDetector {
  public:
   FailureDetector(Instant now, Core& core, Claims& claims, Sender& sender);
 
   void on_timer(Instant now, Outbox& out);
   [[nodiscard]] Instant next_due() const;
-  /// Forgets all running probes. Call this after the process was stalled, because answers may have
-  /// been missed.
+  /// Abandons all probes in flight. Call this after the process has stalled, because replies may
+  /// have been missed.
   void start_over(Instant now);
 
   void on_ack(Instant now, const Ack& ack, Outbox& out);
@@ -38,7 +38,8 @@ class FailureDetector {
   void ask_suspects(Instant now, Outbox& out);
   /// Pings one dead member. If it answers, the two nodes exchange their member tables.
   void ask_a_dead(Instant now, Outbox& out);
-  /// Pings new members to read their clocks, because the next probe round might reach them late.
+  /// Pings new members right away to read their clocks, because regular probing may take a long
+  /// time to reach them.
   void ask_newcomers(Instant now, Outbox& out);
 
  private:
@@ -51,7 +52,7 @@ class FailureDetector {
     std::uint32_t helpers = 0;
     std::uint32_t nacks = 0;
   };
-  /// A probe that this node makes for another member.
+  /// An indirect probe that this node runs on behalf of another member.
   struct Errand {
     Address asker_address;
     NodeId asker;
@@ -75,8 +76,8 @@ class FailureDetector {
   std::uint32_t next_sequence_;
   Instant next_probe_;
   std::optional<Probe> probe_;
-  /// The probes that this node makes for others. The key is the sequence number of this node's
-  /// ping.
+  /// The probes that this node is running on behalf of other members, keyed by the sequence number
+  /// of this node's ping.
   std::map<std::uint32_t, Errand> errands_;
   NodeId dead_asked_;
   std::uint32_t dead_sequence_ = 0;

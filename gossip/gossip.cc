@@ -49,9 +49,9 @@ Gossip::Parts::Parts(Instant now, Options options, const PacketSeal& seal, Rando
                             static_cast<std::uint64_t>(core.settings.gossip_interval.count())))),
       next_reconnect(now + core.settings.reconnect_interval) {}
 
-/// Every public call begins here. A call that comes long after Outbox::wake shows that this process
-/// was stalled. Answers may still be unread then, so the running probes are dropped and suspects
-/// get more time.
+/// Detects stalls; every public method calls this first. A call that comes long after the requested
+/// wake-up time (Outbox::wake) means that this process was stalled. Replies may then be waiting
+/// unread, so pending probes are cancelled and suspected nodes get more time.
 void Gossip::Parts::enter(Instant now) {
   if (promised == Instant::max() || now - promised <= core.settings.stall_slack) return;
   ++core.counters.stalls;
@@ -130,8 +130,8 @@ bool Gossip::may_stop() const {
 
 void Gossip::on_timer(Instant now, Outbox& out) {
   parts_->enter(now);
-  // Let the detector run before give_up(). It may add this node to the accusers of a suspect, and
-  // give_up() declares a suspect dead sooner if it has more accusers.
+  // Run the failure detector first, because it may confirm a suspicion. The more nodes suspect a
+  // peer, the sooner give_up() declares that peer dead.
   parts_->detector.on_timer(now, out);
   parts_->claims.give_up(now, out);
   if (parts_->next_gossip <= now) parts_->gossip_tick(now, out);

@@ -21,14 +21,14 @@
 namespace coterie::gossip {
 
 /// Finds out which nodes are alive. The protocol is SWIM (Das, Gupta and Motivala 2002) with the
-/// three parts of Lifeguard (Dadgar, Phillips and Currey 2018), as in memberlist.
+/// three Lifeguard extensions (Dadgar, Phillips and Currey 2018), as in HashiCorp's memberlist.
 ///
-/// This class decides and does no I/O. Every call takes `now`, which must not run backwards, and
-/// appends to `out`. No call may be made from within another. Input from the network cannot make it
-/// fail: malformed packets and packets of other clusters are counted and dropped.
+/// This class does no I/O and is not reentrant. Every call takes `now`, which must never decrease,
+/// and appends to `out`. Network input cannot cause a failure: malformed packets and packets from
+/// other clusters are counted and dropped.
 ///
 /// Gossip's view of who is alive only helps to choose the nodes that get requests. The epoch alone
-/// says which nodes own data. Members are known by node id.
+/// says which nodes own data. Members are identified by node id.
 class Gossip {
  public:
   struct Options {
@@ -38,8 +38,8 @@ class Gossip {
     /// The incarnation with which this run begins. It must be higher than all incarnations of
     /// earlier runs, and below 2^62. The wall clock in milliseconds is a good choice.
     std::uint64_t incarnation = 0;
-    /// Bytes that other nodes get to see, at most limits::gossip_meta_bytes. Gossip does not
-    /// interpret them.
+    /// Metadata that is published to other nodes, at most limits::gossip_meta_bytes long. Gossip
+    /// does not interpret it.
     Bytes meta;
     ClusterTag cluster;
     EpochMark epoch;
@@ -52,12 +52,11 @@ class Gossip {
   Gossip(const Gossip&) = delete;
   Gossip& operator=(const Gossip&) = delete;
 
-  /// Exchanges member tables with each seed, except this node's own address. A seed that fails is
-  /// tried again until a living member has its address. Keeps at most limits::gossip_seeds seeds.
+  /// Exchanges member tables with each seed, except this node's own address. A failed seed is
+  /// retried until a live member is known at its address. Keeps at most limits::gossip_seeds seeds.
   void join(Instant now, const std::vector<Address>& seeds, Outbox& out);
-  /// Announces that this node leaves, so that other nodes do not think that it has failed. Keep
-  /// calling on_timer() and on_packet() until may_stop() returns true, or until you do not want to
-  /// wait any longer.
+  /// Announces that this node is leaving, so that other nodes do not think it has failed. Keep
+  /// calling on_timer() and on_packet() until may_stop() returns true or your own timeout expires.
   void leave(Instant now, Outbox& out);
   /// Returns true if leave() was called and its announcement has been sent often enough to reach
   /// all members.
@@ -66,15 +65,15 @@ class Gossip {
   /// Call this at the time out.wake, or as soon as possible after it. If the call is late, Gossip
   /// concludes that the process was stalled.
   void on_timer(Instant now, Outbox& out);
-  /// Handles a packet that came from the address `from`, and sends answers there. `wall` is this
-  /// node's wall clock. It is only sent to members that ping this node.
+  /// Handles a packet from the address `from`, and sends any answers there. `wall` is this node's
+  /// wall-clock time, which is used only in answers to pings.
   void on_packet(Instant now, WallTime wall, const Address& from, BytesView bytes, Outbox& out);
   /// Handles an exchange of member tables that another node started. Returns the answer, or an
   /// error that says why the exchange is refused.
   [[nodiscard]] Result<Bytes> on_stream_request(Instant now, BytesView bytes, Outbox& out);
-  /// Handles the answer to an exchange that this node started.
+  /// Handles the answer in an exchange of member tables that this node started.
   void on_stream_reply(Instant now, const Address& from, BytesView bytes, Outbox& out);
-  /// Call this if the exchange with `to` failed or timed out.
+  /// Call this if the exchange of member tables with `to` failed or timed out.
   void on_stream_failed(Instant now, const Address& to, Outbox& out);
 
   /// Changes this node's metadata (Options::meta) and tells all members.
@@ -91,9 +90,9 @@ class Gossip {
   /// Returns all known members and this node, ordered by node id. The pointers are valid until the
   /// next call that changes something.
   [[nodiscard]] std::vector<const Member*> members() const;
-  /// Returns the number of members that are neither dead nor left, including this node.
+  /// Returns the number of members that have neither died nor left, including this node.
   [[nodiscard]] std::size_t living() const;
-  /// Returns the factor by which this node stretches its probe interval and probe timeout. It is
+  /// Returns the factor by which this node multiplies its probe interval and probe timeout. It is
   /// normally 1, and higher while this node itself seems slow.
   [[nodiscard]] std::uint32_t local_health_multiplier() const;
   /// Returns what this node knows about the wall clocks of other nodes.

@@ -8,9 +8,9 @@
 
 namespace coterie::gossip {
 
-/// Decides which nodes to ask for their tables of members. It asks the seeds, a few at a time,
-/// until each seed address belongs to a living member. From time to time it also asks a random
-/// member (push-pull, as in memberlist).
+/// Decides which nodes to ask for their membership tables. It asks the seed nodes, a few at a time,
+/// until each seed address belongs to a live member. It also periodically asks a random member
+/// (push-pull, as in HashiCorp's memberlist).
 class Joiner {
  public:
   Joiner(Instant now, Core& core);
@@ -20,7 +20,7 @@ class Joiner {
   /// Notes which node answered at the address `from`. This address may differ from the one that the
   /// node announces.
   void on_answer(const Address& from, const NodeId& node);
-  /// Returns the addresses of the nodes with which this node should exchange tables now.
+  /// Returns the addresses of the nodes with which this node should exchange membership tables now.
   [[nodiscard]] std::vector<Address> due(Instant now);
   [[nodiscard]] Instant next_due() const;
   void start_over(Instant now);

@@ -24,8 +24,8 @@ std::uint32_t id_of(const Key::Secret& secret) {
   return id;
 }
 
-/// Orders keys by their numbers. Two nodes may give the same number to their new keys, so keys with
-/// equal numbers are ordered by their secrets.
+/// Orders gossip keys by number. Two nodes may each create a key with the same number, so ties are
+/// broken by comparing the secrets.
 bool is_older(const Key& a, const Key& b) {
   return std::tie(a.number, a.secret) < std::tie(b.number, b.secret);
 }
@@ -115,7 +115,8 @@ Result<KeySet> KeySet::decode(BytesView bytes) {
   }
   out.forget_old_keys();
   if (!out.keys_.empty() && out.used() == nullptr) return damaged();
-  // Valid input encodes to the same bytes again. This checks its length, key order and checksum.
+  // Re-encoding valid input must give the same bytes. This one comparison verifies the length, the
+  // key order and the checksum.
   if (out.encode() != bytes) return damaged();
   return out;
 }

@@ -15,7 +15,7 @@ namespace coterie::gossip {
 enum class KeyStage : std::uint8_t {
   accepted = 1,  ///< nodes decrypt packets with the key
   used = 2,      ///< nodes also encrypt with the key, unless a newer key has reached this stage
-  sole = 3,      ///< in addition, nodes forget all older keys
+  sole = 3,      ///< like `used`, and nodes also discard all older keys
 };
 
 /// A key that encrypts gossip packets.
@@ -24,7 +24,7 @@ struct Key {
 
   std::uint64_t number = 0;  ///< higher for newer keys
   Secret secret{};
-  std::uint32_t id = 0;  ///< a hash of the secret, by which packets and operators name the key
+  std::uint32_t id = 0;  ///< a hash of the secret; identifies the key in packets and to operators
   KeyStage stage = KeyStage::accepted;
 
   bool operator==(const Key&) const = default;
@@ -33,13 +33,13 @@ struct Key {
 /// Returns the id of a key as 8 hexadecimal digits.
 [[nodiscard]] std::string key_name(std::uint32_t id);
 
-/// The keys that a node knows. Nodes that merge their sets end with the same keys, in whatever
-/// order they do so. A merge never brings back a key that was forgotten because a newer one reached
-/// KeyStage::sole.
+/// The gossip keys that a node knows. Merging sets gives the same result in any order. A merge
+/// never restores a key that was discarded because a newer one reached KeyStage::sole.
 class KeySet {
  public:
-  /// Adds a key that is newer than all known ones, and returns its id. The first key of a set
-  /// encrypts packets at once. Later keys only decrypt at first (KeyStage::accepted).
+  /// Adds a key that is newer than all known ones, and returns its id. If the set was empty, the
+  /// key is used for encryption immediately. Otherwise it starts as decrypt-only
+  /// (KeyStage::accepted).
   std::uint32_t add(const Key::Secret& secret);
   /// Moves a key forward to `stage`. Returns false if the id is unknown.
   bool advance(std::uint32_t id, KeyStage stage);
@@ -51,9 +51,9 @@ class KeySet {
   [[nodiscard]] const std::vector<Key>& all() const { return keys_; }
   bool operator==(const KeySet&) const = default;
 
-  /// Encodes all keys. The result contains their secrets in plain form.
+  /// Serializes all keys. The result contains their secrets unencrypted.
   [[nodiscard]] Bytes encode() const;
-  /// Errors: corrupt, unsupported_version.
+  /// Parses the output of encode(). Errors: corrupt, unsupported_version.
   [[nodiscard]] static Result<KeySet> decode(BytesView bytes);
 
  private:

@@ -16,7 +16,7 @@ namespace coterie::gossip {
 /// the higher number wins. The numbers are part of the wire protocol.
 enum class MemberState : std::uint8_t { alive = 1, suspect = 2, dead = 3, left = 4 };
 
-/// Returns the state's name for tables and JSON.
+/// Returns the state's name, as used in text and JSON output.
 [[nodiscard]] std::string_view name(MemberState state);
 
 /// The number and the hash of the newest epoch that a node knows. Other nodes see from this whether
@@ -31,10 +31,10 @@ struct EpochMark {
 /// A member as this node sees it.
 struct Member {
   NodeId id;
-  /// The address of its gossip door.
+  /// The address of the member's gossip door.
   Address address;
-  /// Only the member itself raises this number: to refute an accusation, to change `meta`, or at a
-  /// restart.
+  /// Only the member itself raises this number: to refute a claim that it is suspect or dead, to
+  /// change `meta`, or on restart.
   std::uint64_t incarnation = 0;
   MemberState state = MemberState::alive;
   /// Bytes that the member attaches to its entry, at most limits::gossip_meta_bytes. Gossip does
@@ -45,8 +45,8 @@ struct Member {
   /// When the member's first packet with `epoch` arrived. Set only while `epoch` differs from this
   /// node's own epoch.
   std::optional<Instant> epoch_differs_since = std::nullopt;
-  /// How long the member's packets have had another epoch than this node: the time from
-  /// `epoch_differs_since` to its latest packet.
+  /// How long the member has reported an epoch different from this node's: the time from
+  /// `epoch_differs_since` to the member's latest packet.
   Duration epoch_differed{0};
   /// When the member entered `state`, by the local clock.
   Instant since;

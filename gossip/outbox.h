@@ -30,8 +30,8 @@ enum class EventKind : std::uint8_t {
   // A member did not answer. It may still get requests, but other nodes should be asked, too.
   suspect,
   dead,         // a suspect did not refute the suspicion in time
-  alive_again,  // a suspect, dead or left member is alive after all
-  left,         // a member announced that it leaves
+  alive_again,  // a member that was suspect, was declared dead or had left is alive again
+  left,         // a member announced that it is leaving
   forgotten,    // a member that died or left long ago was removed from the member table
   /// Another node id claims this node's address, or another process uses this node's id. The first
   /// case is reported once for each such id. `member` describes the other node or process, as far
@@ -56,8 +56,8 @@ struct Event {
   Member member;
 };
 
-/// The work that class Gossip leaves to its caller. Its methods add to the outbox. After each call,
-/// the caller sends the packets, starts the exchanges, handles the events, and calls clear().
+/// The work that Gossip's methods queue for their caller. After each method call, the caller sends
+/// the packets, starts the member table exchanges, handles the events, and calls clear().
 struct Outbox {
   std::vector<OutPacket> packets;
   std::vector<OutExchange> exchanges;

@@ -33,8 +33,8 @@ void write_address(ByteWriter& writer, const Address& address) {
   writer.u16(address.port);
 }
 
-/// Returns false if the host is empty or too long. The caller must also check whether the reader
-/// ran out of bytes.
+/// Reads an address. Returns false if the host is empty or too long. The caller must also check
+/// whether the reader ran out of bytes.
 bool read_address(ByteReader& reader, Address& address) {
   const BytesView host = reader.sized();
   if (host.empty() || host.size() > limits::address_host_bytes) return false;
@@ -162,12 +162,12 @@ bool read(ByteReader& reader, ClockShown& shown) {
   return true;
 }
 
-/// Reads a message of this `kind`, which is its position in the variant Message plus one. These
-/// positions never change. Returns false if the message is malformed.
+/// Reads one message. `kind` is the index of its type in the Message variant, plus one; these
+/// indexes never change. Returns false if the message is malformed.
 template <std::size_t at = 0>
 bool read_kind(std::uint8_t kind, BytesView body, std::vector<Message>& out) {
   if constexpr (at == std::variant_size_v<Message>) {
-    return true;  // A later version may send kinds that are unknown here. They are skipped.
+    return true;  // Skip unknown message kinds, which a newer version may send.
   } else {
     if (kind != at + 1) return read_kind<at + 1>(kind, body, out);
     std::variant_alternative_t<at, Message> message;

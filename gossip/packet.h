@@ -27,8 +27,9 @@ namespace coterie::gossip {
 
 inline constexpr std::uint8_t packet_version = 1;  // version 2 is taken by encrypted packets
 inline constexpr std::size_t envelope_bytes = 76;  // the size of a packet's header and seal
-inline constexpr std::size_t accusers_most = 8;    // the most accusers that a SuspectClaim can name
-/// Incarnations from this number on are refused, so that adding one never overflows.
+// The maximum number of accusers in a SuspectClaim.
+inline constexpr std::size_t accusers_most = 8;
+/// Incarnations at or above this limit are rejected, so that incrementing one never overflows.
 inline constexpr std::uint64_t incarnation_end = 1ULL << 63;
 
 enum class EnvelopeKind : std::uint8_t { packet = 1, exchange_request = 2, exchange_reply = 3 };
@@ -36,35 +37,35 @@ enum class EnvelopeKind : std::uint8_t { packet = 1, exchange_request = 2, excha
 struct Header {
   ClusterTag cluster;
   NodeId sender;
-  /// A random number that identifies one run of the process. If a node receives a packet with its
-  /// own node id, this number tells whether the node sent it itself or another process uses the
-  /// same id.
+  /// A random id for this run of the sender. When a node receives a packet with its own node id,
+  /// this field shows whether the packet is its own or comes from another process with the same
+  /// node id.
   std::uint64_t instance = 0;
   EpochMark epoch;
 };
 
-/// Asks whether the receiver is `target`. Only `target` answers, with an ack of the same sequence
-/// number.
+/// Checks that the node `target` is alive. It answers with an Ack that has the same sequence
+/// number. Any other receiver does not answer.
 struct Ping {
   std::uint32_t sequence = 0;
   NodeId target;
 };
 
-/// Says that `subject` is alive. Either `subject` itself sends it, or a member that probed
-/// `subject` for the receiver.
+/// A message that confirms that `subject` is alive. It comes either from `subject` itself, or from
+/// a member that probed `subject` on the receiver's behalf.
 struct Ack {
   std::uint32_t sequence = 0;
   NodeId subject;
 };
 
-/// Says that `subject` has not yet answered a probe. The sender made this probe because the
-/// receiver had asked for it. The nack also shows that the sender itself is alive.
+/// A reply to a PingRequest: the sender has pinged `subject`, but has no answer yet. A Nack also
+/// shows that its sender is alive.
 struct Nack {
   std::uint32_t sequence = 0;
   NodeId subject;
 };
 
-/// Asks the receiver to ping `target` for the sender.
+/// Asks the receiver to ping `target` on the sender's behalf.
 struct PingRequest {
   std::uint32_t sequence = 0;
   NodeId target;
@@ -81,8 +82,8 @@ struct AliveClaim {
 struct SuspectClaim {
   NodeId id;
   std::uint64_t incarnation = 0;
-  /// The members that did not get an answer from the suspect, in ascending order. There are between
-  /// 1 and accusers_most of them.
+  /// The members that got no answer from the suspected node, sorted by id. The list has between 1
+  /// and accusers_most entries.
   std::vector<NodeId> accusers;
 };
 
@@ -96,7 +97,7 @@ struct LeftClaim {
   std::uint64_t incarnation = 0;
 };
 
-/// The wall clock of the sender in milliseconds since 1970. It is sent together with an ack, and
+/// The sender's wall-clock time, in milliseconds since 1970. This message accompanies an Ack and
 /// has the same sequence number.
 struct ClockShown {
   std::uint32_t sequence = 0;
@@ -124,7 +125,8 @@ struct Envelope {
   BytesView body;
 };
 
-/// Checks the cluster and the seal of received bytes and reads the header.
+/// Parses the header of a received message, and verifies its seal and that it comes from this
+/// cluster.
 [[nodiscard]] std::expected<Envelope, EnvelopeFault> open_envelope(BytesView bytes,
                                                                    const ClusterTag& ours,
                                                                    const PacketSeal& seal);

@@ -28,8 +28,8 @@ struct Gossip::Parts {
   void reconnect_tick(Instant now, Outbox& out);
   void start_exchanges(Instant now, Outbox& out);
 
-  /// Returns the envelope if it is valid and of the wanted kind. Otherwise counts the packet as
-  /// dropped, and returns the fault.
+  /// Decodes the envelope of a gossip packet. If it is invalid or not of the kind `wanted`, counts
+  /// the packet as dropped and returns the reason.
   [[nodiscard]] std::expected<Envelope, EnvelopeFault> open(BytesView bytes, EnvelopeKind wanted);
   void count(EnvelopeFault fault);
   void note_fault(EnvelopeFault fault, const Address& from, Outbox& out);
@@ -39,7 +39,8 @@ struct Gossip::Parts {
   void note_sender(Instant now, const Header& header, const Address& from, Outbox& out);
   void receive(Instant now, WallTime wall, const Address& from, const Header& header,
                const std::vector<Message>& messages, Outbox& out);
-  /// Returns false if the member table in `envelope` is malformed.
+  /// Merges the member table in `envelope` into this node's own. Returns false if the table is
+  /// malformed.
   [[nodiscard]] bool merge_table(Instant now, const Envelope& envelope, const Address& from,
                                  Outbox& out);
 

@@ -11,15 +11,17 @@ namespace coterie::gossip {
 namespace {
 
 constexpr std::size_t asked_most = 128;
-/// The error from rounding, because nodes send their clocks in whole milliseconds.
+/// The maximum rounding error of a clock reading: nodes send their time in whole milliseconds.
 constexpr Duration grain = std::chrono::milliseconds(1);
-/// The year 2223. In nanoseconds, times long after it would no longer fit into 64 bits.
+/// The upper limit for a peer's reported time: the year 2223. Much later times would overflow 64
+/// bits when converted to nanoseconds.
 constexpr std::uint64_t wall_ms_end = 8'000'000'000'000;
 
 }  // namespace
 
 void PeerClocks::asked(Instant now, std::uint32_t sequence, const NodeId& node) {
-  // Forget old pings. An answer that took this long would give only an inexact time.
+  // Forget old pings. After such a long round trip, a reply would give too imprecise a reading of
+  // the peer's clock.
   std::erase_if(asked_, [now](const Asked& each) {
     return now - each.when > 2 * Duration(limits::clock_error_most);
   });

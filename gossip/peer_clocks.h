@@ -9,32 +9,32 @@
 
 namespace coterie::gossip {
 
-/// A reading of another node's wall clock. It is stored as the difference to this process's
-/// monotonic clock, which nobody can set: when the monotonic clock shows `t`, the other node's wall
-/// clock shows `t + base`. This can be wrong by at most `error`.
+/// A reading of another node's wall clock, stored as an offset from the local monotonic clock,
+/// which never jumps. At monotonic time `t`, the other node's wall clock shows `t + base`, plus or
+/// minus `error`.
 struct ClockReading {
   NodeId node;
   Duration base{0};
   Duration error{0};
 };
 
-/// The wall clocks of other nodes, read from the answers to pings (Cristian 1989, "Probabilistic
-/// clock synchronization"). The other node read its clock between the ping and the answer, so a new
-/// reading's error is at most half of the round trip.
+/// Estimates the wall clocks of other nodes from their replies to pings (Cristian 1989,
+/// "Probabilistic clock synchronization"). A node reads its clock at some point between the ping
+/// and the reply, so a fresh reading is off by at most half the round-trip time.
 ///
-/// The error grows as the reading ages. Above limits::clock_error_most, the reading is ignored. If
-/// several readings of a clock agree, the most exact one is kept. Readings stay valid when their
-/// node dies.
+/// This error bound grows as the reading ages. Once it exceeds limits::clock_error_most, the
+/// reading is ignored. If several readings of a clock agree, the most precise one is kept. A
+/// reading stays valid even if its node dies.
 class PeerClocks {
  public:
-  /// Notes that a ping was sent. If the same ping is sent again, the time of the first one counts.
+  /// Records that a ping was sent. If the ping is resent, the original send time is kept.
   void asked(Instant now, std::uint32_t sequence, const NodeId& node);
-  /// Notes the wall clock that came with the answer to a ping. Ignores it if no such ping is known,
-  /// or if the clock shows a time after the year 2223.
+  /// Records the wall-clock time from a reply to a ping. Ignores the reply if the ping is unknown,
+  /// or if the time is after the year 2223.
   void heard(Instant now, std::uint32_t sequence, const NodeId& node, std::uint64_t wall_ms);
   void forget(const NodeId& node);
 
-  /// Returns the readings of other nodes' clocks that are still exact enough, ordered by node id.
+  /// Returns the readings of other nodes' clocks that are still precise enough, ordered by node id.
   /// Their error bounds are computed for `now`.
   [[nodiscard]] std::vector<ClockReading> readings(Instant now) const;
   /// Returns a number that changes whenever a reading changes.

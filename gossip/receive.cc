@@ -24,9 +24,9 @@ std::uint64_t since_1970(WallTime wall) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(0, wall.time_since_epoch().count()));
 }
 
-/// The requests in one packet that this node answers. It answers only one of each kind. Otherwise
-/// an attacker could put many requests into a small packet, and make this node send large amounts
-/// of data.
+/// The requests from one packet that this node will answer: at most one of each kind. Otherwise an
+/// attacker could pack many requests into a small packet and make this node send large amounts of
+/// data.
 struct Asked {
   std::optional<Ping> ping;
   std::optional<PingRequest> request;
@@ -38,8 +38,8 @@ Address address_in(const Envelope& exchange) {
   return entries ? entries->front().member.address : Address{};
 }
 
-/// This node reports messages with another cluster name or key once it has received this many, from
-/// all senders together. Fewer such messages could just be damaged ones.
+/// How many messages with a different cluster name or key must arrive, from all senders combined,
+/// before this node reports them. A smaller number could just be corrupted packets.
 constexpr std::uint64_t strangers_told = 10;
 constexpr auto double_pause = std::chrono::seconds(1);
 
@@ -72,8 +72,8 @@ void Gossip::Parts::count(EnvelopeFault fault) {
   }
 }
 
-/// Reports once that a node with another cluster name or key sends messages. That node cannot
-/// notice a mistake in its name or key: it only sees that nobody answers.
+/// Reports, only once, that a node with a different cluster name or key is sending messages. The
+/// sender cannot detect the mismatch itself: it only sees that nobody answers.
 void Gossip::Parts::note_fault(EnvelopeFault fault, const Address& from, Outbox& out) {
   if (fault != EnvelopeFault::other_cluster && fault != EnvelopeFault::unverified) return;
   if (core.counters.dropped_other_cluster + core.counters.dropped_unverified != strangers_told) {
@@ -130,8 +130,8 @@ void Gossip::Parts::receive(Instant now, WallTime wall, const Address& from, con
       claims.hear(now, *left, out);
     }
   }
-  // If the sender has outdated claims about some members, tell it their current state now. Ordinary
-  // rumours might reach it too late.
+  // If the sender's information about some members is outdated, send it their current state now.
+  // Ordinary rumours might reach it too late.
   const std::vector<NodeId> stale = claims.take_stale();
   if (asked.ping) {
     sender.send_with(from, header.sender, stale,
@@ -152,8 +152,7 @@ bool Gossip::Parts::merge_table(Instant now, const Envelope& envelope, const Add
     return false;
   }
   for (const TableEntry& entry : *entries) claims.merge(now, entry, envelope.header.sender, out);
-  // The sender gets this node's whole table in any case, so its outdated entries need no other
-  // correction.
+  // The sender gets this node's whole member table anyway, which corrects its outdated entries.
   static_cast<void>(claims.take_stale());
   note_sender(now, envelope.header, from, out);
   return true;
@@ -192,8 +191,8 @@ Result<Bytes> Gossip::on_stream_request(Instant now, BytesView bytes, Outbox& ou
     }
     const bool is_own = envelope->header.sender == parts.core.self_id;
     if (parts.is_own(now, envelope->header, is_own ? address_in(*envelope) : nowhere, out)) {
-      // If the request came from this process, one of its seeds is another name for its own
-      // address. The process answers itself, and so learns that the seed is its own address.
+      // This process receives its own request if one of its seeds is an alias for its own address.
+      // Answer the request, because the answer is how the process detects the alias.
       const bool is_twin = envelope->header.instance != parts.core.instance;
       if (!is_twin) return parts.sender.table(now, EnvelopeKind::exchange_reply);
       return fail(ErrorCode::refused, "this node itself asked");

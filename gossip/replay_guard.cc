@@ -25,8 +25,9 @@ ReplayGuard::Verdict ReplayGuard::admit(Duration now, const Stamp& stamp) {
   if ((is_full && at == admitted.begin()) || (at != admitted.end() && *at == stamp.uptime)) {
     return Verdict::repeated;
   }
-  // If the sender's clock runs faster than this node's, a packet may seem to come from the future.
-  // Lower the offset then, so that the packet counts as sent now.
+  // If the sender's clock runs faster than this node's, a packet may appear to come from the
+  // future. In that case, lower the estimated clock offset so that the packet counts as sent just
+  // now.
   sender.offset = std::min(sender.offset, now - stamp.uptime);
   const Duration sent = stamp.uptime + sender.offset;
   if (sent < Duration{0} || now - sent > limits::gossip_packet_age) return Verdict::unproven;

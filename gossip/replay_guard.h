@@ -13,7 +13,7 @@ namespace coterie::gossip {
 struct Stamp {
   using Process = std::array<std::uint64_t, 2>;
 
-  Process process{};  ///< random bits that the process draws at its start
+  Process process{};  ///< a random id that the sending process generates at startup
   Duration uptime{0};
 };
 
@@ -29,8 +29,8 @@ class ReplayGuard {
     unproven,  ///< the packet may be too old
   };
 
-  /// Notes that the packet with this stamp was not sent before `earliest`, which is an uptime of
-  /// this process. From this, admit() can tell the age of the sender's packets.
+  /// Records that the packet with this stamp was sent no earlier than `earliest`, measured in this
+  /// process's uptime. admit() uses this to estimate the age of other packets from that sender.
   void prove(const Stamp& stamp, Duration earliest);
   /// Checks whether a packet may be a replay. If the result is `fresh`, the guard remembers the
   /// packet's stamp, so that it refuses the same packet next time.
@@ -38,11 +38,11 @@ class ReplayGuard {
 
  private:
   struct Known {
-    /// Add this to an uptime of the sender to get the uptime of this process at the same moment.
-    /// The sum may be too low, but not too high.
+    /// Add this to the sender's uptime to estimate this process's uptime at the same moment. The
+    /// estimate may be too low, but never too high.
     Duration offset{0};
     Duration last_heard{0};
-    // The sender's uptimes in the latest packets that were accepted from it, in ascending order.
+    // The Stamp::uptime of the packets most recently accepted from this sender, in ascending order.
     std::vector<Duration> admitted;
   };
   std::map<Stamp::Process, Known> senders_;

@@ -19,13 +19,13 @@ namespace coterie::gossip {
 /// has room.
 class RumourQueue {
  public:
-  /// Adds a rumour about `subject`, in place of an earlier one. `message` comes from
+  /// Adds a rumour about `subject`, replacing any earlier one. `message` must come from
   /// encode_message().
   void add(const NodeId& subject, Bytes message);
   void remove(const NodeId& subject);
-  /// Adds as many rumours as fit into a packet for the node `reader`. Rumours that were sent least
-  /// often go first, and among those the newest. A rumour is dropped once it was sent `limit`
-  /// times. The rumour about `reader` is left out, because class Sender adds it.
+  /// Adds as many rumours as fit into a packet for the node `reader`. The least often sent rumours
+  /// go first, and among those the newest. A rumour leaves the queue once it has been sent `limit`
+  /// times. Skips any rumour about `reader` itself, because Sender adds that one to the packet.
   void fill(EnvelopeWriter& packet, const NodeId& reader, std::uint32_t limit);
 
   [[nodiscard]] bool contains(const NodeId& subject) const { return rumours_.contains(subject); }

@@ -9,26 +9,26 @@
 
 namespace coterie::gossip {
 
-/// Makes and checks the tag at the end of every gossip packet. A node can know several keys at
-/// once, so that operators can change a secret one node at a time.
+/// Computes and verifies the seal at the end of every gossip packet. A node can hold several keys
+/// at once, so that operators can rotate the secret one node at a time.
 class PacketSeal {
  public:
   virtual ~PacketSeal() = default;
-  /// The number of the key with which this node signs its packets.
+  /// Returns the id of the key that this node seals its packets with.
   [[nodiscard]] virtual std::uint8_t key_id() const = 0;
-  /// Returns the tag of `bytes` for the key with this number, or nullopt if there is no such key.
+  /// Returns the seal of `bytes` computed with the key `key_id`, or nullopt if that key is unknown.
   [[nodiscard]] virtual std::optional<std::uint64_t> tag(std::uint8_t key_id,
                                                          BytesView bytes) const = 0;
 };
 
-/// SipHash-2-4 with keys that are derived from the configured secrets.
+/// Seals gossip packets with SipHash-2-4, using keys derived from the configured secrets.
 class SipSeal final : public PacketSeal {
  public:
-  /// Uses a key of zeros as key 0. It keeps out stray packets but no attackers.
+  /// Uses an all-zero key with id 0. This rejects stray packets, but does not stop an attacker.
   SipSeal() : keys_{{0, SipKey{}}} {}
   SipSeal(std::uint8_t key_id, const SipKey& key) : current_(key_id), keys_{{key_id, key}} {}
 
-  /// Also accepts packets that are signed with this key.
+  /// Adds `key` to the keys that incoming packets may be sealed with.
   void accept(std::uint8_t key_id, const SipKey& key) { keys_[key_id] = key; }
 
   [[nodiscard]] std::uint8_t key_id() const override { return current_; }

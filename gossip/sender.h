@@ -13,20 +13,20 @@
 
 namespace coterie::gossip {
 
-/// Builds and sends packets. If this node does not see the receiver as alive, the packet begins by
-/// telling the receiver so (Lifeguard's buddy system, section IV-C). Then come the messages, and
-/// then as many rumours as fit.
+/// Builds and sends gossip packets. A packet holds the caller's messages, followed by as many
+/// rumours as fit. If this node does not consider the receiver alive, the packet says so first
+/// (Lifeguard's buddy system, section IV-C).
 class Sender {
  public:
   explicit Sender(Core& core) : core_(core) {}
 
-  /// Sends the messages to the node `reader`, which may be missing in this node's table.
+  /// Sends the messages to the node `reader`, which does not have to be a known member.
   void send(const Address& to, const NodeId& reader, std::initializer_list<Message> messages,
             Outbox& out);
   /// Does the same as send(), and adds the current state of `members`.
   void send_with(const Address& to, const NodeId& reader, const std::vector<NodeId>& members,
                  std::initializer_list<Message> messages, Outbox& out);
-  /// Sends only rumours, or nothing if there are none.
+  /// Sends a packet that contains only rumours. Does nothing if there are no rumours to spread.
   void send_rumours(const Member& to, Outbox& out);
   /// Returns a message with all known members, ready for sending. This node's own entry comes
   /// first.

@@ -11,14 +11,14 @@ namespace coterie::gossip {
 
 using namespace std::chrono_literals;
 
-/// Gossip's intervals, timeouts and counts. docs/configuration.md lists the same defaults, and
-/// tests/unit/gossip checks what they achieve. Below, n is the number of members that are neither
-/// dead nor left, including this node.
+/// The tuning parameters of the gossip protocol. docs/configuration.md lists the same defaults, and
+/// tests/unit/gossip checks the resulting behaviour. In the formulas below, n is the number of
+/// members, including this node, that have not died or left.
 struct Settings {
   /// One member is probed in each interval, in random order.
   Duration probe_interval = 200ms;
-  /// If no ack comes within this time, other members are asked to probe. This must be longer than a
-  /// round trip, and at most half of probe_interval.
+  /// If a probed member sends no ack within this time, other members are asked to probe it. The
+  /// timeout must be longer than a round trip, and at most half of probe_interval.
   Duration probe_timeout = 80ms;
   std::uint32_t indirect_probes = 3;
 
@@ -31,8 +31,8 @@ struct Settings {
   double suspicion_most_factor = 6;
   /// After this many other members have confirmed a suspicion, the shortest timeout applies.
   std::uint32_t confirmations = 3;
-  /// When a suspect has only this much time left to refute the suspicion, it is pinged in every
-  /// gossip interval.
+  /// During this final part of the suspicion timeout, the suspect is pinged in every gossip
+  /// interval.
   Duration last_words = 400ms;
 
   /// In each interval, rumours go to `gossip_fanout` random members. Each rumour is sent at most
@@ -40,29 +40,30 @@ struct Settings {
   Duration gossip_interval = 100ms;
   std::uint32_t gossip_fanout = 3;
   std::uint32_t retransmit_factor = 4;
-  /// How long a dead member still gets rumours.
+  /// How long rumours are still sent to a member after it is declared dead.
   Duration gossip_to_the_dead = 30s;
-  /// In each such interval, one dead member is asked whether it is back.
+  /// How often this node contacts one of the dead members to see whether it is back.
   Duration reconnect_interval = 1s;
-  /// Members that have been dead or left for this long are dropped from the member table.
+  /// A member is dropped from the member table this long after it died or left.
   Duration forget_after = 24h;
 
   /// How often this node exchanges member tables with a random member. Above 32 members the
   /// interval grows with log2(n).
   Duration push_pull_interval = 30s;
-  /// A seed is tried again until a living member has its address. The pause between two tries
-  /// doubles each time, from join_retry_least up to join_retry_most.
+  /// This node keeps contacting a seed until it knows a live member with the seed's address. The
+  /// delay between attempts doubles each time, from join_retry_least up to join_retry_most.
   Duration join_retry_least = 250ms;
   Duration join_retry_most = 30s;
 
   /// A slow node multiplies its probe interval and timeout by a factor between 1 and this number
   /// (Lifeguard, section IV-A).
   std::uint32_t local_health_most = 8;
-  /// If a timer fires too late by more than this, the process was stalled. Probes that were running
-  /// then do not count against any member.
+  /// If a timer is late by more than this, the process is assumed to have stalled. Probes that
+  /// were in flight during the stall do not count against any member.
   Duration stall_slack = 50ms;
 
-  /// The largest packet that this node makes. A node that encrypts packets needs a lower value.
+  /// The maximum size of an outgoing packet. A node that encrypts packets must lower this to leave
+  /// room for the encryption overhead.
   std::size_t packet_bytes = limits::gossip_packet_bytes;
 };
 

@@ -11,13 +11,12 @@
 
 namespace coterie::gossip {
 
-/// The shortest and the longest time that a suspect has to refute the suspicion. They depend on the
-/// number of living members when the suspicion began.
+/// The minimum and maximum time that a suspected member is given to prove that it is alive. Both
+/// depend on the number of live members when the suspicion began.
 struct SuspicionTerms {
   Duration least{};
   Duration most{};
-  /// Once this many members have confirmed the first accusation, the suspect's timeout is only
-  /// `least`.
+  /// The number of other members that must confirm a suspicion for its timeout to drop to `least`.
   std::uint32_t confirmations = 0;
 };
 
@@ -28,21 +27,21 @@ struct SuspicionTerms {
 ///   max(least, most - (most - least) * log(confirmed + 1) / log(confirmations + 1))
 [[nodiscard]] Duration suspicion_timeout(const SuspicionTerms& terms, std::uint32_t confirmed);
 
-/// The suspicion against one member that did not answer, with its accusers.
+/// Tracks one unresponsive member that is suspected of having failed, and which members suspect it.
 class Suspicion {
  public:
   Suspicion(Instant start, std::uint64_t incarnation, const SuspicionTerms& terms)
       : start_(start), incarnation_(incarnation), terms_(terms) {}
 
-  /// Adds an accuser. Returns false and changes nothing if the accuser is known already, or if
-  /// there are enough accusers.
+  /// Records that `accuser` also suspects the member. Returns false and changes nothing if
+  /// `accuser` is already recorded, or if the timeout is already at its minimum.
   bool accuse(const NodeId& accuser);
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] bool accused_by(const NodeId& accuser) const;
   /// Returns the accusers, in ascending order.
   [[nodiscard]] const std::vector<NodeId>& accusers() const { return accusers_; }
   [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
-  /// Moves the deadline so that at least `least_left` remains after `now`.
+  /// Extends the deadline, if necessary, to `least_left` after `now`.
   void grant(Instant now, Duration least_left);
   /// Extends the deadline by the time that this process was stalled.
   void skip(Duration stalled) { start_ += stalled; }
@@ -54,7 +53,7 @@ class Suspicion {
   std::vector<NodeId> accusers_;
 };
 
-/// All running suspicions, by the node id of the suspect.
+/// All active suspicions, keyed by the suspect's node id.
 using Suspicions = std::map<NodeId, Suspicion>;
 
 }  // namespace coterie::gossip

@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// A timer that keeps only the earliest deadline passed to set(). At that deadline, it calls `ring`
-/// once. Used by one thread.
+/// A timer that keeps only the earliest deadline passed to set(). At that deadline, it invokes the
+/// callback `ring` once. Used by one thread.
 class Alarm {
  public:
   Alarm(const Clock& clock, Timers& timers, std::function<void()> ring)

@@ -16,7 +16,8 @@ constexpr BytesView sweep_key = "b";
 constexpr std::uint8_t sweep_format = 1;
 constexpr auto sweep_yield_pause = std::chrono::milliseconds(50);
 
-/// Bucket ids have no gaps, so each missing id belongs to a deleted bucket.
+/// Returns the number of deleted buckets. Bucket ids are assigned consecutively, so each id that is
+/// missing from the epoch belongs to a deleted bucket.
 std::uint64_t deleted_buckets(const Epoch& epoch) {
   const BucketId highest = epoch.contents().highest_deleted_bucket;
   const auto left = std::ranges::count_if(
@@ -75,7 +76,8 @@ void BucketSweep::run() {
       });
 }
 
-/// Returns false if the batch must be tried again later.
+/// Erases the next batch of keys of deleted buckets. Returns false if the batch must be retried
+/// later.
 bool BucketSweep::erase_batch() {
   if (parts_.store.backlog() >= Backlog::clients_wait) return false;
   Progress next{.deleted = progress_.deleted, .phase = progress_.phase};

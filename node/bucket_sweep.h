@@ -31,7 +31,7 @@ class BucketSweep {
   void set_epoch(std::shared_ptr<const Epoch> epoch);
 
  private:
-  /// The numbers are stored on disk.
+  /// The phase of a sweep. The numeric values are stored on disk, so they must not change.
   enum class Phase : std::uint8_t { hints = 0, records = 1, done = 2 };
   struct Progress {
     // How many deleted buckets there were when this sweep began.

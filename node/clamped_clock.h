@@ -8,7 +8,7 @@
 
 namespace coterie {
 
-/// The clock that a shard uses for timestamps and expiry. It shows the machine's wall clock,
+/// The clock that a shard uses for timestamps and expiry. It returns the machine's wall-clock time,
 /// clamped to the bounds in RingView::clock. Used by one thread.
 class ClampedClock final : public Clock {
  public:
@@ -28,8 +28,8 @@ class ClampedClock final : public Clock {
   }
   [[nodiscard]] std::uint64_t readings_clamped() const { return readings_clamped_; }
 
-  /// While an object of this class exists, the clock stands still. So all parts of a short event
-  /// see the same time, and the system's clock is read only once.
+  /// Freezes the clock for the lifetime of this object. All code that handles one short event then
+  /// sees the same time, and the system clock is read only once.
   class Hold {
    public:
     explicit Hold(ClampedClock& clock) : clock_(clock) { ++clock_.holders_; }

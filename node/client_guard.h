@@ -11,7 +11,7 @@ class ClientGuard {
   virtual ~ClientGuard() = default;
   virtual void on_open(ConnectionId client) = 0;
   virtual void on_closed(ConnectionId client) = 0;
-  /// Returns true if the shard shall serve the frame. Otherwise the guard answers it.
+  /// Returns true if the shard should serve the frame. Otherwise the guard sends the reply itself.
   [[nodiscard]] virtual bool lets_pass(ConnectionId client, const wire::FrameHeader& header,
                                        BytesView body) = 0;
 };

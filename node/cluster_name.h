@@ -7,9 +7,9 @@
 
 namespace coterie {
 
-/// Stores the name of this node's cluster in its data directory. `belongs` says whether the node is
-/// a member already. A member must keep the stored name, because other nodes would refuse it
-/// otherwise. Errors: refused (`name` is not the stored one), io.
+/// Stores the cluster name in this node's data directory. `belongs` is true if the node is already
+/// a member. A member cannot change the name, because the other nodes would then reject it. Errors:
+/// refused (a member's `name` differs from the stored one), io.
 [[nodiscard]] Result<void> keep_cluster_name(FileSystem& files, const std::string& name,
                                              bool belongs);
 

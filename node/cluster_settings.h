@@ -11,11 +11,11 @@
 /// create a new cluster.
 namespace coterie {
 
-/// Returns `config` with the values that these settings have in `epoch`.
+/// Returns `config` with its cluster-wide settings replaced by the values in `epoch`.
 [[nodiscard]] Config with_cluster(Config config, const Epoch& epoch);
 
-/// Returns a line for each setting of the file that has no effect, because the cluster has another
-/// value. The line names that value and says how to change it.
+/// Returns a warning for each setting in the configuration file that is ignored because the cluster
+/// already has a different value. The warning gives the cluster's value and says how to change it.
 [[nodiscard]] std::vector<std::string> ignored_settings(const Config& config, const Epoch& epoch);
 
 }  // namespace coterie

@@ -21,7 +21,8 @@
 namespace coterie {
 namespace {
 
-/// Collects the errors in a configuration file, each with its line, so that one run shows them all.
+/// Collects the errors in a configuration file with their line numbers, so that they can all be
+/// reported at once.
 class Complaints {
  public:
   explicit Complaints(std::string_view file) : file_(file) {}
@@ -166,7 +167,7 @@ void read_buckets(const toml::node& node, Config& config, Complaints& complaints
                    "the file has too many buckets; a cluster may have " +
                        std::to_string(limits::buckets) + " buckets");
   }
-  // Buckets get their ids in the order of their names. The first epoch does the same.
+  // Assign bucket ids in name order, to match the ids in the cluster's first epoch.
   std::ranges::sort(config.buckets, {}, &Bucket::name);
   for (std::size_t i = 0; i < config.buckets.size(); ++i) {
     config.buckets[i].id = BucketId{static_cast<std::uint32_t>(i + 1)};
@@ -213,8 +214,8 @@ void check_whole(Config& config, const toml::table& file, const Surroundings& su
   }
 }
 
-/// Returns true if the data directory holds an epoch. If this user may not read the directory, the
-/// function returns true, too, because there may be one.
+/// Returns true if the data directory holds an epoch. Also returns true if permission to read the
+/// directory is denied, since an epoch cannot be ruled out.
 bool has_epoch(const std::string& data_directory) {
   std::error_code error;
   const std::filesystem::directory_iterator epochs(std::filesystem::path(data_directory) / "epochs",

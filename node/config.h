@@ -34,8 +34,8 @@ struct Config {
     Address admin{.host = "127.0.0.1", .port = 7403};
     bool insecure = false;
   } doors;
-  /// The addresses that this node tells other nodes and clients, where they differ from those in
-  /// `doors`. docs/configuration.md says when they are needed.
+  /// The addresses that this node advertises to other nodes and clients, if they differ from the
+  /// listening addresses in `doors`. docs/configuration.md says when they are needed.
   struct Advertise {
     // The host to advertise for each door that has no address in this struct. If it is empty, the
     // node advertises the host that the door listens on.
@@ -50,12 +50,13 @@ struct Config {
     std::optional<Address> listen;
     // For each Redis database number, the name of the bucket that holds its data.
     std::vector<std::string> databases = {"redis"};
-    // The buckets in which all keys share one partition key.
+    // The Redis buckets in which all keys share one partition key, so that any keys can be changed
+    // together atomically.
     std::vector<std::string> atomic;
   } redis;
   struct Admin {
-    // Further host names that a request to the admin door may use, such as "node1.example.org" or
-    // "*.example.org".
+    // Additional host names that a request to the admin door may use, such as "node1.example.org"
+    // or "*.example.org".
     std::vector<std::string> allowed_hosts;
   } admin;
   struct Cluster {
@@ -128,14 +129,14 @@ struct Announced {
   Address admin;
   Address redis = {};  // the port is 0 if the node does not serve the Redis protocol
 };
-/// Returns the addresses that other nodes and clients are told: the one in `advertise` if there is
-/// one, and otherwise the one in `doors`.
+/// Returns the addresses to announce to other nodes and clients. For each door, this is the address
+/// in `advertise` if set, and otherwise the one in `doors`.
 [[nodiscard]] Announced announced(const Config& config);
 
 [[nodiscard]] transfer::AntiEntropyOptions options_of(const Config::AntiEntropy& config);
 
-/// Functions that tell the configuration checks about this machine. Without `look_up`, no host name
-/// has an address. Without `is_member`, the node does not count as a member of a cluster.
+/// Callbacks through which the configuration checks query this machine. If `look_up` is unset, no
+/// host name resolves. If `is_member` is unset, the node is assumed not to belong to a cluster.
 struct Surroundings {
   /// Returns the IP addresses of a host name.
   std::function<Result<std::vector<Address>>(const Address&)> look_up = {};
@@ -143,9 +144,9 @@ struct Surroundings {
   std::function<bool(const std::string& data_directory)> is_member = {};
 };
 
-/// Reads and checks a configuration file. The error message has a line for each error in the file:
-/// the file, line and setting, what is wrong, and what would be right. Set `is_member` if the node
-/// belongs to a cluster although its data directory may not show it.
+/// Reads and validates a configuration file. The error message has one line per mistake, giving the
+/// file, line and setting, the problem and the fix. Set `is_member` to treat the node as a cluster
+/// member even if its data directory does not show that.
 [[nodiscard]] Result<Config> load_config(const std::string& path, bool is_member = false);
 /// Reads and checks a configuration given as text. `name` is used as the file's name in messages.
 [[nodiscard]] Result<Config> parse_config(std::string_view text, std::string_view name,
@@ -158,8 +159,8 @@ struct SettingText {
   std::string unit;
   std::string meaning;
 };
-/// Returns all settings except those of buckets, with their values in `config`, in the order of the
-/// documentation.
+/// Returns all settings except bucket settings, with their values from `config`, in the order in
+/// which the documentation lists them.
 [[nodiscard]] std::vector<SettingText> settings_of(const Config& config);
 
 }  // namespace coterie

@@ -10,8 +10,8 @@
 namespace coterie {
 namespace {
 
-/// A node that stops tells its clients to wait this long before they connect again. A restart takes
-/// about this long.
+/// The reconnect delay that a node sends to its clients when it shuts down. A restart takes about
+/// this long.
 constexpr std::uint32_t come_back_ms = 1000;
 
 }  // namespace
@@ -43,7 +43,7 @@ const NodeId* Connections::peer(ConnectionId connection) {
 void Connections::send(ConnectionId connection, Bytes frame) {
   answered_bytes_ += frame.size();
   if (answered_bytes_ > limits::unread_look_bytes) bound_unread();
-  // If sending fails although the connection has not ended, its queue is full.
+  // If sending fails on a connection that is still open, the send queue is full, so hang up.
   if (transport_->send(connection, std::move(frame)) || !all_.contains(connection)) return;
   hang_up(connection);
 }
@@ -68,8 +68,9 @@ void Connections::hang_up(ConnectionId connection) {
   on_closed(connection);
 }
 
-/// Limits the memory for answers that clients have not read. If there is too much, the connections
-/// with the most unread bytes are closed first, so clients that read their answers stay connected.
+/// Limits the memory used by answers that clients have not read yet. If the limit is exceeded,
+/// closes the connections with the most unread bytes first, so that clients that keep reading stay
+/// connected.
 void Connections::bound_unread() {
   answered_bytes_ = 0;
   std::size_t together = 0;

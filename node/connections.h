@@ -30,8 +30,7 @@ class Connections {
   void on_closed(ConnectionId connection);
   /// Call this before the first connection opens.
   void set_guard(std::unique_ptr<ClientGuard> guard) { guard_ = std::move(guard); }
-  /// Returns true if the frame comes from a client and the ClientGuard does not let the shard serve
-  /// it.
+  /// Returns true if the frame comes from a client and the ClientGuard intercepts it.
   [[nodiscard]] bool holds_back(ConnectionId connection, const wire::FrameHeader& header,
                                 BytesView body) {
     if (guard_ == nullptr) return false;
@@ -40,16 +39,16 @@ class Connections {
            !guard_->lets_pass(connection, header, body);
   }
   [[nodiscard]] Transport& transport() { return *transport_; }
-  /// Returns null if the connection has ended, or if this shard has opened it.
+  /// Looks up an incoming connection. Returns null if the connection is closed or outgoing.
   [[nodiscard]] Connection* find(ConnectionId connection);
   /// Returns the node at the other end, or null if that is a client or the connection has ended.
   [[nodiscard]] const NodeId* peer(ConnectionId connection);
 
-  /// Sends a frame. If the connection's queue is full, the connection is closed. The other side
-  /// then sees that it has ended, and does not wait for an answer in vain.
+  /// Sends a frame. If the send queue is full, closes the connection instead, so that the other
+  /// side does not wait for an answer that will never come.
   void send(ConnectionId connection, Bytes frame);
-  /// Tells clients and nodes to send their requests to another node. Those that connect after this
-  /// call are told, too.
+  /// Tells all connected clients and nodes to send their requests elsewhere. Any that connect later
+  /// are told the same.
   void say_goodbye();
   void hang_up(ConnectionId connection);
 
@@ -65,7 +64,7 @@ class Connections {
   std::unique_ptr<ClientGuard> guard_;
   std::unordered_map<ConnectionId, Connection> all_;
   bool is_leaving_ = false;
-  std::size_t answered_bytes_ = 0;  // bytes of answers since the last call of bound_unread()
+  std::size_t answered_bytes_ = 0;  // reply bytes sent since the last call to bound_unread()
   std::uint64_t cut_off_ = 0;
 };
 

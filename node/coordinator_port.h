@@ -37,8 +37,8 @@ class CoordinatorPort final : public coordinator::Outbox {
   explicit CoordinatorPort(Parts parts) : parts_(std::move(parts)) {}
   void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
 
-  /// Takes a frame that another node sent. Returns false if the frame does not answer a request of
-  /// the coordinator.
+  /// Handles a frame from another node. Returns false if the frame is not a reply to one of the
+  /// coordinator's requests.
   bool on_frame(NodeId from, const wire::FrameHeader& header, BytesView body);
   [[nodiscard]] std::uint64_t hints_left() const { return hints_left_; }
   [[nodiscard]] std::uint64_t undecodable() const { return undecodable_; }

@@ -11,13 +11,13 @@
 #include "node/replica/mint.h"
 #include "storage/store.h"
 
-// The answers that this node's copies give. The classes LocalCopies and FallbackCopies share these
-// types and functions.
+// Types and helper functions for the answers that this node's copies give to coordinators. Shared
+// by LocalCopies and FallbackCopies.
 
 namespace coterie {
 
-/// The state of a copy when an answer was made from it. The answer may be sent only when the log is
-/// durable up to `position`.
+/// The state of a copy at the moment when it produced an answer. The answer must not be sent until
+/// the log is durable up to `position`.
 struct RestsOn {
   LogPosition position;
   Durability durability = Durability::commit;
@@ -39,8 +39,8 @@ struct CopyPage {
   RestsOn rests;
 };
 
-/// These functions convert the answer of a copy to the type that this node's own coordinator
-/// expects. If the data in the answer is not durable yet, `gate` tells the coordinator when it is.
+/// These functions convert a local copy's answer to the type that the local coordinator expects. If
+/// the data in the answer is not durable yet, `gate` notifies the coordinator once it is.
 [[nodiscard]] Result<coordinator::LocalRead> to_coordinator(Result<CopyRead> answer,
                                                             std::optional<Durability> durability,
                                                             coordinator::Tag tag,
@@ -54,15 +54,15 @@ struct CopyPage {
 [[nodiscard]] replica::MintRequest mint_request(const coordinator::LocalPut& put,
                                                 std::uint64_t minted_before);
 
-/// Returns `overloaded` if so many writes wait for the disk that the copies must not accept more.
+/// Returns `overloaded` if too many writes are already waiting for the disk.
 [[nodiscard]] Result<void> check_backlog(const Store& store);
 
-/// Returns how durable a write must be before this node acknowledges it. `bucket_default` counts as
-/// `commit`.
+/// Returns the durability that a write must reach before this node acknowledges it.
+/// `bucket_default` is treated as `commit`.
 [[nodiscard]] Durability acknowledged_when(wire::Durability durability);
 
-/// Returns the most records that one answer of a scan may have. `limit_records` is the number that
-/// the request asks for, or 0 if it names none.
+/// Returns the maximum number of records in one scan reply. `limit_records` is the request's own
+/// limit, or 0 if it has none.
 [[nodiscard]] std::size_t page_records(std::uint32_t limit_records);
 
 }  // namespace coterie

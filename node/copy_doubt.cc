@@ -41,8 +41,8 @@ bool CopyDoubt::has_ended(PartitionId partition) const {
 
 Result<void> CopyDoubt::end(replica::PartitionCopy& copy) {
   if (power_loss_ == 0) return {};
-  // This write notes that the copy is complete again, and need not be synced. Only a new power loss
-  // can destroy the note, and then the copy must be compared with the others again anyway.
+  // Record that the copy is complete again. The write need not be synced: only another power loss
+  // can undo it, and then the copy must be compared with the others again anyway.
   Write write{
       .space = Space::meta, .key = doubt_key(copy.partition()), .value = doubt_value(power_loss_)};
   const auto noted = store_.append(std::span(&write, 1));

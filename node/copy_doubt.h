@@ -20,13 +20,13 @@ class CopyDoubt {
   /// was none (node/run_note.h).
   CopyDoubt(Store& store, std::uint64_t power_loss) : store_(store), power_loss_(power_loss) {}
 
-  /// Returns true if copies may need a comparison with other copies because of a power loss. That
-  /// needs all of these: a power loss, several owners for each partition, and a bucket with
+  /// Returns true if any copy can be in doubt. That is the case if there was a power loss,
+  /// partitions have more than one owner (or a resize is under way), and some bucket uses
   /// `interval` durability.
   [[nodiscard]] bool exists(const Epoch& epoch) const;
   [[nodiscard]] bool has_ended(PartitionId partition) const;
-  /// Stores that the copy needs no more repair because of the last power loss. Errors: those of the
-  /// store.
+  /// Records in the store that the copy is no longer in doubt after the last power loss. Returns
+  /// the store's error if that fails.
   [[nodiscard]] Result<void> end(replica::PartitionCopy& copy);
 
  private:

@@ -26,8 +26,8 @@ class CopyFences {
   [[nodiscard]] replica::FenceState newest(PartitionId partition) const;
   /// Returns the configuration of the newest durable fence, or 0 if there is none.
   [[nodiscard]] ConfigurationNumber durable(PartitionId partition) const;
-  /// Returns the fence that an earlier run has stored. If that cannot be read, returns an empty
-  /// fence, which makes a partly filled copy start over.
+  /// Returns the fence that was stored before the last restart. If it is unreadable, returns an
+  /// empty fence, which makes a partly filled copy start filling from scratch.
   [[nodiscard]] replica::FenceState load(PartitionId partition);
   /// Replaces the newest fence in memory. Call store() to make it durable.
   void set(PartitionId partition, const replica::FenceState& fence) { newest_[partition] = fence; }

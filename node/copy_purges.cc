@@ -17,8 +17,8 @@ RestsOn rests_on(const replica::PartitionCopy& copy, LogPosition position) {
   return {.position = position, .generation = copy.generation(), .purged = copy.purged()};
 }
 
-/// Returns true if the owners must clean up the register by voting on a change of it. This is also
-/// true if the register holds a promised ballot but no contents, because a purge cannot erase it.
+/// Returns true if the register needs a cleanup that the owners must vote on. This includes a
+/// register that holds a promised ballot but no contents, because a purge cannot erase it.
 bool is_untidy(const Register& value, WallTime now) {
   const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
   return !is_page(value) && (value.accepted.is_none() || needs_tidying(value, now_ms));
@@ -47,7 +47,7 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
   Listed out{
       .listing = {.generation = copy.generation(), .purged = copy.purged(), .actor = copy.actor()},
       .rests = rests_on(copy, store_.last())};
-  // The purge round will raise the generation of this copy at least to `next`.
+  // The purge will raise this copy's generation to at least `next`.
   const Generation next{copy.generation().value + 1};
   std::size_t seen = 0;
   const auto visit = [&](BytesView key, BytesView value) {
@@ -67,8 +67,8 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
     }
     const auto record = decode_record(key, value);
     if (!record) return true;
-    // If this node does not know the bucket, it was created by a newer epoch. Only that epoch says
-    // how its records may be purged.
+    // A bucket that this node does not know was created in a newer epoch. Skip its records, because
+    // purging depends on the bucket's settings.
     const auto* bucket = bucket_of(epoch, key);
     const auto what =
         bucket != nullptr ? replica::purgeable(*record, bucket->resolver, now) : std::nullopt;

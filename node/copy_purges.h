@@ -15,7 +15,8 @@
 namespace coterie {
 
 /// Executes the steps of a purge round on the copies of one shard (docs/architecture.md, Deletes
-/// and expiry). The owner that leads the round asks all owners for each step. Used by one thread.
+/// and expiry). The owner that leads the round asks every owner to execute each step. Not
+/// thread-safe.
 class CopyPurges {
  public:
   struct Counters {
@@ -31,12 +32,11 @@ class CopyPurges {
   struct Listed {
     transfer::PurgeListing listing;
     RestsOn rests;
-    /// The keys of registers that a purge cannot clean up. The owners must do that by voting on a
-    /// change of each register.
+    /// The keys of registers that need cleanup which a purge cannot do. Each needs an ordinary
+    /// register change, on which the owners vote.
     std::vector<Bytes> untidy;
   };
-  /// Lists records that may be purged. Damaged records are left out, because their content is
-  /// unknown.
+  /// Lists records that can be purged. Skips damaged records, because their content is unknown.
   [[nodiscard]] Result<Listed> list(const wire::PurgeList& message, WallTime now);
   /// Raises the copy's generation to that of the message, unless it is at least that high already.
   [[nodiscard]] Result<RestsOn> raise(const wire::PurgeRaise& message);

@@ -7,9 +7,9 @@
 
 namespace coterie {
 
-/// Calls HeldCopies::tend() repeatedly to erase old records after changes of owners. Each call
-/// erases one batch. The calls pause while clients wait. Used by one thread. All arguments must
-/// outlive this object.
+/// Calls HeldCopies::tend() repeatedly to erase records that are no longer needed after a change of
+/// owners, one batch per call. Pauses while client requests are waiting. Not thread-safe. The
+/// constructor's arguments must outlive this object.
 class CopyTender {
  public:
   CopyTender(Timers& timers, HeldCopies& copies, std::function<bool()> should_yield);

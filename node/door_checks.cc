@@ -9,14 +9,15 @@
 namespace coterie {
 namespace {
 
-/// A door with the address that it listens on and the address that others are told.
+/// A door, with its listening address and its advertised address.
 struct Door {
   std::string key;
   Address listens;
   Address announced;
   bool is_announced_itself = false;  // true if [advertise] has an entry for this door
 
-  /// Returns the error `what`, attached to the setting for this door's listening address.
+  /// Returns a configuration error with the message `what` for the setting that holds this door's
+  /// listening address.
   [[nodiscard]] Complaint complaint(const std::string& what) const {
     return key == "redis" ? Complaint{"redis", "listen", what} : Complaint{"doors", key, what};
   }
@@ -55,8 +56,8 @@ bool is_loopback(const Address& address, const Surroundings& surroundings) {
                       *found, [](const Address& each) { return is_loopback_host(each.host); });
 }
 
-/// Returns the TLS and account settings that are missing to protect the door from unauthorized
-/// access. Returns an empty text if none is missing.
+/// Lists the TLS and account settings that the door still needs to prevent unauthorized access.
+/// Returns an empty string if none is missing.
 std::string missing_protection(const Door& door, const Config& config) {
   std::string out;
   if (config.tls.mode != TlsMode::require) out = "tls.mode = \"require\"";
@@ -123,8 +124,8 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
                    "nobody can connect to " + config.advertise.host +
                        "; write the name or IP address at which other nodes reach this machine"});
   }
-  // Gossip sends these host names together with other facts about the node, and has only limited
-  // space for them.
+  // The advertised host names and the zone name must fit into the node's gossip metadata, which has
+  // a size limit.
   const std::size_t bytes = doors[0].announced.host.size() + doors[1].announced.host.size() +
                             doors[3].announced.host.size() + announced(config).redis.host.size() +
                             config.node.zone.size();
@@ -152,7 +153,7 @@ std::vector<Complaint> check_tls(const Config::Tls& tls, bool is_mode_stated) {
 
 std::vector<Complaint> check_members(const Config& config, const Surroundings& surroundings) {
   const auto& members = config.cluster.initial_members;
-  // Without initial members, an operator adds the node to a cluster later.
+  // An empty list is valid: an operator will add the node to an existing cluster later.
   if (members.empty()) return {};
   std::vector<Complaint> out;
   const auto complain = [&out](const std::string& what) {

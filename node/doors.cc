@@ -11,8 +11,7 @@
 namespace coterie {
 namespace {
 
-/// Returns the IP address to listen on. If `address` is a host name, it is looked up only once, at
-/// the start.
+/// Returns the IP address to listen on. A host name is resolved only once, at startup.
 Result<Address> to_listen_on(const std::string& setting, const Address& address) {
   const auto found = look_up(address);
   if (found) return found->front();
@@ -108,8 +107,8 @@ void Doors::on_data_hello(GreetedSocket socket, wire::Role role) {
   parts_.shards.adopt(*shard, std::move(socket));
 }
 
-/// Counts the open descriptors on another thread, because that takes some milliseconds if there are
-/// many.
+/// Counts the open file descriptors on another thread, because counting can take several
+/// milliseconds.
 void Doors::look_at_descriptors() {
   const auto use = std::make_shared<DescriptorUse>();
   parts_.worker.submit([use] { *use = descriptor_use(); },

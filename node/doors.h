@@ -33,7 +33,7 @@ class Doors {
 
   explicit Doors(const Parts& parts);
 
-  /// Starts to listen. An error says what is wrong and what to do.
+  /// Starts listening. On failure, the error message explains the problem and how to fix it.
   [[nodiscard]] Result<void> open(const Config::Doors& at);
   /// Closes the doors for clients and the peer door. The gossip door stays open.
   void close_to_shards();
@@ -42,8 +42,8 @@ class Doors {
   /// Call this only after open().
   [[nodiscard]] Datagrams& datagrams() { return *datagrams_; }
 
-  /// Counts the open file descriptors on another thread, and warns if they run short. descriptors()
-  /// returns the new numbers a little later.
+  /// Counts the open file descriptors on another thread, and warns if the count is near the limit.
+  /// The result is available from descriptors() shortly afterwards.
   void look_at_descriptors();
   /// Returns the result of the last count of file descriptors.
   [[nodiscard]] const DescriptorUse& descriptors() const { return descriptors_in_use_; }

@@ -21,7 +21,7 @@ void Drain::start(std::move_only_function<void()> done) {
 bool Drain::is_over() const {
   const Duration passed = parts_.clock.now() - since_;
   if (passed >= limits::drain_most) return true;
-  // The shard has announced that it stops. Clients then disconnect once they have all their
+  // The shard has announced that it is stopping. Clients disconnect once they have all their
   // answers, but other nodes stay connected. So wait at least limits::drain_least for requests that
   // those nodes sent before they read the announcement.
   return passed >= limits::drain_least && parts_.is_idle();

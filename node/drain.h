@@ -8,13 +8,13 @@
 
 namespace coterie {
 
-/// Lets a shard that is about to stop finish its requests in progress. Used by one thread.
+/// Waits for a shard's in-flight requests to finish before the shard stops. Used by one thread.
 class Drain {
  public:
   struct Parts {
     const Clock& clock;
     Timers& timers;
-    /// Returns true if nothing is in progress and all clients have disconnected.
+    /// Returns true if no requests are in flight and all clients have disconnected.
     std::function<bool()> is_idle;
   };
 
@@ -23,8 +23,8 @@ class Drain {
   Drain& operator=(const Drain&) = delete;
   ~Drain() { parts_.timers.cancel(timer_); }
 
-  /// Calls `done` once, as soon as the shard is idle, but at the latest after limits::drain_most.
-  /// Call start() only once.
+  /// Calls `done` once, when the shard is idle or after the timeout limits::drain_most, whichever
+  /// comes first. Call start() only once.
   void start(std::move_only_function<void()> done);
 
  private:

@@ -18,7 +18,8 @@ bool DurableGate::is_durable(LogPosition position, Durability durability) const 
 /// which the answer or the vote depends could still be lost in a crash.
 void DurableGate::check_durable([[maybe_unused]] LogPosition position,
                                 [[maybe_unused]] Durability durability) {
-// The build with the planted bug omits this check, because a test must find the bug without it.
+// The test build that deliberately answers too early omits this check, because a test must detect
+// that bug without the check's help.
 #ifndef COTERIE_PLANT_EARLY_ANSWER
   const LogPosition synced = store_.synced();
   check(synced >= synced_before_, "what was synced stays synced");
@@ -61,8 +62,8 @@ void DurableGate::add(Durability durability, Waiting waiting) {
   if (durability == Durability::commit) store_.request_sync();
   Queue& queue = durability == Durability::commit ? synced_ : written_;
   queue.drop_left();
-  // A new entry nearly always has the highest position, so it belongs at the end. Only an answer
-  // about an older record may have a lower position.
+  // The queue is sorted by log position. Search from the back, because a new entry nearly always
+  // belongs there. Only an answer about an older record can have a lower position.
   auto at = queue.all.end();
   const auto first = queue.all.begin() + static_cast<std::ptrdiff_t>(queue.first);
   while (at != first && std::prev(at)->position > waiting.position) --at;
@@ -80,7 +81,7 @@ void DurableGate::drop_all() {
 }
 
 void DurableGate::release(Queue& queue, Durability durability) {
-  // The functions that this loop calls may add entries to the queue.
+  // The callbacks that this loop runs may add entries to the queue.
   while (queue.size() > 0 && is_durable(queue.all[queue.first].position, durability)) {
     Waiting waiting = std::move(queue.all[queue.first++]);
     check_durable(waiting.position, durability);
@@ -100,8 +101,8 @@ void DurableGate::Queue::clear() {
   first = 0;
 }
 
-/// Removes the answers and votes that have been delivered from the front of the queue. Usually that
-/// empties the queue, so no entry has to be moved. The queue keeps its memory for reuse.
+/// Erases the already delivered entries at the front of the queue. Usually that empties the queue,
+/// so no entry has to be moved. The queue keeps its memory for reuse.
 void DurableGate::Queue::drop_left() {
   if (first == all.size()) return clear();
   if (first < 64 || first < all.size() / 2) return;

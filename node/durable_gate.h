@@ -12,11 +12,11 @@
 
 namespace coterie {
 
-/// Holds back answers and votes until the data that they depend on is durable. Answers go to other
-/// nodes; votes go to this node's own coordinator.
+/// Holds back answers to other nodes, and votes for this node's own coordinator, until the data
+/// that they depend on is durable.
 ///
-/// With each answer or vote, the caller passes a log position and a Durability. The Durability says
-/// whether that position must be synced or only written. Used by one thread.
+/// With each one, the caller passes a log position and a Durability, which says whether the log
+/// must be synced or only written up to that position. Not thread-safe.
 class DurableGate {
  public:
   using SendFrame = std::function<void(ConnectionId, Bytes)>;
@@ -26,34 +26,34 @@ class DurableGate {
       : store_(store), send_(std::move(send)), on_durable_(std::move(on_durable)) {}
 
   [[nodiscard]] bool is_durable(LogPosition position, Durability durability) const;
-  /// Sends `frame` once `position` is durable. Sends it at once if it is durable already.
+  /// Sends `frame` once the log is durable up to `position`, or immediately if it already is.
   void answer(LogPosition position, Durability durability, ConnectionId to, Bytes frame);
-  /// Tells the coordinator when `position` has become durable, so that it counts the vote of this
-  /// node's copy. Call this only if `position` is not durable yet.
+  /// Notifies the local coordinator once the log is durable up to `position`, so that this node's
+  /// copy counts towards the quorum. Call this only if `position` is not durable yet.
   void vote(LogPosition position, Durability durability, coordinator::Tag tag);
   /// Returns true if `position` is durable. Otherwise calls vote() and returns false.
   [[nodiscard]] bool durable_or_vote(LogPosition position, Durability durability,
                                      coordinator::Tag tag);
-  /// Calls `then` once `position` is synced. Calls it at once if it is synced already.
+  /// Calls `then` once the log is synced up to `position`, or immediately if it already is.
   void call(LogPosition position, std::move_only_function<void()> then);
-  /// Sends all answers, reports all votes and makes all calls whose positions have become durable.
-  /// Call this when the store has written or synced more.
+  /// Releases every answer, vote and callback whose log position has become durable. Call this
+  /// whenever the store has written or synced more of the log.
   void release();
-  /// Drops everything that waits, because the store has stopped and nothing more will become
-  /// durable. Peers and the coordinator give up at their deadlines.
+  /// Drops all pending answers, votes and callbacks. Call this when the store has stopped, since
+  /// nothing more will become durable. Peers and the coordinator give up at their deadlines.
   void drop_all();
   [[nodiscard]] std::size_t waiting() const { return synced_.size() + written_.size(); }
 
  private:
   struct Waiting {
     LogPosition position;
-    ConnectionId to;  // 0 if this entry is a vote or a call
+    ConnectionId to;  // the connection to answer on; 0 for a local vote or a callback
     coordinator::Tag tag;
     Bytes frame;
     std::move_only_function<void()> then;
   };
-  /// Entries in the order of their positions. Those before `first` have been sent or reported
-  /// already.
+  /// A queue of entries sorted by log position. The entries before index `first` have already been
+  /// released.
   struct Queue {
     std::vector<Waiting> all;
     std::size_t first = 0;

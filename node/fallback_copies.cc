@@ -15,8 +15,8 @@
 namespace coterie {
 namespace {
 
-/// The generation of an answer that contains no record. It is the highest one, because such an
-/// answer cannot bring back purged data.
+/// The generation for answers that contain no record. Such an answer cannot bring back purged data,
+/// so it gets the maximum value and is never rejected as outdated.
 constexpr Generation of_nothing{UINT64_MAX};
 
 /// Returns true if the context of the record names a dot that this copy's actor has not created
@@ -71,8 +71,8 @@ Result<replica::PartitionCopy*> FallbackCopies::find(const wire::ReplicaScope& s
     const ActorId actor{random_.next()};
     at = copies_.try_emplace(partition, partition, actor, epoch_->configuration(partition), raised)
              .first;
-    // From now on, records that were read under a lower generation are refused. Otherwise, such a
-    // record could become a hint here after this node has told a purge round that it keeps no
+    // From now on, refuse records that were read under a lower generation. Otherwise such a record
+    // could be stored as a hint after this node has confirmed, during a purge, that it holds no
     // hints.
     at->second.raise_purged(raised);
   }
@@ -151,8 +151,8 @@ Result<coordinator::LocalScan> FallbackCopies::scan(const wire::ReplicaScan& mes
   return to_coordinator(scan(message), tag, gate_);
 }
 
-/// A fallback ignores news about purges. Only a purge round may raise its generation, and it does
-/// so durably.
+/// A fallback ignores reports of purges. Its generation rises only when it takes part in a purge,
+/// which stores the new value durably.
 void FallbackCopies::heard_of_purge(PartitionId, Generation) {}
 
 Result<RestsOn> FallbackCopies::write(const wire::ReplicaWrite& message, WallTime now) {

@@ -17,18 +17,18 @@
 
 namespace coterie {
 
-/// Lets this node act as a fallback for partitions that it does not own. When owners of a sloppy
-/// bucket cannot be reached, it keeps their writes as hints. It also answers reads from these
-/// hints. LocalCopies serves the partitions that this node owns. Used by one thread.
+/// Lets this node act as a fallback for partitions that it does not own. In a sloppy bucket, it
+/// stores the writes for unreachable owners as hints, and answers reads from those hints.
+/// (LocalCopies serves the partitions that this node owns.) Used by one thread.
 ///
-/// If no owner can be reached, a fallback also mints dots, with one actor for each partition. An
-/// actor may mint for a key only if the local record contains all its earlier dots for that key. A
-/// fallback's record consists of hints, so erasing a delivered hint can break this rule. Therefore
-/// the partition gets a new actor whenever one of its hints is erased.
+/// If no owner is reachable, a fallback also mints dots, with one actor per partition. An actor may
+/// mint a dot for a key only if the local record contains all of the actor's earlier dots for that
+/// key. A fallback's record consists of hints, so erasing a delivered hint can break this rule.
+/// Therefore the partition gets a new actor whenever one of its hints is erased.
 ///
-/// A purge round asks every member of the cluster, not only the owners. A member without hints of
-/// the partition raises its generation durably. From then on, it refuses records that were read
-/// under a lower generation. So no hint can bring back purged data.
+/// A purge asks every member of the cluster, not only the owners. A member that has no hints for
+/// the partition durably raises its generation. From then on, it refuses records that were read at
+/// a lower generation, so no hint can bring back purged data.
 class FallbackCopies final : public coordinator::LocalReplica {
  public:
   struct Counters {
@@ -43,8 +43,8 @@ class FallbackCopies final : public coordinator::LocalReplica {
   void stop_serving(std::string why) { stopped_ = std::move(why); }
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
-  // The next functions serve this node's own coordinator. Errors besides those of LocalReplica:
-  // hints_full.
+  // The following functions are called by this node's own coordinator. They may return `hints_full`
+  // in addition to the errors that LocalReplica lists.
   [[nodiscard]] Result<coordinator::LocalMinted> mint(const wire::ReplicaScope& scope,
                                                       const coordinator::LocalPut& put,
                                                       coordinator::Tag tag) override;
@@ -60,7 +60,7 @@ class FallbackCopies final : public coordinator::LocalReplica {
                                                     coordinator::Tag tag) override;
   void heard_of_purge(PartitionId partition, Generation purged) override;
 
-  // The next functions serve the coordinators of other nodes. Errors:
+  // The following functions handle requests from coordinators on other nodes. Errors:
   // - those of replica::check_scope() and of the store
   // - refused: the bucket is strict
   // - hints_full
@@ -68,15 +68,15 @@ class FallbackCopies final : public coordinator::LocalReplica {
   [[nodiscard]] Result<RestsOn> write(const wire::ReplicaWrite& message, WallTime now);
   [[nodiscard]] Result<CopyRead> read(const wire::ReplicaRead& message);
   [[nodiscard]] Result<CopyPage> scan(const wire::ReplicaScan& message);
-  /// Raises this node's generation for a purge round. Errors: those above, and `unavailable` if
-  /// this node keeps hints of the partition.
+  /// Raises this node's generation for the partition that is being purged. Returns the errors
+  /// listed above, or `unavailable` if this node still has hints for the partition.
   [[nodiscard]] Result<RestsOn> purge_raise(const wire::PurgeRaise& message);
 
  private:
   [[nodiscard]] Result<replica::PartitionCopy*> find(const wire::ReplicaScope& scope,
                                                      replica::Use use);
-  /// Returns `unavailable` if this node is leaving the cluster. A leaving node must not accept
-  /// writes for other nodes, because these writes would be lost when it is gone.
+  /// Returns `unavailable` if this node is leaving the cluster. A leaving node must not act as a
+  /// fallback, because the writes that it stores would be lost when it leaves.
   [[nodiscard]] Result<void> check_staying() const;
   void redraw(PartitionId partition);
 

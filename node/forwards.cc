@@ -9,21 +9,22 @@
 namespace coterie {
 namespace {
 
-/// Returns the id for a request that this shard forwards to an owner. The coordinator sends its
-/// requests over the same connections, so the ids must differ from the coordinator's. Each id
-/// contains a slot number. This function uses the last slot, which the coordinator never uses.
+/// Returns the id for a request that this shard forwards to an owner. Forwarded requests share
+/// connections with the coordinator's requests, so their ids must not collide. Every id contains
+/// the index of a slot in coordinator::Slab. Forwarded requests use the highest index, which the
+/// coordinator never uses.
 std::uint64_t forward_id(std::uint64_t serial) {
   using Tags = coordinator::Slab<int>;
   const std::uint64_t last_slot = (1ULL << Tags::slot_bits) - 1;
   return (serial << (Tags::slot_bits + Tags::detail_bits)) | (last_slot << Tags::detail_bits);
 }
 
-/// How long a put is remembered after its deadline. A client waits a little beyond the deadline, so
-/// it may still repeat the put then.
+/// How long a forwarded put is remembered after its deadline. Clients wait slightly past the
+/// deadline, so a retry may still arrive during this time.
 constexpr Duration tries_end_after = std::chrono::seconds(1);
 
-/// Returns true if another owner may accept a request that was refused with this error. If an owner
-/// is overloaded, no other one is asked, because that would only spread the load.
+/// Returns true if a request that one owner refused with this error should be retried at another.
+/// Overload errors are not retried, because that would only spread the overload.
 bool may_another_take_it(ErrorCode refusal) {
   return refusal == ErrorCode::unavailable || refusal == ErrorCode::not_owner ||
          refusal == ErrorCode::unsure || refusal == ErrorCode::read_only;
@@ -134,8 +135,8 @@ bool Forwards::on_frame(const wire::FrameHeader& header, BytesView body) {
 bool Forwards::ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal) {
   if (executed(refusal) != Executed::no) return false;
   const auto asked = puts_.find(pending.request);
-  // The owner has refused only the latest try of the put. An earlier try may have been executed, so
-  // no other owner may get the put.
+  // The owner's refusal applies only to the latest attempt of the put. An earlier attempt may have
+  // been executed, so forwarding the put to another owner could apply it twice.
   if (asked != puts_.end() && asked->second.tries > 1) return false;
   const Duration left = pending.deadline - clock_.now();
   const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
@@ -151,7 +152,7 @@ bool Forwards::ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal
     if (asked != puts_.end()) asked->second.owner = owner;
     return true;
   }
-  // No owner has executed the put, so the client's next try may go to any of them.
+  // No owner has executed the put, so the client's retry may go to any owner.
   if (asked != puts_.end()) puts_.erase(asked);
   return false;
 }
@@ -171,8 +172,8 @@ void Forwards::forget_old() {
   const Instant now = clock_.now();
   while (!puts_by_end_.empty() && puts_by_end_.front().first <= now) {
     const auto found = puts_.find(puts_by_end_.front().second);
-    // If the client has repeated the put, `until` is later now. Then keep the put: a later entry of
-    // puts_by_end_ will erase it.
+    // A retry by the client extends `until`. In that case, keep the put until its later entry in
+    // puts_by_end_ expires.
     if (found != puts_.end() && found->second.until <= now) puts_.erase(found);
     puts_by_end_.pop_front();
   }

@@ -17,8 +17,8 @@
 
 namespace coterie {
 
-/// Passes clients' requests on to an owner of their key, and brings back the answers. The owner
-/// does not pass such a request on again. Used by one thread.
+/// Forwards a client's request to an owner of its key, and relays the answer. A request is never
+/// forwarded a second time by that owner. Used by one thread.
 class Forwards {
  public:
   using Message = std::variant<wire::Get, wire::Put, wire::Scan, wire::Apply>;
@@ -35,26 +35,26 @@ class Forwards {
         failed_(std::move(failed)) {}
   ~Forwards();
 
-  /// Sends the request to the first of `owners` that can be reached. If there is none, the request
+  /// Forwards the request to the first reachable node in `owners`. If there is none, the request
   /// fails with `unavailable`.
   ///
-  /// If a client repeats a put, the put goes to the same owner as before, over the same connection.
-  /// If that is impossible, it fails with `unknown_outcome`. Another owner would not recognize the
-  /// request id and would write the value a second time.
+  /// If a client retries a put, the put goes to the same owner as before, over the same connection.
+  /// If that is impossible, it fails with `unknown_outcome`, because another owner would not
+  /// recognize the request id and would write the value a second time.
   ///
   /// If an owner refuses a put without executing it, the put goes to the next owner, unless the
-  /// error shows that this would not help. This is done only for the first try of a put, because an
-  /// earlier try may have been executed.
+  /// error shows that this would not help. A put that the client has retried never moves to another
+  /// owner, because an earlier attempt may have been executed.
   void pass_on(coordinator::ClientHandle client, Message message,
                std::span<const PeerLinks::Target> owners, Instant deadline);
-  /// Returns true if the put was passed on to another node, which may have executed it.
+  /// Returns true if the put was forwarded to another node, which may have executed it.
   [[nodiscard]] bool has_passed_on(RequestId put);
-  /// If the frame answers a request that was passed on, handles the answer and returns true.
+  /// If the frame is the answer to a forwarded request, handles it and returns true.
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
   [[nodiscard]] std::uint64_t passed_on() const { return passed_on_; }
-  /// Returns the owner to which the most recently ended request was forwarded. The callbacks that
-  /// receive answers and errors may call this.
+  /// Returns the owner that the most recently finished request was forwarded to. The answer and
+  /// error callbacks may call this.
   [[nodiscard]] NodeId last_owner() const { return last_owner_; }
 
  private:
@@ -64,21 +64,22 @@ class Forwards {
     bool is_put = false;
     bool may_change = false;  // true for a put, or a call that may change data
     TimerId timer;
-    // The members from here on are used only for puts.
+    // The remaining fields are used only for puts.
     RequestId request;
     Instant deadline;
     Bytes frame;
     // The owners to ask if `owner` refuses the put. The last one in the list is asked first.
     std::vector<PeerLinks::Target> others;
   };
-  /// Remembers to which owner a put was passed on.
+  /// Records which owner a put was forwarded to.
   struct Asked {
     PeerLinks::Target owner;
     Instant until;
     bool is_lost = false;  ///< whether the connection to the owner has ended since the put was sent
     unsigned tries = 1;
   };
-  /// Sends a refused put to another owner. Returns false if the client must get the refusal.
+  /// Retries a refused put at another owner. Returns false if the refusal must be returned to the
+  /// client instead.
   bool ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal);
   void fail(std::uint64_t id, const char* why);
   void forget_old();

@@ -5,7 +5,7 @@
 namespace coterie {
 namespace {
 
-/// A shard counts as busy if its requests in progress reach 1/16 of the limit.
+/// A shard counts as busy once it has 1/16 of the maximum number of requests in flight.
 constexpr std::size_t busy_part = 16;
 
 }  // namespace

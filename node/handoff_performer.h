@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// The port through which transfer::Handoff reads this shard's copies and calls other nodes, to
-/// send owners the writes that they missed.
+/// Does the I/O for transfer::Handoff: it reads this shard's copies and sends other owners the
+/// writes that they missed.
 class HandoffPerformer final : public transfer::HandoffPort {
  public:
   struct Parts {

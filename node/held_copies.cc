@@ -96,8 +96,8 @@ std::size_t HeldCopies::copies_without_votes() const {
   }));
 }
 
-/// Stores that an unsure copy must not vote, because it may have forgotten a ballot that it
-/// promised. Call this before the copy leaves the state `unsure`.
+/// Pauses voting for an unsure copy, which may have forgotten a ballot that it promised. The pause
+/// is stored on disk. Call this before the copy leaves the `unsure` state.
 Result<void> HeldCopies::pause_votes(const replica::PartitionCopy& copy) {
   const bool may_have_promised = copy.state() == replica::CopyState::unsure &&
                                  (epoch_->replicas() > 1 || epoch_->is_resizing()) &&
@@ -149,7 +149,7 @@ void HeldCopies::on_fence_durable(PartitionId partition, ConfigurationNumber con
   if (on_fenced_) on_fenced_(partition, configuration);
 }
 
-/// Makes sure that this node holds a copy of a partition that the epoch gives to it.
+/// Makes sure that this node holds a copy of `partition`, which the epoch assigns to this node.
 void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& damaged) {
   const auto* change = epoch_->owns(self_, partition) ? nullptr : epoch_->change(partition);
   const auto configuration = epoch_->configuration(partition);
@@ -157,9 +157,9 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
   const auto known = copy != nullptr ? fences_.newest(partition) : fences_.load(partition);
   const bool is_regained = change != nullptr && known.gained_in != change->id;
   if (copy != nullptr && is_regained) {
-    // This node missed the epochs in which it was not an owner, so it still has its old copy. The
-    // copy begins anew. It needs a new actor, because dots of the old actor may not be stored here
-    // any more.
+    // This node lost the partition and regained it, but missed the epochs in between, so it still
+    // has its old copy. Start over with a new copy. That copy needs a new actor, because the old
+    // actor's dots may no longer be stored here.
     drop(partition);
     copy = nullptr;
   }
@@ -184,8 +184,8 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
   if (copy->state() != replica::CopyState::unsure) copy->set_state(sound_state(partition));
   if (!next.is_filling) began_empty_.erase(partition);
   // Call on_gained_ before storing the new fence. Only the old fence records that this node became
-  // an owner, so in the other order a crash could skip the call. Configuration 1 needs no stored
-  // fence, because there is no older one to refuse.
+  // an owner. If we replaced it first and then crashed, the call would never be made. Configuration
+  // 1 needs no stored fence, because there is no older configuration to refuse.
   if (known.gained_in != 0 && change == nullptr && on_gained_) on_gained_(partition);
   const bool is_news = known != next && next.configuration > ConfigurationNumber{1};
   if (is_news) fences_.store(partition);
@@ -207,14 +207,14 @@ void HeldCopies::add(PartitionId partition, ActorId actor, bool is_damaged) {
   if (!purges_.empty(copy, range(partition))) copy.set_state(replica::CopyState::unsure);
 }
 
-/// Begins an empty copy, because the change makes this node an owner. Records from an earlier time
-/// may still be stored here. They are erased first, because some of them may have been deleted and
-/// purged at the other owners.
+/// Starts an empty copy when `change` makes this node an owner. Any records left from an earlier
+/// ownership are erased first, because the other owners may have deleted and purged some of them
+/// since.
 void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
                       const Change& change) {
   const PartitionId partition = copy.partition();
-  // This node may have started to fill this copy before, and then lost the data. The earlier copy
-  // may have promised ballots that the new one does not know, so an unsure copy must not vote.
+  // This node may have started to fill this copy before and then lost the data, including the
+  // ballots that it had promised. So an unsure copy must not vote yet.
   (void)pause_votes(copy);
   ++counters_.gained_copies;
   const bool is_cut_over = change.stage == Stage::cut_over;
@@ -257,8 +257,8 @@ void HeldCopies::drop(PartitionId partition) {
   began_empty_.erase(partition);
 }
 
-/// Gives up the copies that the epoch does not give to this node, also those from an earlier run.
-/// If the epoch allows it, their records are erased once the fence is durable.
+/// Releases the copies that the epoch does not assign to this node, including any left from an
+/// earlier run. If the epoch allows it, their records are erased once the fence is durable.
 void HeldCopies::let_go(ShardIndex shard, std::uint16_t shards) {
   for (std::uint32_t at = shard.value; at < epoch_->partitions(); at += shards) {
     const PartitionId partition{at};
@@ -353,7 +353,7 @@ void HeldCopies::heard_of_purge(PartitionId partition, Generation purged) {
   copy->set_state(replica::CopyState::unsure);
   copy->raise_purged(purged);
   redraw(*copy);
-  // All its records are erased, because some of them may have been purged at the other owners.
+  // Erase all of the copy's records, because the other owners may have purged some of them.
   purges_.begin_emptying(*copy);
   (void)purges_.empty(*copy, range(partition));
   if (on_damage_) on_damage_(partition, {});

@@ -23,9 +23,9 @@
 
 namespace coterie {
 
-/// The copies of partitions that one shard holds. This class decides when a copy begins and ends,
-/// and which requests it may answer. It does not look into records: LocalCopies reads and writes
-/// them. Used by one thread.
+/// The partition copies that one shard holds. This class decides when a copy is created and
+/// dropped, and which requests it may answer. Reading and writing records is left to LocalCopies.
+/// Not thread-safe.
 class HeldCopies {
  public:
   struct Counters {
@@ -44,17 +44,17 @@ class HeldCopies {
   HeldCopies(const HeldCopies&) = delete;
   HeldCopies& operator=(const HeldCopies&) = delete;
 
-  /// Call this with each new epoch. The shard then holds the copies that the epoch gives to it, and
-  /// new copies get new actors. From then on, requests of older configurations are refused;
-  /// fenced() says when that is durable.
+  /// Applies a new epoch. The shard then holds the copies that the epoch assigns to it, and new
+  /// copies get new actors. Requests with older configurations are refused from now on; fenced()
+  /// shows when that fence is durable.
   ///
-  /// A copy whose log was damaged answers `unsure`. A copy that may have lost data in a loss of
-  /// power answers `unsure` only for buckets with `interval` durability.
+  /// A copy whose log was damaged answers `unsure`. A copy that may have lost writes in a power
+  /// failure answers `unsure` only for buckets with `interval` durability.
   void set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, ShardIndex shard,
                  std::uint16_t shards);
   [[nodiscard]] const Epoch& epoch() const { return *epoch_; }
-  /// Call this when the store has stopped. Then it is unknown what is durable, so all requests are
-  /// refused.
+  /// Makes all copies refuse requests. Call this when the store has stopped, because it is then
+  /// unknown which data is durable.
   void stop_serving(std::string why) { stopped_ = std::move(why); }
   /// Returns `unavailable` after stop_serving().
   [[nodiscard]] Result<void> check_serving() const;
@@ -66,9 +66,9 @@ class HeldCopies {
   [[nodiscard]] const replica::PartitionCopy* copy(PartitionId partition) const {
     return partition.value < by_partition_.size() ? by_partition_[partition.value] : nullptr;
   }
-  /// Returns the copy of the partition that `scope` names, if it may serve the request. `of` is the
-  /// durability of the bucket. Errors: unavailable after stop_serving(), and those of
-  /// replica::check_scope().
+  /// Returns the copy of the partition that `scope` names, if that copy may serve the request. `of`
+  /// is the bucket's durability setting. Errors: unavailable after stop_serving(), or any error
+  /// from replica::check_scope().
   [[nodiscard]] Result<replica::PartitionCopy*> find(const wire::ReplicaScope& scope,
                                                      replica::Use use,
                                                      Durability of = Durability::commit);
@@ -77,20 +77,20 @@ class HeldCopies {
   /// VotePauses).
   [[nodiscard]] Result<replica::PartitionCopy*> find_voter(const wire::ReplicaScope& scope,
                                                            replica::Use use);
-  /// Returns the copy of the partition that `scope` names, if being unsure is its only reason to
-  /// refuse a write. Otherwise returns null. Such a copy still stores the record, but does not
-  /// count towards the quorum.
+  /// Returns the copy that `scope` names if it would accept a write except that it is unsure.
+  /// Otherwise returns null. An unsure copy still stores written records, but does not count
+  /// towards the quorum.
   [[nodiscard]] replica::PartitionCopy* unsure(const wire::ReplicaScope& scope);
   [[nodiscard]] std::size_t copies() const { return copies_.size(); }
   [[nodiscard]] std::size_t unsure_copies() const { return unsure_partitions().size(); }
   [[nodiscard]] std::vector<PartitionId> unsure_partitions() const;
   [[nodiscard]] std::size_t copies_in_doubt() const;
-  /// Returns the number of copies that were filled again after a loss of data, but may not vote on
-  /// registers yet. Without linearizable buckets it is 0.
+  /// Returns the number of copies that were refilled after data loss, but are not yet allowed to
+  /// vote on registers. Returns 0 if there are no linearizable buckets.
   [[nodiscard]] std::size_t copies_without_votes() const;
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
-  // The next functions deal with damaged records.
+  // The following functions handle damaged records.
 
   /// Gives the copy a new actor.
   void redraw(replica::PartitionCopy& copy);
@@ -101,11 +101,11 @@ class HeldCopies {
   /// Call this when a record has a bad checksum. The copy gets a new actor, and the damage is
   /// reported.
   void note_damaged(PartitionId partition, BytesView key);
-  /// Called for a damaged record. If `key` is empty, the whole copy is unsure.
+  /// The callback for a damaged record. An empty `key` means that the whole copy is unsure.
   using OnDamage = std::function<void(PartitionId, BytesView key)>;
   void set_damage_handler(OnDamage handler) { on_damage_ = std::move(handler); }
 
-  // The next functions deal with changes of owners.
+  // The following functions handle changes of owners.
 
   /// Returns the configuration of the newest fence that is durable, or 0 if there is none. Requests
   /// of older configurations are refused, even after a crash. The node also obeys a newer fence
@@ -113,31 +113,32 @@ class HeldCopies {
   [[nodiscard]] ConfigurationNumber fenced(PartitionId partition) const {
     return fences_.durable(partition);
   }
-  /// `handler` is called on this thread whenever the result of fenced() has risen.
+  /// `handler` is called on this thread whenever the value of fenced() increases.
   void set_fence_handler(CopyFences::OnDurable handler) { on_fenced_ = std::move(handler); }
   /// set_epoch() calls this handler at the end of a change that made this node an owner of the
   /// partition, or that lowered the number of copies. After a crash, it may be called again for the
   /// same change.
   using OnGained = std::function<void(PartitionId)>;
   void set_gain_handler(OnGained handler) { on_gained_ = std::move(handler); }
-  /// Describes a new owner's copy that still receives its records. This lasts from the stage `open`
-  /// until the node hears of the cut-over.
+  /// Describes a new owner's copy that is still receiving its records. A copy is in this state from
+  /// the stage `open` until the node learns of the cut-over.
   struct Filling {
-    std::uint64_t change = 0;  ///< the id of the change
-    /// True if the copy was empty when this process began to hold it. Then the stored progress of
-    /// streams is not valid any more.
+    std::uint64_t change = 0;  ///< the id of the change of owners that created this copy
+    /// True if the copy was empty when this process opened it. In that case, any saved stream
+    /// progress for the copy is invalid.
     bool began_empty = false;
   };
   /// Returns nullopt if this node has no copy of the partition, or if the copy is not being filled.
   [[nodiscard]] std::optional<Filling> filling(PartitionId partition) const;
-  /// Returns true while the old records of the copy are being erased. Do not fill the copy before
-  /// that has ended: the new records would be erased, too.
+  /// Returns true while the copy's old records are being erased. Do not fill the copy during that
+  /// time, or the new records would be erased too.
   [[nodiscard]] bool is_emptying(PartitionId partition) const {
     return purges_.is_emptying(partition);
   }
   /// Says whether tend() has more to erase.
   enum class Tended {
-    /// Nothing can be erased now; some records may have to wait for the log or for an epoch.
+    /// Nothing more can be erased now. More records may become erasable after a log sync or a new
+    /// epoch.
     all,
     more,     ///< there is more to erase: call tend() again
     refused,  ///< the store cannot be read or written: call tend() again later
@@ -152,33 +153,32 @@ class HeldCopies {
   [[nodiscard]] Result<coordinator::LocalRead> read_left(PartitionId partition,
                                                          BytesView key) const;
 
-  // The next functions deal with purges, and with copies that are filled again.
+  // The following functions handle purges and the refilling of copies.
 
   /// Raises the generation of the copy to `generation`, unless it is at least that high already.
   /// The new generation is durable once the store is synced to the returned position.
   [[nodiscard]] Result<LogPosition> raise_generation(PartitionId partition, Generation generation);
-  /// Call this before the copy stores a record that was read under `generation`. If the copy is
-  /// being filled and has a lower generation, its generation is raised. Errors: those of the store.
+  /// Raises the generation of a filling copy to `generation`, if it is lower. Call this before
+  /// storing a record that was read from a copy with that generation. Store errors are passed on.
   [[nodiscard]] Result<void> adopt_generation(replica::PartitionCopy& copy, Generation generation);
-  /// Call this before a copy that is being filled takes records from another owner. `generation` is
-  /// the generation of that owner's copy, and `purged` is the generation of the last purge there.
-  /// If the local copy has lower generations, they are raised to these. Errors: not_owner, those of
-  /// the store.
+  /// Call this before a filling copy stores records from another owner. `generation` is the
+  /// generation of that owner's copy, and `purged` is the generation of its last purge. The local
+  /// copy's two values are raised to at least these. Errors: not_owner, or any store error.
   [[nodiscard]] Result<void> adopt_purges(PartitionId partition, Generation generation,
                                           Generation purged);
-  /// Stores that a purge of `generation` has begun on this copy. Call this before the purge erases
-  /// records. Errors: those of the store.
+  /// Saves a note in the store that a purge of `generation` has begun on this copy. Call this
+  /// before the purge erases records. Store errors are passed on.
   [[nodiscard]] Result<void> begin_purge(replica::PartitionCopy& copy, Generation generation);
-  /// Call this when another owner has applied a purge of generation `purged`. If this node's copy
-  /// has a lower generation, it was restored from an old state, and all its records are erased. A
-  /// copy that is still being filled keeps its records.
+  /// Call this when another owner has applied a purge of generation `purged`. A local copy with a
+  /// lower generation must have been restored to an older state, so all its records are erased.
+  /// Copies that are still being filled are exempt.
   void heard_of_purge(PartitionId partition, Generation purged);
-  /// Returns the copies that were lost or restored from an old state. They are emptied, and answer
-  /// `unsure` until they are filled again.
+  /// Returns the copies that were lost or restored to an older state. They are emptied, and answer
+  /// `unsure` until they are refilled.
   [[nodiscard]] const std::set<PartitionId>& destroyed() const { return purges_.destroyed(); }
-  /// Call this when a copy that may have lacked data has received everything that the other owners
-  /// hold. From then on, it answers reads again. Errors: not_owner; those of the store; unsure (the
-  /// copy still had old records and has been emptied now, so it must be filled again).
+  /// Call this when a possibly incomplete copy has received everything that the other owners hold.
+  /// The copy then answers reads again. Errors: not_owner; any store error; unsure (the copy still
+  /// had stale records and has now been emptied, so it must be refilled).
   [[nodiscard]] Result<LogPosition> refilled(PartitionId partition);
 
  private:
@@ -200,7 +200,7 @@ class HeldCopies {
   std::map<PartitionId, replica::PartitionCopy> copies_;
   /// For each partition, a pointer into copies_, or null if this shard has no copy.
   std::vector<replica::PartitionCopy*> by_partition_;
-  // Copies that are being filled and were empty when this process began to hold them.
+  // Copies that are being filled and were empty when this process opened them.
   std::set<PartitionId> began_empty_;
   CopyFences fences_;
   CopyDoubt doubt_;

@@ -17,9 +17,9 @@ constexpr std::uint64_t ballast_bytes = 4ULL << 20;
 /// If the disk is full, the node stores its incarnation in the name of an empty file, which begins
 /// with this prefix. Even a full disk has room for an empty file, but not for a new identity file.
 constexpr std::string_view noted_prefix = "incarnation-";
-/// Each start raises the stored incarnation by this much. The gap leaves room for gossip, which
-/// raises the incarnation by one to correct a report that the node is dead. So these small steps
-/// need not be stored.
+/// Each restart raises the stored incarnation by this much. Gossip also raises the incarnation, by
+/// one, to refute a report that the node is dead. Those increments need not be stored, because the
+/// next restart jumps past them.
 constexpr std::uint64_t incarnations_a_run = 1ULL << 20;
 
 Bytes encode(const Identity& identity) {
@@ -84,8 +84,8 @@ Result<void> note_incarnation(FileSystem& files, std::uint64_t incarnation) {
   return {};
 }
 
-/// If the disk was full and the incarnation is stored only in the name of an empty file, writes it
-/// to the identity file now.
+/// When the disk is full, the incarnation is saved in the name of an empty file. If there is such a
+/// file, this function moves the incarnation into the identity file.
 void settle_incarnation(FileSystem& files) {
   if (noted_incarnations(files).empty()) return;
   const auto identity = load_identity(files);

@@ -4,7 +4,7 @@
 
 #include <cstddef>
 
-// A function of jemalloc. Its address is null if the process is not linked with jemalloc.
+// Provided by jemalloc. The function's address is null if the program is not linked with jemalloc.
 extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, std::size_t* old_bytes,
                                      void* new_value, std::size_t new_bytes);
 

@@ -19,10 +19,11 @@ struct Inspection {
 
 using InspectionsDone = std::move_only_function<void(std::vector<Inspection>)>;
 
-/// Asks the nodes `others` for their copies of a record, for the command `explain`.
+/// Asks the nodes in `others` for their copies of a record, for the `explain` command.
 ///
-/// Calls `done` once, when all have answered or limits::inspection_patience is over. If no node can
-/// be asked, that is immediately. `done` gets the entries of `known`, followed by the answers.
+/// Calls `done` once, when all have answered or limits::inspection_patience has passed, or
+/// immediately if no node can be asked. `done` receives the entries of `known`, followed by the
+/// answers.
 void inspect(PeerCalls& calls, const wire::ReplicaInspect& message, std::span<const NodeId> others,
              std::vector<Inspection> known, InspectionsDone done);
 

@@ -6,12 +6,12 @@
 
 namespace coterie {
 
-/// Returns the bucket of a stored key, or null if the epoch does not know it.
+/// Returns the bucket of a stored key, or null if the epoch has no such bucket.
 [[nodiscard]] const Bucket* bucket_of(const Epoch& epoch, BytesView key);
 [[nodiscard]] bool is_of_deleted_bucket(const Epoch& epoch, BytesView key);
 /// Returns the error for a request to a deleted bucket.
 [[nodiscard]] std::unexpected<Error> bucket_is_deleted();
-/// Returns the Bucket::revision_base of the key's bucket, or 0 if the epoch does not know it.
+/// Returns the Bucket::revision_base of the key's bucket, or 0 if the epoch has no such bucket.
 [[nodiscard]] std::uint64_t revision_base_of(const Epoch& epoch, BytesView key);
 /// Returns the durability of a bucket, or `commit` if the epoch does not know the bucket.
 [[nodiscard]] Durability durability_of(const Epoch& epoch, BucketId bucket);

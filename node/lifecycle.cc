@@ -10,8 +10,8 @@
 namespace coterie {
 namespace {
 
-// How long the shards may take to report their sizes. It is less than limits::facts_patience, after
-// which the asking node stops waiting.
+// The timeout for the shards to report their data sizes. It must be shorter than
+// limits::facts_patience, the timeout of the node that requested the sizes.
 constexpr auto sizes_patience = limits::facts_patience / 2;
 
 Upkeep::Options upkeep_of(const Config& config, std::uint16_t shards) {
@@ -51,8 +51,8 @@ Control::Environment Lifecycle::environment() {
 }
 
 void Lifecycle::start(Transport& transport, Datagrams& datagrams) {
-  // The shards have not started yet, so none of this node's copies may count towards a quorum.
-  // Later the shards report which copies count.
+  // The shards have not started yet, so announce all copies as unsure to keep them out of quorums.
+  // The shards later report which copies really are unsure.
   if (control_.recovery() || control_.is_member()) control_.note_unsure(all_partitions);
   control_.start(transport, datagrams);
 }
@@ -61,8 +61,8 @@ void Lifecycle::on_view(const std::shared_ptr<const RingView>& view) {
   if (is_stopping_) return;
   if (is_retired_) return look_at_return();
   if (!control_.is_member()) {
-    // This node seems to have been removed from the cluster. Ask other nodes before ending the
-    // shards: they may know a newer epoch in which the removal was aborted.
+    // This node appears to have been removed from the cluster. Do not stop the shards before
+    // checking with the peers, which may know a newer epoch that aborted the removal.
     if (control_.is_compared()) retire(view);
     return;
   }
@@ -101,7 +101,7 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   out.shard.slow = std::chrono::milliseconds(config.log.slow_ms);
   out.shard.upkeep = upkeep_of(config, options_.identity.shards);
   out.on_evidence = [this](ShardEvidence evidence) {
-    // A failed post does no harm, because the shard repeats its report later.
+    // It is safe to ignore a failure of post(), because the shard reports its evidence again later.
     (void)parts_.mailbox.post(
         [this, evidence = std::move(evidence)] { control_.note_evidence(evidence); });
   };
@@ -127,8 +127,9 @@ void Lifecycle::on_compared() {
   begin_shards();
 }
 
-/// Lets the shards serve, on two conditions. All shards must have read their logs. And this node
-/// must have asked other nodes whether its data directory is outdated (Control::is_compared()).
+/// Tells the shards to start serving requests. Does nothing until all shards have read their logs
+/// and this node has checked with its peers that its data directory is not outdated
+/// (Control::is_compared()).
 void Lifecycle::begin_shards() {
   if (stage_ != Stage::opening || is_stopping_) return;
   if (shards_opened_ < options_.identity.shards || !control_.is_compared()) return;
@@ -147,7 +148,7 @@ void Lifecycle::look_at_logs() {
   if (parts_.look_at_machine) parts_.look_at_machine();
   if (!has_begun()) return;
   for_each_shard([this](ShardIndex shard) {
-    // If a shard is too busy to answer, it is asked again next time.
+    // If post() fails because the shard is too busy, the next call of this function tries again.
     (void)parts_.shards.post(shard, [this, shard](const ShardLifecycle& running) {
       if (running.is_closing()) return;
       (void)parts_.mailbox.post([this, shard, log = running.own_log()] {

@@ -22,10 +22,10 @@
 
 namespace coterie {
 
-/// Takes a node from its start to its end. It decides when the shards open, serve and end, and
-/// passes news between them and the Control object. The caller supplies threads, network and files,
-/// so that the simulator can run this code, too. Used by the control loop; the shards call the
-/// functions inherited from Mesh.
+/// Manages a node from startup to shutdown. It decides when the shards open, start serving and
+/// stop, and relays events between them and the Control object. The caller supplies the threads,
+/// network and files, so that the simulator can run this code too. Used by the control loop; the
+/// shards call the functions inherited from Mesh.
 class Lifecycle final : public Mesh {
  public:
   /// All of these must outlive this object. The shards must end before this object is destroyed.
@@ -53,35 +53,34 @@ class Lifecycle final : public Mesh {
   Lifecycle(const Lifecycle&) = delete;
   Lifecycle& operator=(const Lifecycle&) = delete;
 
-  /// Starts to communicate with other nodes. Call this once, after Control::open().
+  /// Starts communicating with other nodes. Call this once, after Control::open().
   void start(Transport& transport, Datagrams& datagrams);
-  /// Finishes the requests in progress (for at most limits::drain_most), leaves the cluster's
-  /// gossip and closes the shards. Then it calls Parts::exit. It may be called more than once.
+  /// Finishes the requests in progress (waiting at most limits::drain_most), leaves the cluster's
+  /// gossip, closes the shards, and then calls Parts::exit. Calling stop() more than once is safe.
   void stop();
-  /// Returns an error if the node must end for another reason than stop(). `refused` means that it
-  /// must not be started again with this data directory.
+  /// Returns an error if the node has to exit for any reason other than stop(). `refused` means
+  /// that the node must not be restarted with this data directory.
   [[nodiscard]] const Result<void>& outcome() const { return outcome_; }
 
   [[nodiscard]] Control& control() { return control_; }
   [[nodiscard]] const Control& control() const { return control_; }
   [[nodiscard]] const Control::Options& options() const { return options_; }
   [[nodiscard]] bool is_stopping() const { return is_stopping_; }
-  /// Returns true if all shards have begun to serve and have not ended yet.
+  /// Returns true if all shards have started serving and have not stopped yet.
   [[nodiscard]] bool has_begun() const { return stage_ == Stage::serving; }
-  /// Returns true if all shards serve and this node trusts its wall clock enough to give timestamps
-  /// to writes.
+  /// Returns true if all shards are serving and this node trusts its wall clock enough to timestamp
+  /// writes.
   [[nodiscard]] bool is_serving() const { return has_begun() && control_.is_clock_settled(); }
-  /// Checks the hello of a new connection. `role` says whether the connection came through the door
-  /// for clients or the one for other nodes. Returns the shard that gets the connection, or the
-  /// error with which to refuse it.
+  /// Checks the hello of a new connection. `role` says whether it arrived at the client door or the
+  /// peer door. Returns the shard that will serve the connection, or the reason for refusing it.
   [[nodiscard]] Result<ShardIndex> admit(const wire::Hello& hello, wire::Role role) const;
 
-  /// Runs a task on the loop of a shard. If the shard does not serve, the task is dropped. Returns
+  /// Runs a task on a shard's event loop. The task is dropped if the shard is not serving. Returns
   /// false if the shard's mailbox is full or its loop has ended.
   [[nodiscard]] bool post(ShardIndex shard, std::move_only_function<void(Shard&)> task);
-  /// Calls `ask` for each shard, on that shard's loop. Then calls `done` with the answers on the
-  /// control loop, when all shards have answered or `patience` is over. If no shards serve, it
-  /// calls `done` at once.
+  /// Calls `ask` for each shard, on that shard's loop. When all shards have answered, or the
+  /// timeout `patience` has expired, calls `done` with the answers on the control loop. If no shard
+  /// is serving, calls `done` immediately.
   template <class Answer>
   void ask_shards(const std::function<Answer(const Shard&)>& ask, Duration patience,
                   std::function<void(std::vector<Answer>)> done);
@@ -124,14 +123,14 @@ class Lifecycle final : public Mesh {
   Control control_;
   Stage stage_ = Stage::none;      // the stage that all shards have reached
   std::size_t shards_opened_ = 0;  // number of shards that have read their logs
-  /// For each shard, the partitions whose copies count towards no quorum.
+  /// For each shard, the partitions whose local copies are damaged or being refilled.
   std::map<ShardIndex, std::vector<PartitionId>> unsure_;
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
   bool is_stopping_ = false;
   bool is_finished_ = false;  // everything except the shards has ended
-  // How many parts have not ended yet since stop() was called: the shards, and gossip.
+  // The number of components (each shard, plus gossip) that are still shutting down after stop().
   std::size_t parts_to_end_ = 0;
-  // How many shards have not finished their requests yet since retire() was called.
+  // The number of shards that are still finishing their requests after retire().
   std::size_t parts_to_retire_ = 0;
   TimerId stop_timer_;
   Result<void> outcome_;

@@ -1,4 +1,4 @@
-// The part of Lifecycle that ends the shards, when the node stops or is not a member any more.
+// The part of Lifecycle that shuts down the shards when the node stops or is no longer a member.
 
 #include <utility>
 
@@ -14,7 +14,7 @@ void Lifecycle::stop() {
   parts_.close_doors();
   parts_to_end_ = 1;
   if (has_begun() && !is_retired_) parts_to_end_ += drain_shards([this] { on_part_ended(); });
-  // End even if the shards do not finish in time.
+  // This timeout completes the shutdown even if the shards do not finish.
   stop_timer_ = parts_.timers.start(2 * Duration(limits::drain_most), [this] {
     parts_to_end_ = 1;
     on_part_ended();
@@ -40,9 +40,9 @@ void Lifecycle::on_part_ended() {
   finish();
 }
 
-/// Stops serving, because this node is not a member any more or is being removed as dead. Clients
-/// are told to ask other nodes, and requests in progress are finished. The control loop goes on, so
-/// that operators can ask this node why it does not serve.
+/// Stops serving, because this node is no longer a member or is being removed as dead. Clients are
+/// told to use other nodes, and requests in flight are completed. The control loop keeps running,
+/// so that operators can ask the node why it has stopped serving.
 void Lifecycle::retire(const std::shared_ptr<const RingView>& view) {
   is_retired_ = true;
   parts_.log.warn("node",
@@ -59,26 +59,25 @@ void Lifecycle::retire(const std::shared_ptr<const RingView>& view) {
   on_drained();
 }
 
-/// Ends the process if this node is a member again, for example because the change that removed it
-/// was aborted. After the next start, it catches up like a node that was away for some time.
+/// Ends the process if this removed node has become a member again, for example because its removal
+/// was aborted. After a restart, the node catches up like any node that was down for a while.
 void Lifecycle::look_at_return() {
   if (!control_.is_member() || !outcome_) return;
   const char* why = "this node is a member of the cluster again; start it again";
   parts_.log.warn("node", why);
   outcome_ = fail(ErrorCode::unavailable, why);
-  // Stop in a later turn of the loop, because a function of Control has called this one and is
-  // still running.
+  // Defer stop() to a later turn, because a method of Control is still on the call stack.
   if (!parts_.mailbox.post([this] { stop(); })) parts_.exit();
 }
 
-/// Ends this node at once, because its data directory was restored from an old state. Requests in
-/// progress are dropped, because their answers could be wrong.
+/// Shuts this node down immediately, because its data directory was restored to an older state.
+/// Requests in flight are dropped, because their answers could be wrong.
 void Lifecycle::on_restored(const Error& why) {
   outcome_ = std::unexpected(why);
   is_stopping_ = true;
   parts_.close_doors();
-  // End the shards in a later turn of the loop, because a function of Control has called this one
-  // and is still running.
+  // Defer shutting down the shards to a later turn, because a method of Control is still on the
+  // call stack.
   const bool posted = parts_.mailbox.post([this] {
     parts_.shards.drop();
     stage_ = Stage::none;

@@ -33,8 +33,7 @@ Result<LogPosition> LocalCopies::append(BytesView key, BytesView record, std::ui
   return position;
 }
 
-/// Returns true if this write needs less space than the stored record: a delete, or a smaller
-/// record.
+/// Returns true if `record` is a tombstone, or is smaller than the record now stored under `key`.
 bool LocalCopies::frees_room(BytesView key, BytesView record) const {
   const auto stored = store_.read(Space::records, key);
   if (stored && stored->value && record.size() < stored->value->size()) return true;
@@ -56,7 +55,7 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
   LogPosition position = stored->rests_on;
   if (minted->is_known) {
     minted_ = *stored->value;
-#ifdef COTERIE_PLANT_EARLY_NOOP  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_EARLY_NOOP  // A deliberate bug, to check that the tests catch it.
     position = LogPosition{};
 #endif
   } else {
@@ -70,7 +69,7 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
     minted_keys_.note(put.key, minted->dot);
     ++counters_.minted;
     if (minted->siblings >= limits::siblings_warn) ++counters_.many_siblings;
-#ifdef COTERIE_PLANT_LONE_DOT  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_LONE_DOT  // A deliberate bug, to check that the tests catch it.
     auto lone = *decode_record(put.key, minted_);
     lone.siblings.erase_if([&](const Sibling& each) { return each.dot != minted->dot; });
     minted_ = encode_record(put.key, lone);
@@ -113,7 +112,7 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
   if (merged->forgot_own_dot || merged->replaced_damaged) held_.redraw(copy);
   if (merged->outcome == replica::MergeOutcome::unchanged) {
     ++counters_.merges_unchanged;
-#ifdef COTERIE_PLANT_EARLY_NOOP  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_EARLY_NOOP  // A deliberate bug, to check that the tests catch it.
     return LogPosition{};
 #endif
     return stored->rests_on;
@@ -153,7 +152,8 @@ Result<RestsOn> LocalCopies::write(const wire::ReplicaWrite& message) {
   if (copy == nullptr) return std::unexpected(found.error());
   const auto position = take(*copy, message.scope.generation, message.key, message.record,
                              resolver_of(held_.epoch(), message.key), message.is_repair);
-  // If the copy is unsure, it has stored the record, but its vote must not count.
+  // An unsure copy stores the record but still returns an error, so that it does not count towards
+  // the write quorum.
   if (!found) return std::unexpected(found.error());
   if (!position) return std::unexpected(position.error());
   return RestsOn{.position = *position,
@@ -195,7 +195,7 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
   if (message.bucket.value != 0 && held_.epoch().was_deleted(message.bucket)) {
     return bucket_is_deleted();
   }
-  // Backups, and nodes with an older version, send requests without a bucket.
+  // The bucket id is 0 in scans for a backup, and in scans from older versions.
   const Durability durability = message.bucket.value == 0
                                     ? Durability::interval
                                     : durability_of(held_.epoch(), message.bucket);
@@ -207,8 +207,8 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
 Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, BytesView from, BytesView to,
                                    std::uint32_t limit_records) {
   const std::size_t most = page_records(limit_records);
-  // The page may contain a record that was just written. So the answer must wait until the whole
-  // log is durable.
+  // The scan may return a record that has just been written, so the reply must wait until
+  // everything now in the log is durable.
   CopyPage out{.rests = {.position = store_.last(),
                          .generation = copy.generation(),
                          .purged = copy.purged()}};

@@ -14,19 +14,19 @@
 
 namespace coterie {
 
-/// The records in the copies that one shard holds. The rules for them are in node/replica; this
-/// class reads and writes the records. It serves the coordinators of this node and of other nodes.
-/// HeldCopies decides which copies there are and what they may answer. Used by one thread.
+/// Reads and writes the records of the copies that one shard holds, on behalf of local and remote
+/// coordinators. The rules for merging records are in node/replica. HeldCopies decides which copies
+/// exist and which requests they may answer. Used by one thread.
 class LocalCopies final : public coordinator::LocalReplica {
  public:
   struct Counters {
     std::uint64_t minted = 0;
-    // The number of writes after which a key had limits::siblings_warn siblings or more.
+    // The number of writes that left a key with at least limits::siblings_warn siblings.
     std::uint64_t many_siblings = 0;
     std::uint64_t merged = 0;
     std::uint64_t merges_unchanged = 0;
     std::uint64_t reads = 0;
-    std::uint64_t refused_records = 0;  // invalid records from other nodes
+    std::uint64_t refused_records = 0;  // the number of invalid records received from peers
   };
 
   LocalCopies(HeldCopies& held, Store& store, DurableGate& gate)
@@ -34,7 +34,7 @@ class LocalCopies final : public coordinator::LocalReplica {
 
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
-  // These functions serve this node's own coordinator.
+  // The following functions are called by this node's own coordinator.
   [[nodiscard]] Result<coordinator::LocalMinted> mint(const wire::ReplicaScope& scope,
                                                       const coordinator::LocalPut& put,
                                                       coordinator::Tag tag) override;
@@ -55,12 +55,12 @@ class LocalCopies final : public coordinator::LocalReplica {
     held_.heard_of_purge(partition, purged);
   }
 
-  // These functions serve the coordinators of other nodes.
+  // The following functions handle requests from coordinators on other nodes.
   [[nodiscard]] Result<RestsOn> write(const wire::ReplicaWrite& message);
   [[nodiscard]] Result<CopyRead> read(const wire::ReplicaRead& message);
   [[nodiscard]] Result<CopyPage> scan(const wire::ReplicaScan& message);
-  /// The stored record of a key and its leaf in the hash tree. This answer is for diagnosis only
-  /// and counts towards no quorum.
+  /// A key's stored record and its Merkle tree leaf. This is for diagnostics only, and does not
+  /// count towards any quorum.
   struct Inspected {
     Bytes record;
     std::uint64_t digest = 0;
@@ -93,7 +93,8 @@ class LocalCopies final : public coordinator::LocalReplica {
   Result<LogPosition> append(BytesView key, BytesView record, std::uint64_t old_hash,
                              std::uint64_t new_hash, bool replaces_damaged = false);
   [[nodiscard]] bool frees_room(BytesView key, BytesView record) const;
-  /// Merges a record into the copy. `generation` is the generation under which the record was read.
+  /// Merges a record into the copy. `generation` is the purge generation at the time the record was
+  /// read.
   Result<LogPosition> take(replica::PartitionCopy& copy, Generation generation, BytesView key,
                            BytesView record, Resolver resolver, bool replaces_damaged);
   Result<CopyPage> page(replica::PartitionCopy& copy, BytesView from, BytesView to,

@@ -25,8 +25,8 @@ namespace {
 
 using coterie::Config;
 
-/// Writes a message before a disk error ends the process. LMDB maps its files into memory, so a
-/// failed disk read arrives as SIGBUS, after which the process cannot go on.
+/// The SIGBUS handler, which prints an explanation before the process dies. LMDB maps its files
+/// into memory, so a failed disk read raises SIGBUS, and the process cannot recover from that.
 void on_bus_error(int /*signal*/) {
   constexpr std::string_view words =
       "coterie-node: a part of a file in the data directory could not be read (SIGBUS). The disk "
@@ -39,8 +39,8 @@ void on_bus_error(int /*signal*/) {
 void report_bus_errors() {
   struct sigaction action {};
   action.sa_handler = on_bus_error;
-  // With SA_RESETHAND, the handler runs once. Then the access is repeated, and the second SIGBUS
-  // ends the process.
+  // With SA_RESETHAND, the handler runs only once. When it returns, the faulting memory access is
+  // retried, and the second SIGBUS kills the process.
   action.sa_flags = static_cast<int>(SA_RESETHAND);
   sigaction(SIGBUS, &action, nullptr);
 }

@@ -17,7 +17,7 @@ namespace {
 
 std::uint16_t shards_wanted(const Config& config, bool is_new) {
   if (config.node.shards != 0) return static_cast<std::uint16_t>(config.node.shards);
-  // 0 means: keep the number of shards with which the data directory was made
+  // 0 keeps the shard count that the data directory was created with.
   if (!is_new) return 0;
   return static_cast<std::uint16_t>(std::min(usable_cores(), limits::shards_default_most));
 }
@@ -30,8 +30,8 @@ Result<void> discard(const std::string& path, Log& log) {
   return fail(ErrorCode::io, "cannot delete " + path + ": " + error.message());
 }
 
-/// Deletes the node's data. If an earlier start was interrupted while it deleted them, the
-/// remaining files are deleted.
+/// Deletes the node's data files. Also completes a deletion that was interrupted during an earlier
+/// startup.
 Result<void> discard_data(const std::filesystem::path& directory,
                           const std::vector<std::string>& names, Log& log) {
   for (const std::string& name : node_data(names)) {
@@ -135,7 +135,7 @@ Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<Posi
               .log = log_,
               .tls = tls_}) {}
 
-/// The shards call Lifecycle, so they must end before it is destroyed.
+/// The shards use the Lifecycle object, so they must be stopped before it is destroyed.
 Node::~Node() {
   shards_.end([] {});
 }
@@ -185,7 +185,8 @@ void Node::look_at_machine() {
 
 bool Node::post_to(PartitionId partition, std::move_only_function<void(Shard&)> task) {
   return loop_.mailbox().post([this, partition, task = std::move(task)]() mutable {
-    // Drop the task if no shards serve, for example before the first epoch or after a stop.
+    // Drop the task if the shards are not running, for example before the first epoch or after
+    // shutdown.
     if (!lifecycle_.has_begun()) return;
     const std::uint32_t shards = lifecycle_.options().identity.shards;
     (void)lifecycle_.post(ShardIndex{static_cast<std::uint16_t>(partition.value % shards)},

@@ -36,13 +36,13 @@ struct NodeStatus {
   /// Reasons why this node does not belong to a cluster, and what to do.
   std::vector<std::string> blockers;
   /// The nodes that are running but whose gossip does not reach this node, each with the reason.
-  /// The key is the address of the other node's gossip door.
+  /// Keyed by the address of the node's gossip door.
   std::map<Address, Silence> silences = {};
-  /// If another process uses this node's id, says what to do about it.
+  /// Advice for the operator. Set only if another process is using this node's id.
   std::optional<std::string> double_trouble = {};
   std::vector<ShardStatus> shards;  // only the shards that answered in time
   std::size_t shards_total = 0;
-  /// The running changes of owners, as far as this node knows them.
+  /// The changes of owners that are in progress, as far as this node knows.
   std::vector<ChangeProgress> changes;
   gossip::Counters gossip;
   ClockStatus clock;
@@ -61,7 +61,7 @@ struct NodeStatus {
 /// node's data directory is lost or was restored from an old state.
 struct BeginAnew {
   std::optional<NodeId> as;
-  /// Whether to delete the old content of the data directory before the node begins.
+  /// Whether to erase the contents of the data directory before the node starts.
   bool discards_data = false;
 };
 
@@ -78,22 +78,22 @@ class Node {
 
   /// Call this before run().
   void prepare_shards(PrepareShard prepare) { shards_.prepare_with(std::move(prepare)); }
-  /// Serves until stop() is called. Returns an error if the node must end for another reason, for
-  /// example because a shard cannot be opened.
+  /// Serves requests until stop() is called. Returns an error if the node has to exit for another
+  /// reason, for example because a shard cannot be opened.
   [[nodiscard]] Result<void> run();
   /// Finishes the requests in progress (for at most limits::drain_most), leaves the cluster's
   /// gossip and writes checkpoints. Then run() returns. This may be called from any thread, and
   /// more than once.
   void stop();
-  /// Reads the certificates again. Open connections stay. This may be called from any thread.
-  /// An error has been logged already; the node then keeps its old certificates.
+  /// Reloads the TLS certificates without closing any connections. On failure, logs and returns the
+  /// error, and the node keeps its old certificates. May be called from any thread.
   Result<void> read_files_again();
 
-  /// Collects the status and calls `done` with it on the control loop within two seconds. Shards
-  /// that have not answered by then are left out. It may be called from any thread. Returns false
-  /// if the node is too busy or stopping.
+  /// Collects the node's status and passes it to `done` on the control loop within two seconds. The
+  /// status omits shards that have not answered by then. May be called from any thread. Returns
+  /// false if the node is too busy or stopping.
   bool ask_status(std::function<void(NodeStatus)> done);
-  /// Sets the function that makes this node's activity report. Call this before run().
+  /// Sets the callback that builds this node's activity report. Call this before run().
   void report_activity_with(std::string (*describe)(const NodeStatus&));
   /// Fetches the activity reports of all nodes, and calls `done` with them on the control loop. It
   /// may be called from any thread. Returns false if the node is too busy or stopping.
@@ -103,9 +103,9 @@ class Node {
   bool order(topology::Order order, Control::Answered done);
   /// Works like order(), but calls Control::order_keys().
   bool order_keys(KeyOrder order, KeysAnswered done);
-  /// Runs `task` on the thread of the shard that holds the partition. It may be called from any
-  /// thread. Returns false if the node is too busy or stopping. If no shards serve, the task is
-  /// dropped.
+  /// Runs `task` on the thread of the shard that holds the partition. May be called from any
+  /// thread. Returns false if the node is too busy or stopping. The task is dropped if the shards
+  /// are not running.
   bool post_to(PartitionId partition, std::move_only_function<void(Shard&)> task);
 
   [[nodiscard]] const Config& config() const { return lifecycle_.options().config; }

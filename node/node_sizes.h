@@ -14,13 +14,13 @@ struct ShardSizes {
   /// `with_partitions`.
   std::vector<std::pair<PartitionId, std::uint64_t>> records;
   std::uint64_t bytes = 0;
-  /// The speed at which the shard receives partitions, as measured.
+  /// The measured rate at which the shard receives streamed partitions.
   std::uint64_t stream_bytes_a_second = 0;
 };
 
 [[nodiscard]] ShardSizes measure(const Shard& shard, bool with_partitions);
-/// Adds up the sizes of all shards, without filling in the free space. The size of a partition is
-/// an estimate: the bytes in a shard's LMDB table and overlay are divided evenly among its records.
+/// Adds up the sizes of all shards. The result's free disk space is left unset. Partition sizes are
+/// estimated by dividing the bytes in a shard's table and overlay evenly among its records.
 [[nodiscard]] NodeSizes sum_of(const std::vector<ShardSizes>& shards);
 
 }  // namespace coterie

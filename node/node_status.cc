@@ -1,4 +1,4 @@
-// The part of Node that reports its status and takes orders.
+// The methods of Node that report its status and handle operators' orders.
 
 #include <algorithm>
 #include <filesystem>

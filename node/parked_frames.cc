@@ -51,9 +51,9 @@ void ParkedFrames::when_at_hand(Wanted wanted, std::move_only_function<void()> t
   (*waiting)();
 }
 
-/// Returns true if there is room for another request. Each kind of request (see the enum Whose) has
-/// a share of the capacity. A request may exceed the share in bytes if it is the only one of its
-/// kind.
+/// Returns true if another request can be parked. Each kind of request (enum Whose) has its own
+/// share of the capacity. A request may exceed its kind's byte limit if no other request of that
+/// kind is parked.
 bool ParkedFrames::has_room(Whose whose, std::size_t bytes) const {
   const auto& held = held_.at(static_cast<std::size_t>(whose));
   const std::size_t part = part_of(whose);
@@ -92,7 +92,7 @@ bool ParkedFrames::park(Request request, Serve serve) {
 
 void ParkedFrames::serve(std::uint64_t id, bool is_in_time) {
   auto found = waiting_.extract(id);
-  // The request's timer may have removed it before its records arrived from the disk.
+  // The request may have timed out before its records were read from disk.
   if (found.empty()) return;
   Waiting& waiting = found.mapped();
   if (waiting.timer.value != 0) timers_.cancel(waiting.timer);

@@ -20,14 +20,14 @@
 
 namespace coterie {
 
-/// Returns the records to fetch for one page of a scan, starting at the key `from`. Their number is
-/// `records` + 1: the extra record shows whether another page follows.
+/// Describes the records to fetch for one page of a scan, starting at the key `from`. It asks for
+/// `records` + 1 records: the extra one shows whether another page follows.
 [[nodiscard]] Wanted page_of(PartitionId partition, std::uint32_t partitions, BytesView from,
                              std::size_t records, std::size_t bytes);
 
-/// Keeps requests in memory while other threads read their records from the disk. The capacity is
-/// limited in requests and in bytes, and a share of it is reserved for requests from other nodes.
-/// Used by one thread.
+/// Holds requests while other threads read their records from disk. Both the number of requests and
+/// their total size are limited, and part of this capacity is reserved for requests from other
+/// nodes. Not thread-safe.
 class ParkedFrames {
  public:
   ParkedFrames(Store& store, Timers& timers, const Clock& clock)
@@ -36,10 +36,10 @@ class ParkedFrames {
   ParkedFrames& operator=(const ParkedFrames&) = delete;
   ~ParkedFrames();
 
-  /// Says who waits for a request. This decides how much of the capacity such requests may use.
+  /// The origin of a request. It determines how much capacity of ParkedFrames the request may use.
   /// - `quorums`: reads and writes that other nodes send for their clients. They may use all of it.
   /// - `clients`: requests of this node's own clients. See limits::fetch_part_of_clients.
-  /// - `background`: work for which no client waits. See limits::fetch_part_of_background.
+  /// - `background`: requests of background tasks. See limits::fetch_part_of_background.
   enum class Whose : std::uint8_t { clients, quorums, background };
   struct Request {
     std::vector<Wanted> wanted;
@@ -50,22 +50,24 @@ class ParkedFrames {
   /// Serves the request. `is_in_time` is false if its deadline has passed.
   using Serve = std::move_only_function<void(bool is_in_time)>;
 
-  /// Lets a request wait. `serve` is called once, when the records have been fetched or the
-  /// deadline has passed. It is never called from within park(), or after this object is destroyed.
+  /// Parks a request. `serve` is called once, when the request's records have been read from disk
+  /// or its deadline has passed. It is never called from within park(), or after this object is
+  /// destroyed.
   ///
-  /// Returns false, and never calls `serve`, if there is no room or the deadline is too near.
+  /// Returns false, and never calls `serve`, if the capacity is exhausted or the deadline is too
+  /// close.
   [[nodiscard]] bool park(Request request, Serve serve);
   /// Returns the error for a request that cannot wait for the disk because too many others are
   /// waiting.
   [[nodiscard]] static Error no_room();
-  /// Calls `then` once the wanted records are in memory. It calls `then` at once if they are there
-  /// already, or if there is no room to wait. Use this only for the shard's own work.
+  /// Calls `then` once the records in `wanted` are in memory. Calls it immediately if they already
+  /// are, or if too many requests are parked. Use this only for the shard's internal work.
   void when_at_hand(Wanted wanted, std::move_only_function<void()> then);
   /// Returns the number of waiting requests.
   [[nodiscard]] std::size_t size() const { return waiting_.size(); }
   /// Returns the total size of the waiting requests.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  /// Number of requests that were refused because too many others waited for the disk.
+  /// Returns the number of requests refused because too many others were waiting for the disk.
   [[nodiscard]] std::uint64_t refused() const { return refused_; }
 
  private:

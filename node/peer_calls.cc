@@ -10,9 +10,9 @@
 namespace coterie {
 namespace {
 
-/// Returns the id for a request of this class. Each id contains a slot number, which shows who gets
-/// the reply. This class uses the second-to-last slot, the class Forwards uses the last, and the
-/// coordinator uses the rest.
+/// Builds the id for a request sent by PeerCalls. Every request id contains a slot number that
+/// routes the reply to the right component: PeerCalls uses the second-to-last slot, Forwards the
+/// last, and the coordinator all others.
 std::uint64_t ask_id(std::uint64_t serial) {
   using Tags = coordinator::Slab<int>;
   const std::uint64_t slot = (1ULL << Tags::slot_bits) - 2;

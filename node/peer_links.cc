@@ -11,13 +11,13 @@ namespace {
 constexpr auto back_off_least = std::chrono::milliseconds(50);
 constexpr auto back_off_most = std::chrono::seconds(2);
 /// How long a connection may be silent before it is closed and opened again.
-/// - `silence_of_dead` applies if gossip calls the node dead.
+/// - `silence_of_dead` applies if gossip reports the node as dead.
 /// - `silence_of_asked` applies if a request is unanswered. It is the longer limit, because a slow
 ///   disk must not look like a lost connection.
 constexpr auto silence_of_dead = std::chrono::seconds(1);
 constexpr auto silence_of_asked = std::chrono::seconds(3);
-/// How long a connection may stay open after its node announced that it stops. The node normally
-/// closes the connection sooner.
+/// How long a connection may stay open after the peer has announced that it is shutting down. The
+/// peer normally closes the connection sooner.
 constexpr Duration parting = 2 * Duration(limits::drain_most);
 
 }  // namespace
@@ -86,7 +86,7 @@ bool PeerLinks::send(const Target& to, Bytes frame) {
     targets_[link.connection] = {.target = to, .link = &link};
     link.heard_at = clock_.now();
   }
-  // A dead node may never accept the connection, and frames for it would fill the memory.
+  // A dead node may never accept the connection, so frames queued for it would pile up in memory.
   if (dead && !link.is_open) return false;
   if (!link.unheard_since) link.unheard_since = clock_.now();
   return transport_->send(link.connection, std::move(frame));
@@ -147,7 +147,7 @@ std::optional<PeerLinks::Target> PeerLinks::target_of(ConnectionId connection) c
 void PeerLinks::on_open(ConnectionId connection, const wire::Hello& theirs) {
   const auto found = targets_.find(connection);
   if (found == targets_.end()) return;
-  // Another node has this address now. Gossip will report the right address.
+  // A different node now has this address. Gossip will report the target's new address.
   if (theirs.node != found->second.target.node) {
     transport_->close(connection);
     on_closed(connection);
@@ -189,8 +189,8 @@ bool PeerLinks::is_silent(const Link& link, bool dead) const {
   return link.unheard_since && now - *link.unheard_since > silence_of_asked;
 }
 
-/// Closes a connection that is silent for too long, or that is still open long after its node
-/// announced that it stops. Returns true if it did so.
+/// Closes a connection that has been silent for too long, or that is still open long after the peer
+/// announced its shutdown. Returns true if the connection was closed.
 bool PeerLinks::has_ended(const Target& target, Link& link, bool dead) {
   const bool has_left = link.leaves_by && clock_.now() >= *link.leaves_by;
   if (!has_left && !is_silent(link, dead)) return false;

@@ -35,32 +35,31 @@ class PeerLinks {
   PeerLinks(const Clock& clock, Random random, MakeHello hello)
       : clock_(clock), random_(random), hello_(std::move(hello)) {}
   void attach(Transport& transport) { transport_ = &transport; }
-  /// Takes a new view, which may have new addresses. Removed nodes are no longer contacted. If a
-  /// dead node is alive again, its silent links are closed, and the next frame for it opens a link
-  /// without the usual pause.
+  /// Switches to a new view, which may contain new addresses. Removed nodes are no longer
+  /// contacted. If a dead node has come back, its unresponsive links are closed, and the next frame
+  /// for it reconnects without the usual delay.
   void set_view(std::shared_ptr<const RingView> view);
 
   /// Queues a frame. Returns false if the queue is full or the node is unreachable. A node is
   /// unreachable in any of these cases:
   /// - Its address is unknown.
   /// - It is dead and not connected.
-  /// - It has announced that it stops.
+  /// - It has announced that it is stopping.
   /// - The connection was lost a short time ago.
   [[nodiscard]] bool send(const Target& to, Bytes frame);
-  /// Returns true if send() would accept a frame now. This function does not check whether the
-  /// queue is full. Like send(), it closes a silent link.
+  /// Returns true if send() would accept a frame now, assuming that the queue has room. Like
+  /// send(), it closes the link if the link has stopped responding.
   [[nodiscard]] bool can_send(const Target& to);
-  /// Returns false if the node is unreachable, as defined at send(). A live node counts as
-  /// unreachable as soon as one of its shards is.
+  /// Returns false if the node is unreachable (see send()). A live node counts as unreachable if
+  /// any of its shards is unreachable.
   [[nodiscard]] bool is_reachable(NodeId node) const;
 
   [[nodiscard]] bool is_connected(NodeId node) const;
   /// Returns true if the node is alive according to the view.
   [[nodiscard]] bool is_alive(NodeId node) const;
-  /// Returns the shard of `node` that holds the partition, or nullopt if the node has never been
-  /// heard of.
+  /// Returns the shard of `node` that holds the partition, or nullopt if the node is unknown.
   [[nodiscard]] std::optional<Target> shard_of(NodeId node, PartitionId partition) const;
-  /// Returns the shard to which a connection leads, or nullopt if this object did not open the
+  /// Returns the shard at the other end of a connection, or nullopt if this object did not open the
   /// connection.
   [[nodiscard]] std::optional<Target> target_of(ConnectionId connection) const;
 
@@ -68,8 +67,8 @@ class PeerLinks {
   /// Call this when a frame has arrived. Returns the node that sent it, or nullopt if this object
   /// did not open the connection.
   std::optional<NodeId> on_heard(ConnectionId connection);
-  /// Call this when the node at the other end has announced that it stops. No more requests are
-  /// sent over this link, and the node counts as unreachable until the link has ended.
+  /// Call this when the node at the other end has announced that it is stopping. No more requests
+  /// are sent over this link, and the node counts as unreachable until the link has closed.
   void on_go_away(ConnectionId connection);
   /// Call this when the transport has lost a connection. If it was a link of this object,
   /// take_lost() returns it.
@@ -83,8 +82,8 @@ class PeerLinks {
   struct Link {
     ConnectionId connection;  // 0 if there is no connection now
     bool is_open = false;
-    // The time at which the link will be closed, because the node has announced that it stops.
-    // Empty if it has not announced that.
+    // Set once the node has announced that it is stopping: the time at which the link will be
+    // closed.
     std::optional<Instant> leaves_by;
     std::uint32_t losses = 0;
     Instant retry_at;
@@ -96,14 +95,14 @@ class PeerLinks {
     std::optional<Instant> unheard_since;
   };
 
-  /// A node of the view, with the facts that are needed to send a frame.
+  /// A node in the current view, with the information needed to send it a frame.
   struct Peer {
     NodeId node;
     bool is_alive = false;
     bool is_dead = true;       // the node is dead or has left the cluster
     bool has_address = false;  // the node's address is known, and connections to it are allowed
     std::uint16_t shards = 0;
-    // For each shard of the node, a pointer into links_, or null if it was never used.
+    // For each shard of the node, a pointer into links_, or null if that shard was never contacted.
     std::vector<Link*> links;
   };
   struct Dialled {

@@ -39,8 +39,8 @@ WantedRecords all_wanted(const Entries& entries) {
   return out;
 }
 
-// Each wanted_by() returns the records that a request of one kind reads. If the request is for a
-// fallback, it reads hints instead, so the result is empty.
+// Each wanted_by() overload returns the records that one kind of request reads. The result is empty
+// if this node acts as a fallback, because a fallback reads hints instead.
 
 WantedRecords wanted_by(const wire::ReplicaWrite& message, std::uint32_t /*partitions*/) {
   if (!message.intended.is_zero()) return {};
@@ -101,18 +101,18 @@ std::optional<wire::ReplicaScope> scope_of(BytesView body) {
 
 }  // namespace
 
-/// Says how one kind of request is served. Clients may not send these requests.
+/// A dispatch table entry for one kind of request that only peers, not clients, may send.
 struct PeerRequests::Row {
   using Serve = Result<Answer> (*)(PeerRequests&, wire::Kind, BytesView, const Envelope&);
 
   wire::Kind kind;
   Serve serve;
-  /// Returns the records that the request reads. If they are not in memory, they are fetched before
-  /// the request is served. nullptr if requests of this kind read no records.
+  /// Returns the records that the request reads, so that they can be fetched into memory before it
+  /// is served. This pointer is null if requests of this kind read no records.
   WantedRecords (*wanted)(BytesView body, std::uint32_t partitions) = nullptr;
   ParkedFrames::Whose whose = ParkedFrames::Whose::background;
-  /// Returns the scope of the request. Set only for requests that wait if they name a configuration
-  /// that this node does not know yet.
+  /// Extracts the partition and configuration from a request. Set only for the kinds of request
+  /// that wait when this node does not know their configuration yet.
   std::optional<wire::ReplicaScope> (*scope)(BytesView body) = nullptr;
 };
 
@@ -165,8 +165,8 @@ struct PeerRequests::Table {
         Row{stream_open, stream},
         Row{stream_batch, stream, wanted_of<wire::StreamBatch>},
     };
-    // An index that makes the look-up fast, because it runs for every frame. It maps each kind of
-    // request to its row number, counted from 1, or to 0 if there is no row.
+    // Maps each kind of request to its 1-based row in the dispatch table, or to 0 if it has none.
+    // This lookup runs for every frame, so it must be fast.
     static constexpr auto places = [] {
       std::array<std::uint8_t, 128> out{};
       for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -198,8 +198,8 @@ void PeerRequests::on_frame(ConnectionId connection, const wire::FrameHeader& he
   execute(row, connection, header, body);
 }
 
-/// If the records of a request are not in memory, lets the request wait for them, or refuses it if
-/// there is no room to wait. Returns false if the caller can execute the request now.
+/// Parks a request whose records are not in memory, or refuses it if no more requests can be
+/// parked. Returns false if the caller can execute the request now.
 bool PeerRequests::park(const Row& row, ConnectionId connection, const wire::FrameHeader& header,
                         BytesView body) {
   if (row.wanted == nullptr) return false;
@@ -258,8 +258,8 @@ void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::
                      std::move(answer->frame));
 }
 
-/// Lets the request wait if it names a configuration that this node does not know yet. Returns
-/// false if the request need not wait, or if there is no room.
+/// Queues the request if it refers to a configuration that this node does not know yet. Returns
+/// false if the request does not have to wait, or if the queue is full.
 bool PeerRequests::wait_for_epoch(const Row& row, ConnectionId connection,
                                   const wire::FrameHeader& header, BytesView body) {
   const auto scope = row.scope == nullptr ? std::nullopt : row.scope(body);
@@ -282,8 +282,8 @@ void PeerRequests::on_epoch() {
   }
 }
 
-/// Shortens the deadline in `header` by the time that the request has waited here. Returns false if
-/// the deadline has passed, which means that nobody waits for the answer.
+/// Subtracts the time that the request has waited on this node from the deadline in `header`.
+/// Returns false if the deadline has passed, so the sender is no longer waiting for an answer.
 bool PeerRequests::is_in_time(wire::FrameHeader& header, Instant came) {
   if (header.deadline_ms == 0) return true;
   const auto passed =

@@ -48,7 +48,7 @@ class PeerRequests {
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_closed(ConnectionId connection) { waiting_.on_closed(connection); }
   void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
-  /// Call this when there is a new epoch. It serves the requests that waited for it.
+  /// Call this when a new epoch arrives, to serve the requests that were waiting for it.
   void on_epoch();
   /// Number of requests that were dropped because their deadline had passed.
   [[nodiscard]] std::uint64_t expired() const { return expired_; }

@@ -20,23 +20,24 @@ class Shard;
 /// Serves the connections of a Port on one shard.
 class PortServer : public ByteStreamHandler {
  public:
-  /// Called once when the node stops. The server answers the requests that it has begun, and closes
-  /// its connections.
+  /// Called once when the node stops. The server finishes the requests in progress and closes its
+  /// connections.
   virtual void drain() = 0;
   /// Returns true once drain() has finished.
   [[nodiscard]] virtual bool is_drained() const = 0;
 };
 
-/// A client protocol with a TCP address of its own. The node listens there, and gives the
-/// connections to its shards in turn. All threads may call `refusal` and `make_server`.
+/// A client protocol with its own TCP address. The node listens on that address and distributes
+/// connections to its shards round-robin. `refusal` and `make_server` may be called from any
+/// thread.
 struct Port {
-  /// All of these outlive the server.
+  /// The dependencies of a PortServer. All of them outlive the server.
   struct Parts {
     Shard& shard;
     Timers& timers;
     const Turns& turns;
     ByteStreams& streams;
-    std::shared_ptr<Mailbox> mailbox;  ///< runs tasks of other threads on the shard's thread
+    std::shared_ptr<Mailbox> mailbox;  ///< lets other threads run tasks on the shard's thread
     std::uint64_t seed = 0;            ///< different for each shard and each run
   };
 

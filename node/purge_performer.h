@@ -12,8 +12,8 @@
 
 namespace coterie {
 
-/// Sends the requests of a purge round to all owners: to this shard's own copies and to other
-/// nodes. Each answer waits until the data that it depends on is synced.
+/// Sends the requests of a purge to all owners of a partition, including this shard itself. An
+/// owner's answer is held back until the data that it depends on is synced to disk.
 class PurgePerformer final : public transfer::PurgePort {
  public:
   struct Parts {

@@ -13,53 +13,53 @@
 
 namespace coterie {
 
-/// Returns the stored purge state of a partition, or an empty one if none is stored. Errors: those
-/// of the store and of replica::decode_purge_state().
+/// Returns the stored purge state of a partition, or an empty state if there is none. Passes on
+/// errors from the store and from replica::decode_purge_state().
 [[nodiscard]] Result<replica::PurgeState> load_purge_state(const Store& store,
                                                            PartitionId partition);
 [[nodiscard]] Write purge_state_write(PartitionId partition, const replica::PurgeState& state);
-/// Returns writes that erase the first records of the range. There are at most limits::batch_writes
-/// of them.
+/// Returns writes that erase up to limits::batch_writes records from the start of the range.
 [[nodiscard]] Result<std::vector<Write>> erasures(const Store& store, const KeyRange& range);
 
 /// Stores two numbers for each copy: its generation, and the generation of the last purge applied
 /// to it. All owners raise their generation before a purge.
 ///
-/// This class also empties copies that must start over, because the other owners may have deleted
-/// and purged some of their records. Used by one thread.
+/// This class also empties copies that must be rebuilt because they may hold records that the other
+/// owners have already purged. Not thread-safe.
 class PurgeStates {
  public:
   explicit PurgeStates(Store& store) : store_(store) {}
 
-  /// Call this when the shard begins to hold a copy that has a stored state.
+  /// Call this when the shard opens a copy that has a stored purge state.
   void add(PartitionId partition, const replica::PurgeState& state);
   /// Call this when the shard gives up a copy.
   void forget(PartitionId partition);
 
-  /// Stores the copy's generations.
+  /// Saves the copy's generation and the generation of its last purge.
   Result<LogPosition> keep(const replica::PartitionCopy& copy);
   /// Raises the generation of the copy to `generation`, unless it is at least that high already.
   /// The new generation is durable once the store is synced to the returned position.
   [[nodiscard]] Result<LogPosition> raise(replica::PartitionCopy& copy, Generation generation);
 
-  /// The copies that were lost or restored from an old state, and have not been filled again.
+  /// Returns the partitions whose copies were lost or restored to an older state, and have not been
+  /// refilled yet.
   [[nodiscard]] const std::set<PartitionId>& destroyed() const { return destroyed_; }
   void set_destroyed(PartitionId partition) { destroyed_.insert(partition); }
   void clear_destroyed(PartitionId partition) { destroyed_.erase(partition); }
 
-  /// The copies whose old records are being erased. Each maps to the key that the erasing has
-  /// reached: all records below it are gone.
+  /// Returns the partitions whose copies are being emptied. Each maps to a key that shows the
+  /// progress: all records before that key have been erased.
   [[nodiscard]] const std::map<PartitionId, Bytes>& emptying() const { return emptying_; }
   [[nodiscard]] bool is_emptying(PartitionId partition) const {
     return emptying_.contains(partition);
   }
   void begin_emptying(const replica::PartitionCopy& copy);
-  /// Erases one batch of records. `range` is the whole partition. After the last batch, the copy is
-  /// no longer in emptying().
+  /// Erases the next batch of records from a copy that is being emptied. `range` must cover the
+  /// whole partition. After the last batch, emptying() no longer lists the partition.
   [[nodiscard]] Result<void> empty_some(const replica::PartitionCopy& copy, KeyRange range);
-  /// Erases all records within this call. This may take long, but it is needed only for a copy that
-  /// was lost or restored from an old state. If it fails, it must be tried again before the copy
-  /// answers reads.
+  /// Erases all records of the copy synchronously. This can be slow, but is needed only for a copy
+  /// that was lost or restored to an older state. After a failure, the caller must retry before the
+  /// copy serves reads.
   [[nodiscard]] Result<void> empty(const replica::PartitionCopy& copy, const KeyRange& range);
 
  private:

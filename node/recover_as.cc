@@ -9,14 +9,13 @@
 namespace coterie {
 namespace {
 
-/// The files of a node, in the order in which they are deleted. The identity comes first: if a
-/// crash interrupts the deletion, the remaining files do not look like the data of a node. The note
-/// that the directory was restored from an old state comes last, so that this fact is not forgotten
-/// too early.
+/// A node's files, in deletion order. The identity file goes first, so that the files left by an
+/// interrupted deletion are not mistaken for a valid node. The file that flags the directory as
+/// restored to an older state goes last, so that the flag outlives all the stale data.
 constexpr std::string_view node_files[] = {"identity", "accounts",   "birth",    "cluster",
                                            "epochs",   "marks",      "recovery", "staged",
                                            "vote",     restored_path};
-/// A node that has never belonged to a cluster may have these files, too. They contain no data.
+/// Files that even a node that has never joined a cluster may have. They do not count as data.
 constexpr std::string_view of_strangers[] = {"birth", "cluster", "identity", "recovery"};
 
 bool holds_data(FileSystem& files, const std::vector<std::string>& names) {
@@ -37,7 +36,8 @@ std::vector<std::string> node_data(const std::vector<std::string>& names) {
     const bool is_file = std::ranges::find(node_files, name) != std::end(node_files);
     if (is_file || name.starts_with("shard-")) out.push_back(name);
   }
-  // The directories of shards are deleted directly after the identity.
+  // Sort the names into deletion order: the order of node_files, with the shard directories right
+  // after the identity file.
   std::ranges::stable_sort(out, {}, [](const std::string& name) {
     const auto place = std::ranges::find(node_files, name) - std::begin(node_files);
     return place == std::ssize(node_files) ? 1 : 2 * place;

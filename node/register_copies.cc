@@ -99,7 +99,7 @@ Result<LogPosition> RegisterCopies::append(BytesView key, Bytes record, std::uin
               .new_leaf_hash = new_hash};
   auto position = store_.append(std::span(&write, 1));
   if (!position && position.error().code == ErrorCode::read_only && is_smaller) {
-    write.frees_room = true;  // even a full disk accepts a smaller record
+    write.frees_room = true;  // shrinking a record is allowed even if the disk is full
     position = store_.append(std::span(&write, 1));
   }
   return position;

@@ -34,7 +34,7 @@ class RegisterCopies {
   /// See coordinator::LocalReplica::stored_page().
   [[nodiscard]] Bytes stored_page(BytesView key);
 
-  /// `handler` is called whenever a coordinator has changed a register here.
+  /// `handler` is called whenever a coordinator has changed a register on this shard.
   void set_change_handler(std::function<void(BytesView key)> handler) {
     on_changed_ = std::move(handler);
   }

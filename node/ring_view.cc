@@ -58,11 +58,11 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
   meta.zone = reader.sized();
   meta.weight = static_cast<std::uint32_t>(reader.varint());
   meta.build = reader.sized();
-  // Nodes with an older version do not send these fields.
+  // Older versions do not send the remaining fields.
   if (reader.left() > 0) meta.unsure = reader.sized();
   if (reader.left() > 0) meta.redis = read_address(reader);
   if (reader.left() > 0) meta.features = reader.varint();
-  // Later versions may add fields at the end. They are ignored.
+  // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
     return fail(ErrorCode::corrupt, "the gossip about a member is malformed");
   }

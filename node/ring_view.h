@@ -36,7 +36,7 @@ struct MemberMeta {
 };
 
 [[nodiscard]] Bytes encode_meta(const MemberMeta& meta);
-/// Reads a member's meta. Errors: corrupt, unsupported_version.
+/// Decodes a member's metadata. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<MemberMeta> decode_meta(BytesView bytes);
 
 /// A member as this node sees it now.
@@ -46,10 +46,10 @@ struct PeerView {
   wire::Liveness liveness = wire::Liveness::dead;
   EpochNumber epoch;
   MemberMeta meta;  // empty until gossip has heard of the member
-  // True if the member's epoch has differed from this node's for some seconds.
+  // True if the member's epoch has differed from this node's for several seconds.
   bool is_epoch_late = false;
-  // True if a running change removes this member as dead. Then it counts as dead even if it
-  // answers.
+  // True if a change in progress is removing this member as dead. The member then counts as dead
+  // even if it responds.
   bool is_removed = false;
 
   bool operator==(const PeerView&) const = default;
@@ -58,16 +58,16 @@ struct PeerView {
 /// The ring and the state of its members, as far as the control loop knows them. A view never
 /// changes, so all shards can share it.
 struct RingView {
-  std::shared_ptr<const Epoch> epoch;  // may be null only before the shards run
-  // All members of the epoch and all nodes that gossip, sorted by node id.
+  std::shared_ptr<const Epoch> epoch;  // may be null only before the shards have started
+  // All members of the epoch, plus any other nodes known through gossip, sorted by node id.
   std::vector<PeerView> peers;
-  // The earliest and the latest time that this node's wall clock may show and still count as right.
-  // nullopt if no other node's clock is known.
+  // The range in which this node's wall clock must lie to be considered correct. nullopt if no
+  // other node's clock is known.
   std::optional<ClockBounds> clock;
 
   /// Returns the member with this id, or null if it is unknown.
   [[nodiscard]] const PeerView* peer(NodeId node) const;
-  /// Returns the copies that count towards no quorum, for each member that has any (see
+  /// Returns the unsure copies of each member that has any. They do not count towards quorums (see
   /// MemberMeta::unsure).
   [[nodiscard]] MarkedCopies unsure_copies() const;
 };

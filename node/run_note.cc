@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::uint16_t note_format = 1;
 
-/// Reads the note about the last run. Returns nullopt if there is none. For a damaged file it
-/// returns an empty note, which makes begin_run() assume a power loss.
+/// Reads the RunNote that the previous run left on disk, or returns nullopt if there is none. A
+/// damaged file yields an empty note, which makes begin_run() assume a power loss.
 Result<std::optional<RunNote>> load(FileSystem& files, const std::string& path) {
   const auto stored = read_file(files, path);
   if (!stored) return std::unexpected(stored.error());
@@ -72,8 +72,8 @@ Result<std::uint64_t> begin_run(FileSystem& files, const std::string& path, cons
     const auto wrote = replace_file(files, path, encode_run_note(note));
     if (wrote) return doubt;
     if (wrote.error().code != ErrorCode::read_only) return std::unexpected(wrote.error());
-    // The disk is full, so the new note cannot be written. It is enough to remove the old one. Then
-    // the next run finds no note and assumes that power was lost.
+    // The disk is full, so the new RunNote cannot be written. Removing the old one is enough: the
+    // next run then finds no note and safely assumes a power loss.
     if (*before) {
       if (auto removed = files.remove(path); !removed) return std::unexpected(removed.error());
     }

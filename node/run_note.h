@@ -25,24 +25,25 @@ struct RunNote {
 
 struct RunBegin {
   std::string boot;
-  /// True if the shard holds data. If it does and there is no note, it is unknown how its last run
-  /// ended.
+  /// True if the shard holds data. A shard that has data but no RunNote cannot tell how its last
+  /// run ended.
   bool has_data = false;
-  /// A random number above 0. If begin_run() suspects a power loss, this becomes its id.
+  /// A nonzero random number. If begin_run() suspects a power loss, it uses this number as the id
+  /// of that power loss.
   std::uint64_t fresh_doubt = 0;
 };
 
-/// Stores durably that a run begins. Call this before the run writes anything else. Returns the id
-/// of the last power loss that may have destroyed writes, or 0 if there was none. Errors:
+/// Durably records the start of a run. Call this before the run writes anything else. Returns the
+/// id of the last power loss that may have destroyed writes, or 0 if there was none. Errors:
 /// unsupported_version, io.
 [[nodiscard]] Result<std::uint64_t> begin_run(FileSystem& files, const std::string& path,
                                               const RunBegin& begin);
-/// Stores durably that the run has ended. All its writes must be synced before. Errors: those of
-/// `files`.
+/// Durably records that the run has ended. Call this only after all of the run's writes are synced.
+/// Returns any error from `files`.
 [[nodiscard]] Result<void> end_run(FileSystem& files, const std::string& path);
 
 [[nodiscard]] Bytes encode_run_note(const RunNote& note);
-/// Reads the content of the file. Errors: corrupt, unsupported_version.
+/// Parses the contents of the file that stores a RunNote. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<RunNote> decode_run_note(BytesView bytes);
 
 }  // namespace coterie

@@ -10,8 +10,8 @@
 #include "node/setting_values.h"
 #include "node/settings.h"
 
-/// Helps to write the rows of the table of settings. `place` is always a function that returns a
-/// reference to the setting's field in a Config.
+/// Helpers for defining the rows of the settings table. Their `place` parameter is a function that
+/// returns a reference to the setting's field in a Config.
 namespace coterie::values {
 
 /// Returns a function that parses a value with `parse` and stores it, or returns the parser's
@@ -43,7 +43,8 @@ Setting path_row(std::string_view section, std::string_view key, std::string_vie
           }};
 }
 
-/// Returns the row of an enumeration. `names` has the text for each of its values, in their order.
+/// Returns the table row for an enum setting. `names` lists the names of the enum's values, in
+/// order.
 template <class Place>
 Setting choice_row(std::string_view section, std::string_view key, std::string_view meaning,
                    const std::vector<std::string>& names, Place place) {

@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "node/settings.h"
 
-/// These functions read values of settings. Their errors say what the value should be.
+/// Parsers for the values of settings. Their error messages describe the expected value.
 namespace coterie::values {
 
 [[nodiscard]] std::unexpected<Error> should_be(const std::string& what);
@@ -18,9 +18,9 @@ namespace coterie::values {
 [[nodiscard]] Result<std::int64_t> integer(const SettingValue& value, std::int64_t least,
                                            std::int64_t most);
 [[nodiscard]] Result<bool> truth(const SettingValue& value);
-/// Reads a text of visible ASCII characters, at least one.
+/// Parses a non-empty string of visible ASCII characters.
 [[nodiscard]] Result<std::string> word(const SettingValue& value, std::size_t most_bytes);
-/// Reads a text of visible ASCII characters, which may have blanks between them.
+/// Parses a zone name: printable ASCII characters, with no leading or trailing spaces.
 [[nodiscard]] Result<std::string> zone(const SettingValue& value);
 [[nodiscard]] Result<std::string> path(const SettingValue& value);
 
@@ -29,8 +29,8 @@ namespace coterie::values {
 [[nodiscard]] Result<std::optional<Address>> optional_address(const SettingValue& value);
 /// Reads a host name or an IP address without a port. The text may be empty.
 [[nodiscard]] Result<std::string> host(const SettingValue& value);
-/// These functions read a list of texts, or one text with commas between the entries. Blanks around
-/// entries and empty entries are ignored.
+/// The next two functions parse a list of strings, or a single comma-separated string. They trim
+/// whitespace and skip empty entries.
 [[nodiscard]] Result<std::vector<Address>> addresses(const SettingValue& value);
 [[nodiscard]] Result<std::vector<std::string>> host_names(const SettingValue& value);
 

@@ -20,12 +20,12 @@ struct Setting {
   std::string_view key;
   std::string_view unit;
   std::string_view meaning;
-  /// Stores a value in the configuration. An error says what the value should be.
+  /// Stores a value in the Config. If the value is invalid, the error says what is expected.
   std::function<Result<void>(Config&, const SettingValue&)> set;
   std::function<std::string(const Config&)> show;
 };
 
-/// Returns all settings except those of buckets.
+/// Returns all settings except the per-bucket ones.
 [[nodiscard]] const std::vector<Setting>& all_settings();
 
 /// Says how one setting of a [[bucket]] is read, checked and shown.

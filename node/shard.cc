@@ -164,9 +164,8 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   }
   upkeep_.set_view(view_);
   if (is_attached_) {
-    // Report the closed links first, which fails the requests that were sent to those nodes. The
-    // calls below may send new requests to the same nodes, and a later report would fail those,
-    // too.
+    // Reporting a lost link fails all pending requests to its node, so do that first. Otherwise the
+    // report would also fail any new requests that the calls below send to that node.
     report_lost_links();
     if (has_new_epoch) {
       peer_requests_.on_epoch();
@@ -191,8 +190,8 @@ wire::Hello Shard::hello(ShardIndex theirs) const {
 void Shard::on_open(ConnectionId connection, const wire::Hello& theirs) {
   if (!links_.target_of(connection)) return connections_.on_open(connection, theirs);
   links_.on_open(connection, theirs);
-  // links_.on_open() closes the link if an unexpected node has answered. settle() then tells the
-  // parts of this shard that wait for answers over that link.
+  // If the wrong node answered, links_.on_open() has closed the link. Report the lost link to any
+  // requests that were waiting on it.
   settle();
 }
 
@@ -218,8 +217,8 @@ void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, B
     links_.on_go_away(connection);
   } else if (header.kind == wire::Kind::apply_reply ||
              header.kind == wire::Kind::replica_read_reply) {
-    // Handling an answer asks for the time more than once. `hold` makes these calls share one
-    // reading of the system's clock.
+    // Handling an answer reads the time several times. `hold` caches the time, so that the system
+    // clock is read only once.
     const ClampedClock::Hold hold(clock_);
     on_answer(connection, header, body);
   } else {
@@ -262,8 +261,8 @@ void Shard::report_lost_links() {
   // Handling a lost link may end another link, so this repeats until none is left.
   for (auto lost = links_.take_lost(); !lost.empty(); lost = links_.take_lost()) {
     for (const auto& target : lost) {
-      // Returns true if requests for the partition went over the lost link. If the node is not in
-      // the view any more, this is unknown, so the answer is true for all partitions.
+      // Returns true if requests for the partition used the lost link. If the link's node has left
+      // the view, there is no way to tell, so every partition counts as affected.
       const auto carried = [&](PartitionId partition) {
         return links_.shard_of(target.node, partition).value_or(target) == target;
       };

@@ -39,8 +39,8 @@
 
 namespace coterie {
 
-/// One shard of a node. It connects the parts that serve clients and other nodes, the shard's
-/// copies, and the background work. Used by one thread.
+/// One shard of a node. It wires together the components that serve clients and peers, hold the
+/// shard's copies, and run background work. Used by one thread.
 class Shard final : public TransportHandler {
  public:
   struct Environment {
@@ -50,8 +50,8 @@ class Shard final : public TransportHandler {
     Store& store;
     Mesh& mesh;
     Log& log;
-    /// Called on the shard's thread when this shard has stored something that a change of owners
-    /// may wait for. The constructor may call it, too. It may be left empty.
+    /// Optional callback, run on the shard's thread whenever the shard has stored progress that a
+    /// change of owners may be waiting for. It may already run during the shard's constructor.
     ShardStreams::OnEvidence on_evidence = {};
   };
   struct Options {
@@ -67,7 +67,7 @@ class Shard final : public TransportHandler {
     coordinator::Admission::Limits admission;
     coordinator::Options coordinator;
     Upkeep::Options upkeep;
-    Duration slow{0};  ///< requests that take longer are logged; with 0, none is
+    Duration slow{0};  ///< requests slower than this are logged; 0 disables that logging
   };
 
   Shard(const Environment& environment, Options options, Random random,
@@ -80,38 +80,38 @@ class Shard final : public TransportHandler {
   void attach(Transport& transport);
   void set_view(std::shared_ptr<const RingView> view);
   [[nodiscard]] ShardStatus status() const;
-  /// Returns the number of records of each partition, sorted by partition. Partitions without
-  /// records are left out.
+  /// Returns the record count of each non-empty partition, sorted by partition.
   [[nodiscard]] std::vector<std::pair<PartitionId, std::uint64_t>> partition_records() const;
-  /// Returns the part that compares copies. Operators' commands start, cancel, pause and resume it.
+  /// Returns the anti-entropy component, so that admin commands can start, cancel, pause or resume
+  /// it.
   [[nodiscard]] transfer::AntiEntropy& anti_entropy() { return upkeep_.repair().anti_entropy(); }
   [[nodiscard]] transfer::Scrub& scrub() { return upkeep_.repair().scrub(); }
   /// Returns the hello that this shard sends at the beginning of a connection. For an outgoing
   /// connection, `theirs` is the shard to reach. For an incoming one, it is this shard's own index.
   [[nodiscard]] wire::Hello hello(ShardIndex theirs) const;
 
-  /// Asks each owner of a stored key for its copy of the record. The answers are in the order of
-  /// the owners. `done` is called once, on this thread and within a limited time, unless the shard
-  /// ends first.
+  /// Asks each owner of `key` (in its on-disk form) for its version of the record. The answers are
+  /// in owner order. `done` is called once, on this thread and within a bounded time, unless the
+  /// shard is destroyed first.
   void inspect(BytesView key, InspectionsDone done);
 
-  /// Returns the part that sends owners the writes that they missed. Operators' commands pause,
-  /// resume and cancel it.
+  /// Returns the handoff component, so that admin commands can pause, resume or cancel it.
   [[nodiscard]] transfer::Handoff& handoff() { return upkeep_.handoff(); }
 
-  /// Call this once, when the node stops. The shard tells all connected clients and nodes to ask
-  /// other nodes, and goes on serving. `done` is called once: when nothing is in progress and all
-  /// clients have disconnected, or after limits::drain_most.
+  /// Call this once, when the node shuts down. The shard asks all connected clients and peers to
+  /// switch to other nodes, but keeps serving requests. `done` is called once: when nothing is in
+  /// progress and all clients have disconnected, or after limits::drain_most.
   void drain(std::move_only_function<void()> done);
 
-  /// Returns the part that purges deleted records. Operators' commands start, pause and resume it.
+  /// Returns the purge component, so that admin commands can start, pause or resume it.
   [[nodiscard]] transfer::Purge& purge() { return upkeep_.purge(); }
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
   [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }
-  /// Returns the streams by which this node receives partitions, so that their speed can be set.
+  /// Returns this shard's incoming streams, so that their rate limit can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 
-  /// Adds the server of another client protocol. The accessors below are for such servers.
+  /// Adds a server for an additional client protocol, such as Redis. These servers use the
+  /// accessors below.
   void add(std::unique_ptr<PortServer> server) { servers_.push_back(std::move(server)); }
   [[nodiscard]] PortServer& server(std::size_t index) { return *servers_[index]; }
   [[nodiscard]] service::Service& service() { return service_; }
@@ -120,15 +120,16 @@ class Shard final : public TransportHandler {
   [[nodiscard]] const Clock& clock() const { return clock_; }
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] PeerCalls& calls() { return calls_; }
-  /// Handles a wire::Broadcast from another node. It sends its reply frame by calling `answer`.
+  /// A callback that handles a wire::Broadcast from another node and passes the reply frame to
+  /// `answer`.
   using BroadcastHandler = std::function<void(std::uint64_t request_id, BytesView body,
                                               std::move_only_function<void(Bytes)> answer)>;
   void set_broadcast_handler(BroadcastHandler handler) { on_broadcast_ = std::move(handler); }
-  /// Call this at the end of each event. It reports lost links to the other parts and sets the next
-  /// wake-up.
+  /// Call this after handling each event. It reports lost links to the shard's components and
+  /// schedules the next wake-up.
   void settle();
 
-  // The next two functions take requests and answers from other shards of this node (see Mesh).
+  // The next two functions receive requests and answers from other shards of this node (see Mesh).
   void on_passed(const PassedRequest& request) { service_.on_passed(request); }
   void on_passed_answer(coordinator::ClientHandle client, Bytes answer) {
     service_.on_passed_answer(client, std::move(answer));
@@ -141,11 +142,12 @@ class Shard final : public TransportHandler {
  private:
   void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_store_progress();
-  /// If links were lost since the last call, tells the parts that wait for answers over them.
+  /// Reports each link lost since the last call to the components that are waiting for answers on
+  /// it.
   void report_lost_links();
   [[nodiscard]] coordinator::Now now() const;
 
-  // The next functions return the arguments for the constructors of the parts.
+  // These functions build the constructor arguments for the shard's components.
   [[nodiscard]] service::Service::Parts service_parts();
   [[nodiscard]] CoordinatorPort::Parts port_parts();
   [[nodiscard]] Upkeep::Parts upkeep_parts();
@@ -153,7 +155,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] coordinator::Options coordinator_options() const;
 
   ClampedClock clock_;
-  Environment env_;  // the environment that the constructor got, but with clock_ as its clock
+  Environment env_;  // the constructor's environment, with its clock replaced by clock_
   Options options_;
   std::shared_ptr<const RingView> view_;
   bool is_attached_ = false;

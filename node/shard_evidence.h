@@ -9,23 +9,23 @@
 
 namespace coterie {
 
-/// What one shard has stored durably. Changes of owners wait for this before they enter their next
-/// stage.
+/// A shard's report of what it has stored durably. A change of owners waits for these reports
+/// before it enters its next stage.
 struct ShardEvidence {
   ShardIndex shard;
   std::vector<wire::PartitionEvidence> partitions;
-  /// The writes that this node still keeps for other nodes while it leaves the cluster. `hints` is
-  /// their number. `epoch` is an epoch in which the node is leaving, and so accepts no new ones.
+  /// Says how many hints with records a leaving node still holds as a fallback. `epoch` is an epoch
+  /// in which the node is already leaving, and therefore accepts no more such hints.
   struct Keeps {
     EpochNumber epoch;
     std::uint64_t hints = 0;
 
     bool operator==(const Keeps&) const = default;
   };
-  std::optional<Keeps> keeps;  ///< empty unless this node leaves the cluster
+  std::optional<Keeps> keeps;  ///< empty unless this node is leaving the cluster
 };
 
-/// Says how much a shard's log holds.
+/// Identifies a shard's log and says how far it has been written and synced.
 struct OwnLog {
   /// A random number that was chosen when the log was created; 0 if the log is not open.
   std::uint64_t log_id = 0;

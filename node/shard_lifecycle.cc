@@ -66,8 +66,8 @@ void ShardLifecycle::close(std::function<void()> done) {
   });
 }
 
-/// Stores that this run ended with everything synced. Otherwise the next run might assume that
-/// writes were lost, and compare copies with other nodes without need.
+/// Saves a note that the shard shut down with all writes synced. Without the note, the node might
+/// assume after a restart that writes were lost, and run anti-entropy unnecessarily.
 void ShardLifecycle::note_end() {
   if (store_->synced() < store_->last()) return;
   if (auto noted = end_run(parts_.files, options_.run_note); !noted) {

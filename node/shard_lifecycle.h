@@ -19,9 +19,9 @@
 
 namespace coterie {
 
-/// The life of one shard: it opens the log, begins to serve, and closes the log. This class says in
-/// which order that happens and what is stored about the run. The simulator uses it, too. Used by
-/// the shard's loop.
+/// Manages one shard from startup to shutdown: it opens the log, starts serving, closes the log,
+/// and records whether the shutdown was clean. It runs on the shard's loop, and the simulator uses
+/// it too.
 class ShardLifecycle {
  public:
   /// All of these must outlive this object.
@@ -41,7 +41,7 @@ class ShardLifecycle {
     std::function<Transport&(Shard&)> connect;
   };
   struct Options {
-    /// The options for the Shard object. open() fills in their member `doubt`.
+    /// The options for the Shard object. open() fills in `shard.doubt`.
     Shard::Options shard;
     std::uint32_t partitions = 0;
     /// True if the shard's earlier data is gone, so that all its partitions count as damaged. See
@@ -51,7 +51,7 @@ class ShardLifecycle {
     ShardStreams::OnEvidence on_evidence;
     /// The limits of the store and the location of its files. open() fills in the other members.
     LogStoreOptions store;
-    /// The path of the shard's RunNote.
+    /// The path of the file that records whether the shard was shut down cleanly (see RunNote).
     std::string run_note = "run";
     /// The id of this boot of the machine, from boot_id().
     std::string boot;
@@ -73,7 +73,7 @@ class ShardLifecycle {
   [[nodiscard]] Shard* shard() const { return shard_.get(); }
   [[nodiscard]] LogStore& store() const { return *store_; }
   [[nodiscard]] bool is_closing() const { return is_closing_; }
-  /// Says how much the log holds.
+  /// Returns how far this shard's log has advanced.
   [[nodiscard]] OwnLog own_log() const;
 
  private:

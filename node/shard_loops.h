@@ -10,16 +10,16 @@
 
 namespace coterie {
 
-/// The event loops on which the shards of a node run. In a process each of them is a thread. In the
-/// simulator they are parts of the simulated world.
+/// The event loops on which the shards of a node run. In production, each loop has its own thread.
+/// In a simulation, the simulator drives them.
 class ShardLoops {
  public:
-  /// Called on the shard's loop when its log has been read or could not be read.
+  /// Called on the shard's loop once the shard has read its log, or has failed to.
   using OnOpened = std::function<void(Result<OwnLog>)>;
 
   virtual ~ShardLoops() = default;
-  /// Starts the loop of the next shard; the first one has the index 0. The shard reads its log
-  /// there.
+  /// Starts the event loop of the next shard, counting from index 0. The shard then reads its log
+  /// on that loop.
   virtual void start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) = 0;
   /// Runs a task on a shard's loop, if its log is open. The control loop and all shards may call
   /// this. Returns false if the shard's mailbox is full or the loop has ended.
@@ -28,9 +28,9 @@ class ShardLoops {
   /// Closes the logs, ends all loops and destroys the shards. Then it calls `ended` on the control
   /// loop, either within this call or later.
   virtual void end(std::function<void()> ended) = 0;
-  /// Ends all loops and destroys the shards within this call, as a crash of the process would.
-  /// Requests in progress are dropped, and the logs are not closed. If end() was called before, its
-  /// `ended` is not called any more.
+  /// Stops all loops and destroys the shards immediately, as a crash would. Requests in progress
+  /// are dropped, and the logs are not closed. If an end() is still pending, its callback is never
+  /// called.
   virtual void drop() = 0;
 };
 

@@ -26,8 +26,8 @@ Result<void> ShardCopies::drop_damaged(PartitionId partition, BytesView key) {
 }
 
 Result<void> ShardCopies::refilled(PartitionId partition) {
-  // held_.refilled() stores that the repaired copy must not vote on registers yet. Do that before
-  // clearing the store's note of the damage, or a crash in between would let the copy vote.
+  // held_.refilled() records that the repaired copy must not vote on registers yet. Call it before
+  // clearing the store's damage flag, or a crash in between would let the copy vote.
   const auto refilled = held_.refilled(partition);
   if (!refilled) return std::unexpected(refilled.error());
   const auto damaged = store_.status().damaged;

@@ -46,7 +46,7 @@ class ShardCopies final : public transfer::RepairedCopies {
   std::uint32_t partitions_ = 0;
 };
 
-/// Sends the questions of anti-entropy and repairs to the other owners, over PeerCalls.
+/// Sends anti-entropy and repair requests to the other owners through PeerCalls.
 class PeerOwners final : public transfer::OtherOwners {
  public:
   /// `answered` is called each time an answer has been processed. Its argument is the time at which
@@ -78,7 +78,8 @@ class PeerOwners final : public transfer::OtherOwners {
   std::uint64_t bytes_ = 0;
 };
 
-/// Anti-entropy and scrub of one shard, connected to its copies and links. Used by one thread.
+/// Runs anti-entropy and scrub for one shard, using the shard's copies and links. Used by one
+/// thread.
 class ShardRepair {
  public:
   struct Environment {
@@ -90,9 +91,9 @@ class ShardRepair {
     PeerCalls& calls;
     Log& log;
     std::function<bool()> should_yield;
-    /// Returns which owners are known to lack writes. Each entry of this list is called a mark.
+    /// Returns the repair marks, which name the copies that are known to be missing writes.
     std::function<std::vector<transfer::NeedsRepair>()> marks;
-    /// Called when the two copies that a mark names have been made equal.
+    /// Called once the two copies named in a repair mark are in sync.
     std::function<void(const transfer::NeedsRepair&)> repaired;
     /// Called when this node has received writes that it lacked, and another owner may lack them,
     /// too.

@@ -26,9 +26,11 @@ struct ShardStatus {
   StoreStatus store;
   std::size_t copies = 0;
   std::size_t unsure_copies = 0;
-  // Copies that may lack data after a loss of power. They refuse only reads of `interval` buckets.
+  // The number of copies that may have lost writes in a power failure. They refuse reads only for
+  // buckets with interval durability.
   std::size_t copies_in_doubt = 0;
-  // Copies that were filled again after a loss of data, and may not vote on registers yet.
+  // The number of copies that were refilled after data loss and are not yet allowed to vote on
+  // registers.
   std::size_t copies_without_votes = 0;
   std::size_t connections = 0;
   std::size_t operations = 0;
@@ -42,15 +44,15 @@ struct ShardStatus {
   std::uint64_t passed_between_shards = 0;
   std::uint64_t hints_left = 0;
   std::uint64_t expired = 0;  // requests that were dropped because their deadline had passed
-  // Requests that wait until their records are read from the disk.
+  // The number of requests that are waiting for their records to be read from disk.
   std::size_t parked = 0;
-  // Requests that were refused because too many others waited for the disk.
+  // The number of requests refused because too many others were waiting for the disk.
   std::uint64_t parked_refused = 0;
   std::uint64_t frames_undecodable = 0;
   // Clients that were disconnected because they did not read their answers.
   std::uint64_t clients_cut_off = 0;
   std::uint64_t clock_readings_clamped = 0;
-  WallTime wall;  // the reading of the clock that the shard uses for timestamps
+  WallTime wall;  // the current time on the clock that the shard uses for timestamps
   LocalCopies::Counters local;
   HeldCopies::Counters held;
   CopyPurges::Counters purged;

@@ -61,8 +61,9 @@ Result<void> StreamPerformer::filled(PartitionId partition) {
   const auto* copy = parts_.held.copy(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
   if (copy->state() != replica::CopyState::unsure) return {};
-  // In a resize, an owner that stays counts its own copy as one of its sources. Here that copy is
-  // unsure, so it may still lack writes after the streams from the other sources have ended.
+  // In a resize, a node that remains an owner counts its own copy as one of its sources. This copy
+  // is unsure, so it may still lack writes even after the streams from all other sources have
+  // ended.
   if (stays(partition)) return fail(ErrorCode::unsure, "its copy must be refilled first");
   return parts_.repaired.refilled(partition);
 }
@@ -128,8 +129,8 @@ void ShardStreams::set_view(const std::shared_ptr<const RingView>& view) {
   if (leaves) watch_hints();
 }
 
-/// While this node leaves the cluster, reports from time to time how many hints it still keeps. It
-/// may take long until there are none, because an owner may be away.
+/// While this node is leaving the cluster, periodically reports how many hints it still holds.
+/// Delivering them all can take a long time if an owner is down.
 void ShardStreams::watch_hints() {
   timers_.cancel(hints_timer_);
   if (!leaves_since_) return;

@@ -21,8 +21,8 @@
 
 namespace coterie {
 
-/// The port through which transfer::Streams calls other nodes and writes to this shard's copies, to
-/// receive partitions.
+/// Lets transfer::Streams, which receives partitions, send requests to other nodes and write to
+/// this shard's copies.
 class StreamPerformer final : public transfer::StreamPort {
  public:
   struct Parts {
@@ -52,8 +52,8 @@ class StreamPerformer final : public transfer::StreamPort {
   void when_durable(LogPosition position, std::move_only_function<void()> then) override;
 
  private:
-  /// Returns true if this node owned the partition before the running change. Such an owner
-  /// receives records only in a resize.
+  /// Returns true if this node already owned the partition before the change in progress. Records
+  /// are streamed to such an owner only during a resize.
   [[nodiscard]] bool stays(PartitionId partition) const;
 
   Parts parts_;
@@ -65,8 +65,8 @@ class StreamPerformer final : public transfer::StreamPort {
 /// durable. Used by one thread.
 class ShardStreams {
  public:
-  /// Called when a copy has become complete, a fence has become durable, or other ShardEvidence is
-  /// new. Also called when the view has changed.
+  /// Called when the shard's progress in a change of owners (ShardEvidence) has advanced: for
+  /// example, a copy is complete or a fence is durable. Also called when the view has changed.
   using OnEvidence = std::function<void(ShardEvidence)>;
   struct Environment {
     const Clock& clock;
@@ -90,8 +90,8 @@ class ShardStreams {
   ShardStreams& operator=(const ShardStreams&) = delete;
   ~ShardStreams();
 
-  /// Call this for each new view, once this shard can send frames. HeldCopies must have the epoch
-  /// of the view already.
+  /// Call this for each new view, once this shard can send frames. Pass the view's epoch to
+  /// HeldCopies first.
   void set_view(const std::shared_ptr<const RingView>& view);
   [[nodiscard]] transfer::Streams& streams() { return streams_; }
   [[nodiscard]] transfer::StreamSource& source() { return source_; }
@@ -111,7 +111,7 @@ class ShardStreams {
   StreamPerformer performer_;
   transfer::StreamSource source_;
   transfer::Streams streams_;
-  // While this node leaves the cluster: the number of the newest epoch. Otherwise empty.
+  // The number of the newest epoch if this node is leaving the cluster; otherwise empty.
   std::optional<EpochNumber> leaves_since_;
   std::optional<ShardEvidence::Keeps> told_;
   TimerId hints_timer_;

@@ -18,8 +18,8 @@
 namespace coterie {
 namespace {
 
-/// Returns a function that tells how much of the disk is free. The store calls it after each write
-/// to its log, but the system is asked only ten times a second.
+/// Returns a function that reports the free disk space in bytes. The store calls that function
+/// after every log write, so the result is cached and refreshed at most ten times a second.
 std::function<std::uint64_t()> disk_free(const FileSystem& files, const Clock& clock) {
   return [&files, &clock, free = std::uint64_t{0}, until = Instant::min()]() mutable {
     if (const Instant now = clock.now(); now >= until) {
@@ -38,7 +38,7 @@ Error too_many_connections() {
 
 }  // namespace
 
-/// The members are in the order in which they are created. They are destroyed in the reverse order.
+/// The members are declared in order of creation, so that they are destroyed in reverse order.
 struct ShardThread::Running {
   std::unique_ptr<PosixFileSystem> files;
   std::unique_ptr<LmdbTable> table;
@@ -46,9 +46,9 @@ struct ShardThread::Running {
   std::unique_ptr<UvWorker> checkpoint;
   std::unique_ptr<UvWorker> fetch;
   std::unique_ptr<PagePool> pages;
-  std::unique_ptr<UvByteStreams> streams;  // nullptr until the shard serves
+  std::unique_ptr<UvByteStreams> streams;  // nullptr until the shard starts serving requests
   std::unique_ptr<ShardLifecycle> life;
-  std::unique_ptr<UvTransport> transport;  // nullptr until the shard serves
+  std::unique_ptr<UvTransport> transport;  // nullptr until the shard starts serving requests
   UvLoop::HookId flush;
 };
 
@@ -153,7 +153,8 @@ bool ShardThread::post(std::move_only_function<void(ShardLifecycle&)> task) {
 void ShardThread::adopt(GreetedSocket socket) {
   const bool posted = loop_.mailbox().post([this, socket = std::move(socket)]() mutable {
     if (running_ == nullptr || running_->transport == nullptr) return;
-    // Only the peer door admits this role, so clients cannot use up the connections for nodes.
+    // Peers get twice the connection limit, so that clients cannot lock them out. A client cannot
+    // claim the peer role, which only the peer door accepts.
     const bool is_peer = socket.theirs.view().role == wire::Role::peer;
     if (running_->transport->connections() >= options_.connections * (is_peer ? 2 : 1)) {
       return refuse(std::move(socket), too_many_connections());

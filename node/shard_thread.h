@@ -25,7 +25,8 @@ class ShardThread {
     Ports ports = {};
     PrepareShard prepare = {};
     std::shared_ptr<Tls> tls = {};  ///< null without TLS
-    /// With this many connections, the shard refuses clients. It refuses nodes at twice as many.
+    /// The connection count at which the shard starts refusing clients. Peers are refused at twice
+    /// this count.
     std::size_t connections = limits::connections_a_shard;
   };
 
@@ -40,14 +41,16 @@ class ShardThread {
   /// Gives the shard a new connection. The client's or node's first message (the hello) has been
   /// read already.
   void adopt(GreetedSocket socket);
-  /// Gives the shard a new connection to the port with this index.
+  /// Gives the shard a new connection that arrived on Options::ports[port].
   void adopt(std::size_t port, GreetedSocket socket);
-  /// Refuses new requests, closes the store and ends the thread. Does not wait for the end.
+  /// Refuses new requests, closes the store and stops the thread. Does not wait for the thread to
+  /// exit.
   void stop();
-  /// Ends the thread without closing the store, as a crash would. Does not wait for the end.
+  /// Stops the thread without closing the store, as a crash would. Does not wait for the thread to
+  /// exit.
   void drop() { loop_.stop(); }
-  /// Waits for the end of the thread. Call stop() or drop() first. Other shards may still run and
-  /// send tasks to this one. These tasks are refused.
+  /// Waits for the thread to exit. Call stop() or drop() first. Any tasks that other shards still
+  /// post to this one are refused.
   void join();
 
  private:

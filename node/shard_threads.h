@@ -26,15 +26,15 @@ class ShardThreads final : public ShardLoops {
   void start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) override;
   [[nodiscard]] bool post(ShardIndex shard,
                           std::move_only_function<void(ShardLifecycle&)> task) override;
-  /// Waits for all threads, and calls `ended` within this call.
+  /// Joins all shard threads, and calls `ended` before returning.
   void end(std::function<void()> ended) override;
   void drop() override;
-  /// Gives a connection to a shard that serves.
+  /// Hands a connection over to `shard`, which must already be serving requests.
   void adopt(ShardIndex shard, GreetedSocket socket) {
     threads_[shard.value]->adopt(std::move(socket));
   }
-  /// Gives a connection, accepted at ports()[port], to the next shard in turn. The shards must be
-  /// serving.
+  /// Hands a connection that was accepted at ports()[port] to a shard chosen round-robin. The
+  /// shards must already be serving requests.
   void adopt(std::size_t port, GreetedSocket socket) {
     threads_[adopted_++ % threads_.size()]->adopt(port, std::move(socket));
   }

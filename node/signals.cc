@@ -11,8 +11,8 @@ namespace coterie {
 
 Signals::Signals(const Clock& clock, Log& log, std::function<void()> reopen_log)
     : clock_(clock), log_(log), reopen_log_(std::move(reopen_log)) {
-  // Ignore SIGPIPE and SIGXFSZ. If a connection is gone or a file is larger than `ulimit -f`
-  // allows, the write then returns an error, and the process does not end.
+  // Ignore SIGPIPE and SIGXFSZ, so that writing to a closed connection or beyond `ulimit -f`
+  // returns an error instead of killing the process.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
   sigemptyset(&signals_);
@@ -73,7 +73,7 @@ void Signals::on_interrupt() {
 void Signals::on_stop(int signal) {
   const std::scoped_lock lock(mutex_);
   if (stop_) return stop_();
-  if (has_served_) return;  // the node has been told to stop already
+  if (has_served_) return;  // the node is already shutting down
   log_.info("node", std::string(signal == SIGINT ? "SIGINT" : "SIGTERM") +
                         " before this node served requests: it ends at once");
   std::_Exit(EXIT_SUCCESS);

@@ -12,25 +12,25 @@
 
 namespace coterie {
 
-/// Handles the signals that are sent to the process. A thread of its own waits for them. Threads
+/// Handles the signals that are sent to the process. A dedicated thread waits for them. Threads
 /// that are created later do not receive these signals.
 /// - SIGTERM and SIGINT stop the node. Another SIGINT at least a second after the first ends the
 ///   process at once.
-/// - SIGHUP opens the log file again, and makes the node read its certificates again.
+/// - SIGHUP reopens the log file and reloads the certificates.
 /// - SIGUSR1 and SIGUSR2 do nothing.
 class Signals {
  public:
-  /// Starts the thread, which calls `reopen_log` and the functions that are given to serve().
+  /// Starts the signal thread. `reopen_log` and the callbacks passed to serve() run on that thread.
   Signals(const Clock& clock, Log& log, std::function<void()> reopen_log);
   Signals(const Signals&) = delete;
   Signals& operator=(const Signals&) = delete;
   ~Signals();
 
-  /// Calls `stop` when a signal asks the process to stop. Before serve() there is nothing to
-  /// finish, so such a signal ends the process at once.
-  /// Calls `reload` at each SIGHUP, and at once if one has come before.
+  /// Sets the signal callbacks. `stop` is called on SIGTERM or SIGINT. Before serve(), these
+  /// signals end the process immediately, because there are no requests to finish. `reload` is
+  /// called on each SIGHUP, and immediately if a SIGHUP arrived before serve().
   void serve(std::function<void()> stop, std::function<void()> reload = {});
-  /// After this, the functions that were given to serve() are not called any more.
+  /// Unregisters the callbacks that were passed to serve().
   void end_service();
 
  private:

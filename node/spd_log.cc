@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-// spdlog takes long to compile, so only this file includes it.
+// spdlog is slow to compile, so only this file includes it.
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/dist_sink.h>

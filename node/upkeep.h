@@ -21,8 +21,8 @@
 namespace coterie {
 
 /// The background work of one shard. It sends owners the writes that they missed, compares copies,
-/// purges deleted records, checks the disk for damage, fills new copies and erases old ones.
-/// Clients' requests come first. Used by one thread.
+/// purges deleted records, checks the disk for damage, fills new copies and erases old ones. Client
+/// requests have priority. Used by one thread.
 class Upkeep {
  public:
   struct Parts {
@@ -46,7 +46,7 @@ class Upkeep {
     Duration interval = limits::purge_interval_default;
   };
   struct Options {
-    transfer::Handoff::Options handoff;  // the constructor fills in the member `self`
+    transfer::Handoff::Options handoff;  // Upkeep's constructor sets handoff.self
     PurgeOptions purge;
     transfer::AntiEntropyOptions anti_entropy;
     transfer::ScrubOptions scrub;
@@ -58,13 +58,13 @@ class Upkeep {
   Upkeep(const Upkeep&) = delete;
   Upkeep& operator=(const Upkeep&) = delete;
 
-  /// Call this for each new view. `replicas` must have the epoch of the view already.
+  /// Call this for each new view, after passing the view's epoch to Parts::replicas.
   void set_view(const std::shared_ptr<const RingView>& view);
-  /// Passes the view to the parts that send frames. Call this once frames can be sent, and again
-  /// after each set_view().
+  /// Passes the current view to the background tasks that send frames. Call this as soon as frames
+  /// can be sent, and again after each set_view().
   void set_view_of_senders();
-  /// Call this at the end of a change that made this node an owner of the partition. This node's
-  /// copy is then compared with those of the other owners.
+  /// Call this when a change of owners has finished and made this node an owner of the partition.
+  /// This node's copy is then compared with those of the other owners.
   void on_gained(PartitionId partition, const Epoch& epoch);
 
   [[nodiscard]] transfer::Handoff& handoff() { return handoff_; }

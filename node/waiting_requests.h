@@ -13,9 +13,8 @@
 
 namespace coterie {
 
-/// Keeps requests of other nodes that name a configuration which this node does not know yet. They
-/// are served when the epoch with that configuration has arrived. Their number is limited. Used by
-/// one thread.
+/// Holds a limited number of peer requests that refer to a configuration this node does not know
+/// yet. They are served once the epoch with that configuration arrives. Used by one thread.
 class WaitingRequests {
  public:
   struct Request {
@@ -25,10 +24,10 @@ class WaitingRequests {
     Instant came;
   };
 
-  /// Adds a request. Before that, drops the oldest ones if their deadlines have passed. Returns
-  /// false if there is no room.
+  /// Drops expired requests from the front of the queue, then adds `request`. Returns false if the
+  /// queue is full.
   [[nodiscard]] bool add(Request request);
-  /// Removes all requests and returns them in the order in which they came.
+  /// Removes all requests and returns them in order of arrival.
   [[nodiscard]] std::deque<Request> take();
   void on_closed(ConnectionId connection);
   [[nodiscard]] std::size_t size() const { return requests_.size(); }

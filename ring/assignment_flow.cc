@@ -105,9 +105,10 @@ AssignmentFlow::Arc AssignmentFlow::arc(Vertex vertex, std::uint32_t index) cons
           .open = owns(partition, node)};
 }
 
-/// Returns arc number `index` of a slot, the vertex for one partition in one zone. The last arc
-/// leads back to the partition, and the others lead to the zone's nodes. Each partition starts at
-/// another node, so that the first nodes do not get all the first partitions.
+/// Returns arc number `index` of `slot`, the vertex that represents one partition in one zone. The
+/// last arc leads back to the partition, and the others lead to the zone's nodes. The order of the
+/// nodes is rotated for each partition, so that the first nodes do not get all the low-numbered
+/// partitions.
 AssignmentFlow::Arc AssignmentFlow::slot_arc(std::uint32_t slot, std::uint32_t index) const {
   const std::uint32_t partition = slot / shape_.zones();
   const std::uint32_t zone = slot % shape_.zones();

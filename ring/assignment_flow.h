@@ -12,7 +12,7 @@ namespace coterie {
 struct FlowShape {
   std::uint32_t partitions = 0;
   std::uint32_t replicas = 0;
-  std::uint32_t zone_most = 0;  ///< the most owners of one partition in one zone
+  std::uint32_t zone_most = 0;  ///< how many owners of one partition may be in the same zone
   std::vector<std::uint32_t> zone_begin;
 
   [[nodiscard]] std::uint32_t zones() const {
@@ -52,21 +52,21 @@ class AssignmentFlow {
   /// does not matter.
   [[nodiscard]] bool may_give(std::uint32_t partition, std::uint32_t node) const;
 
-  /// give() makes a node an owner, and take() undoes that. With them the caller prepares an
-  /// assignment, which fill() then completes. Use give() only for owners that cost 0. Otherwise the
-  /// result of fill() would not have minimum cost.
+  /// give() makes a node an owner, and take() undoes that. Use them to prepare a partial assignment
+  /// for fill() to complete. Call give() only for placements with a cost of 0, or fill() will not
+  /// find the cheapest assignment.
   void give(std::uint32_t partition, std::uint32_t node);
   void take(std::uint32_t partition, std::uint32_t node);
-  /// Makes the node an owner of the partition for good, in any zone. fill() never replaces an owner
-  /// of such a partition. Either all owners of a partition are fixed, or none.
+  /// Pins the node as an owner of the partition, ignoring the zone limit. fill() never replaces an
+  /// owner of such a partition. Either all owners of a partition are pinned, or none.
   void fix(std::uint32_t partition, std::uint32_t node);
   [[nodiscard]] bool is_fixed(std::uint32_t partition) const { return fixed_[partition] != 0; }
 
-  /// Adds owners until all partitions have enough, or no more owners fit within the nodes'
-  /// `capacity`. Returns the number of owners that are still missing.
+  /// Adds owners until all partitions have enough, or no more fit within the nodes' `capacity`.
+  /// Returns the number of owners that are still missing.
   ///
-  /// It may replace owners, but lowers no node's load. Within these rules the result has the least
-  /// cost. It can be called again with higher capacities.
+  /// Existing owners may be replaced, but no node's load decreases. The result is the cheapest
+  /// assignment under these constraints. fill() may be called again with higher capacities.
   std::uint64_t fill(std::span<const std::uint32_t> capacity);
 
  private:
@@ -99,8 +99,7 @@ class AssignmentFlow {
             .open = (cell & owner_bit) == 0};
   }
   [[nodiscard]] Arc slot_arc(std::uint32_t slot, std::uint32_t index) const;
-  /// Visits all arcs that begin at a vertex, in their order. The whole algorithm spends most of its
-  /// time here.
+  /// Visits a vertex's outgoing arcs in order. The algorithm spends most of its time here.
   template <class Visit>
   void visit_arcs(Vertex vertex, const Visit& visit) const;
   [[nodiscard]] bool tight(Vertex vertex, const Arc& arc) const {
@@ -126,7 +125,7 @@ class AssignmentFlow {
   std::vector<std::uint32_t> loads_;     // how many partitions each node owns
   std::vector<std::uint32_t> zone_of_;   // the zone of each node
   std::vector<std::uint32_t> capacity_;  // for each node: the highest load that fill() allows
-  // For each node: its partitions, from list_owned().
+  // The partitions that each node owns. Filled by list_owned().
   std::vector<std::vector<std::uint32_t>> owned_;
   // The potential of each vertex. The potentials are chosen so that no open arc has a reduced cost
   // below 0.

@@ -10,12 +10,13 @@
 namespace coterie {
 
 struct BirthInput {
-  ClusterId cluster;            ///< a random id, drawn by the proposing node
-  std::uint64_t hash_seed = 0;  ///< a random number, drawn by the proposing node
+  ClusterId cluster;            ///< a random id, chosen by the node that proposes the epoch
+  std::uint64_t hash_seed = 0;  ///< a random number, chosen by the node that proposes the epoch
   std::uint32_t partitions = 0;
   std::uint32_t replicas = 0;
   std::vector<Member> members;  ///< all nodes of the setting `initial_members`, in any order
-  std::vector<Bucket> buckets;  ///< in any order; first_epoch() gives them ids from 1, by name
+  /// In any order. first_epoch() sorts the buckets by name and numbers them from 1.
+  std::vector<Bucket> buckets;
 };
 
 /// Makes the first epoch of a new cluster (lineage 1, number 1). Each partition gets its owners and

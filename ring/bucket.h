@@ -10,7 +10,8 @@
 
 namespace coterie {
 
-/// The name of the bucket that holds the accounts. Users cannot choose names with a space.
+/// The name of the bucket that holds the accounts. It cannot clash with a user's bucket, whose name
+/// may not contain a space.
 inline constexpr std::string_view system_bucket_name = "system accounts";
 /// The name of a staging bucket begins with this text.
 inline constexpr std::string_view staging_prefix = "restoring ";
@@ -37,11 +38,11 @@ struct Bucket {
   /// of older epochs may still be under way, and old values may be on only `least_w` owners.
   std::uint32_t least_r = 0;
   std::uint32_t least_w = 0;
-  /// All revisions in a linearizable bucket are above this number. So a key's revision does not
-  /// fall when this bucket replaces a deleted one or is restored from a backup.
+  /// All revisions in a linearizable bucket are above this number. This keeps a key's revision from
+  /// going backwards when the bucket replaces a deleted one or is restored from a backup.
   std::uint64_t revision_base = 0;
 
-  /// Returns true while a restore fills this bucket. It gets its real name when it is complete.
+  /// Returns true while a restore is filling this bucket. The bucket gets its real name afterwards.
   [[nodiscard]] bool is_staging() const { return name.starts_with(staging_prefix); }
   [[nodiscard]] bool is_linearizable() const { return kind == BucketKind::linearizable; }
   [[nodiscard]] bool is_system() const { return name == system_bucket_name; }

@@ -15,10 +15,10 @@ auto find_bucket(EpochContents& contents, std::string_view name) {
   return std::ranges::find(contents.buckets, name, &Bucket::name);
 }
 
-/// Returns a Bucket::revision_base that keeps the revisions of a new bucket above those of
-/// `former`, which it replaces. Revisions also grow with the partition's generation, and a key has
-/// the same partition in both buckets. The owners' generations may differ by one, so the base skips
-/// the revisions of two generations.
+/// Returns a Bucket::revision_base for a bucket that replaces `former`, high enough that new
+/// revisions exceed all old ones. A revision depends on both the base and the partition's
+/// generation, and a key is in the same partition in both buckets. The owners' generations may
+/// differ by one, so the base grows by two generations' worth of revisions.
 std::uint64_t revision_base_after(const Bucket& former) {
   return former.is_linearizable() ? former.revision_base + 2 * limits::revisions_a_generation : 0;
 }
@@ -33,7 +33,8 @@ std::uint64_t revision_base_of(const Bucket& created, const EpochContents& next)
   return base;
 }
 
-/// Returns the bucket with new R and W, and updates the lowest values that it ever had.
+/// Returns the bucket with the given R and W. Also updates the lowest R and W that the bucket has
+/// ever had.
 Bucket with_numbers(const Bucket& before, std::uint32_t r, std::uint32_t w) {
   Bucket out = before;
   out.r = r;
@@ -45,9 +46,9 @@ Bucket with_numbers(const Bucket& before, std::uint32_t r, std::uint32_t w) {
   return out;
 }
 
-/// Checks that every read quorum shares an owner with every write quorum. This must hold for all R
-/// and W that the bucket ever had, because requests of older epochs and their values may still
-/// exist.
+/// Checks that every read quorum shares an owner with every write quorum. This must hold for every
+/// R and W that the bucket has ever had, because requests from older epochs may still be in flight,
+/// and values written then may still be stored.
 Result<void> check_meeting(const Bucket& before, const Bucket& after, std::uint32_t replicas) {
   const auto refuse = [&](const char* which, std::uint32_t to, const char* other, std::uint32_t had,
                           const char* way_out) {
@@ -69,8 +70,8 @@ Result<void> check_meeting(const Bucket& before, const Bucket& after, std::uint3
   return {};
 }
 
-/// While owners change, refuses to lower the smallest R or W among all buckets. The changes under
-/// way rely on these two numbers.
+/// Refuses to lower the minimum R or W across all buckets while a change of owners is in progress,
+/// because the change relies on those minimums.
 Result<void> check_beside_changes(const EpochContents& next, const Bucket& bucket) {
   if (next.changes.empty() || next.buckets.empty()) return {};
   const auto r = std::ranges::min(next.buckets, {}, &Bucket::lowest_r).lowest_r();
@@ -150,7 +151,7 @@ Result<void> delete_bucket(EpochContents& next, std::string_view name) {
 Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                             std::span<const std::string> names) {
   for (std::size_t i = 0; i < names.size(); ++i) {
-    // Ignore the error, because a bucket with this name need not exist.
+    // Ignore the error, because there may be no bucket with this name.
     (void)delete_bucket(next, names[i]);
     const auto staging = find_bucket(next, prefix + std::to_string(i));
     if (staging == next.buckets.end() || !staging->is_staging()) {

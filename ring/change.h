@@ -8,7 +8,7 @@
 
 namespace coterie {
 
-/// The owners that a change gives to one partition.
+/// The new owners of one partition in a change.
 struct Handover {
   PartitionId partition;
   /// The partition's owners after the change, without duplicates. The preferred coordinator is
@@ -18,10 +18,10 @@ struct Handover {
   bool operator==(const Handover&) const = default;
 };
 
-/// A change of owners that is under way, as an epoch describes it. Its partitions are all at the
-/// same stage and take part in no other change. Epochs do not list a change that has ended.
+/// An epoch's description of a change of owners in progress. All partitions in the change are at
+/// the same stage and belong to no other change. Once a change has ended, epochs no longer list it.
 struct Change {
-  std::uint64_t id = 0;  ///< the number of the epoch that opened it
+  std::uint64_t id = 0;  ///< the number of the epoch that opened this change
   Stage stage = Stage::open;
   bool is_paused = false;  ///< a paused change copies no records and does not reach the cut-over
   /// The members that an operator has declared dead, sorted. The change does not wait for their

@@ -27,7 +27,7 @@ struct Member {
   /// The node's share of the copies is its weight divided by the sum of all weights. From 1 to
   /// limits::weight_most.
   std::uint32_t weight = 1;
-  std::string address;  ///< host and port of its gossip door
+  std::string address;  ///< the host and port of the member's gossip door
 
   bool operator==(const Member&) const = default;
 };
@@ -37,7 +37,7 @@ struct Member {
 struct EpochContents {
   EpochNumber number;           ///< lineage and number both begin at 1
   ClusterId cluster;            ///< not zero
-  std::uint64_t hash_seed = 0;  ///< seed of the hash that gives keys their tokens (token_of())
+  std::uint64_t hash_seed = 0;  ///< the seed for hashing keys to tokens; see token_of()
   std::uint32_t partitions = 0;
   std::uint32_t replicas = 0;
   std::vector<Member> members;  ///< sorted by id
@@ -55,8 +55,8 @@ struct EpochContents {
   /// The lowest Bucket::revision_base for a new linearizable bucket.
   std::uint64_t next_revision_base = 0;
 
-  /// The number of copies once the changes under way have finished. A change that gives another
-  /// number than `replicas` is called a resize. It includes all partitions.
+  /// Returns the number of copies per partition after the changes in progress have finished. It
+  /// differs from `replicas` only during a resize, which always covers all partitions.
   [[nodiscard]] std::uint32_t new_replicas() const {
     if (changes.empty() || changes.front().handovers.empty()) return replicas;
     return static_cast<std::uint32_t>(changes.front().handovers.front().new_owners.size());
@@ -69,8 +69,9 @@ struct EpochContents {
 /// owners of each partition. Threads share it as std::shared_ptr<const Epoch>.
 class Epoch {
  public:
-  /// Verifies the contents: everything that EpochContents states, and all limits. Owners and voters
-  /// must be members. Each bucket must have r + w > replicas, with r and w from 1 to replicas.
+  /// Creates an epoch after checking `contents` against the size limits and the rules documented in
+  /// EpochContents. Owners and voters must be members. Each bucket must have r + w > replicas, with
+  /// r and w between 1 and replicas.
   [[nodiscard]] static Result<Epoch> make(EpochContents contents);
 
   [[nodiscard]] EpochNumber number() const { return contents_.number; }
@@ -97,15 +98,15 @@ class Epoch {
     return partition_of(token, contents_.partitions);
   }
 
-  /// The N owners of the partition, the preferred coordinator first. The result is valid as long as
-  /// the epoch. Here and below, `partition` must be less than partitions().
+  /// Returns the N owners of the partition, with the preferred coordinator first. The span is valid
+  /// for the lifetime of this Epoch. Here and below, `partition` must be less than partitions().
   [[nodiscard]] std::span<const NodeId> owners(PartitionId partition) const;
   [[nodiscard]] bool owns(NodeId node, PartitionId partition) const;
   [[nodiscard]] ConfigurationNumber configuration(PartitionId partition) const;
   [[nodiscard]] Stage stage(PartitionId partition) const;
-  /// The owners and the stage of the partition. The functions in ring/transition use them to
-  /// compute quorums and to decide when the next stage may begin. The result is valid as long as
-  /// the epoch.
+  /// Returns the partition's owners and the stage of its change. The functions in ring/transition
+  /// use them to compute quorums and to decide when the next stage may begin. The result is valid
+  /// for the lifetime of this Epoch.
   [[nodiscard]] transition::Configuration at(PartitionId partition) const;
   [[nodiscard]] std::span<const Change> changes() const { return contents_.changes; }
   /// Returns the partition's change of owners, or null if the partition is stable.
@@ -118,18 +119,18 @@ class Epoch {
   [[nodiscard]] bool holds(NodeId node, PartitionId partition) const;
   /// The partitions that `node` holds, in ascending order.
   [[nodiscard]] std::vector<PartitionId> partitions_held_by(NodeId node) const;
-  /// The owners that answer reads and coordinate requests. At the stage `cut_over` these are the
-  /// new owners, otherwise they are the same as owners(). The result is valid as long as the epoch.
+  /// Returns the owners that answer reads and coordinate requests: the new owners at the stage
+  /// `cut_over`, and owners() otherwise. The span is valid for the lifetime of this Epoch.
   [[nodiscard]] std::span<const NodeId> readers(PartitionId partition) const;
-  /// Returns the preference list, cut to `most` nodes. The owners come first, then the fallbacks:
-  /// the owners of the partitions that follow on the ring. Members that own nothing come last, by
-  /// id.
+  /// Returns the first `most` nodes of the preference list. The owners come first, then the
+  /// fallbacks, which are the owners of the following partitions on the ring. Members that own
+  /// nothing come last, sorted by id.
   [[nodiscard]] std::vector<NodeId> preference_list(PartitionId partition, std::size_t most) const;
   /// The partitions that `node` owns, in ascending order.
   [[nodiscard]] std::vector<PartitionId> partitions_of(NodeId node) const;
 
-  /// member() and bucket() return null if the id or name is unknown. The result is valid as long as
-  /// the epoch.
+  /// member() and bucket() return null if the id or name is unknown. The pointer is valid for the
+  /// lifetime of this Epoch.
   [[nodiscard]] const Member* member(NodeId id) const;
   [[nodiscard]] const Bucket* bucket(BucketId id) const;
   [[nodiscard]] const Bucket* bucket(std::string_view name) const;

@@ -164,8 +164,8 @@ Result<void> check_change(const EpochContents& c, const Change& change,
   return {};
 }
 
-/// Checks that leaving members own nothing outside the change, so that they can leave the cluster
-/// when the change finishes.
+/// Checks that the change covers every partition that a leaving member owns, so that the member can
+/// leave the cluster when the change finishes.
 Result<void> check_leaving(const EpochContents& c, const Change& change) {
   if (change.leaving.empty()) return {};
   const std::string which = "change " + std::to_string(change.id) + ": ";
@@ -244,7 +244,8 @@ Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
                                                  std::to_string(replicas) + ")");
   }
   // Every read must find all acknowledged writes, so a bucket's read and write quorums must
-  // overlap. Only a single request may use a smaller quorum; its reply is then marked weak.
+  // overlap. An individual request may still ask for a smaller quorum; its reply is then marked
+  // weak.
   if (bucket.r + bucket.w <= replicas) {
     return fail(ErrorCode::invalid_argument,
                 which + "r + w must exceed the replicas (" + std::to_string(replicas) +

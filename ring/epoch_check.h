@@ -7,10 +7,11 @@
 
 namespace coterie {
 
-/// Verifies the contents for Epoch::make. The error is `invalid_argument` and says what is wrong.
+/// Validates the contents of an epoch, for Epoch::make. The error is `invalid_argument` and says
+/// what is wrong.
 [[nodiscard]] Result<void> check_epoch(const EpochContents& contents);
-/// Returns true if the text is 1 to limits::zone_name_bytes visible ASCII characters. There may be
-/// blanks between them.
+/// Returns true if the text has 1 to limits::zone_name_bytes printable ASCII characters, with no
+/// leading or trailing space.
 [[nodiscard]] bool is_zone_name(std::string_view text);
 /// Checks one bucket as check_epoch() does, except for its id.
 [[nodiscard]] Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas);

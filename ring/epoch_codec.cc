@@ -11,10 +11,13 @@
 namespace coterie {
 namespace {
 
-constexpr std::uint16_t format_settled = 1;  // for epochs in which no owners change
+// The format version for epochs with no change of owners in progress.
+constexpr std::uint16_t format_settled = 1;
 constexpr std::uint16_t format_changing = 2;
-constexpr std::uint16_t format_raised = 3;  // for epochs after a bucket's R or W was raised
-constexpr std::uint16_t format = 4;  // for epochs during a resize, or after a bucket was deleted
+// The format version for epochs after a bucket's R or W was raised.
+constexpr std::uint16_t format_raised = 3;
+// The format version for epochs during a resize, or after a bucket was deleted or restored.
+constexpr std::uint16_t format = 4;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -142,8 +145,8 @@ std::unexpected<Error> newer(std::string_view what) {
               "the epoch has " + std::string(what) + " of a newer build; upgrade this node");
 }
 
-/// Reads the contents part by part. It checks each count against its limit before it allocates
-/// memory. Epoch::make verifies the values.
+/// Decodes an epoch's contents section by section. Each element count is checked against its limit
+/// before memory is allocated. Epoch::make validates the values.
 class Decoder {
  public:
   explicit Decoder(BytesView bytes) : reader_(bytes) {}
@@ -346,8 +349,8 @@ Result<Epoch> decode_epoch(BytesView bytes) {
     if (epoch.error().code == ErrorCode::invalid_argument) return corrupt(epoch.error().message);
     return epoch;
   }
-  // Each epoch has exactly one encoding, so that its hash identifies its contents. If the hashes
-  // differ, these bytes are not that encoding.
+  // Each epoch has exactly one valid encoding, so that its hash identifies its contents. A hash
+  // that differs from the checksum means that the input was encoded in some other way.
   if (epoch->hash() != checksum) return corrupt("it is not in the canonical encoding");
   return epoch;
 }

@@ -8,9 +8,9 @@
 
 namespace coterie {
 
-/// Encodes the epoch for disk and network. The format is 1, or 2 while owners change, or 3 once a
-/// bucket's R or W has been raised. It is 4 during a resize, and once a bucket has been deleted
-/// or restored. Numbers are little-endian:
+/// Encodes an epoch for the disk or the network. The format number is the highest that applies: 1
+/// by default, 2 while owners change, 3 once a bucket's R or W has been raised, and 4 during a
+/// resize or once a bucket has been deleted or restored. Numbers are little-endian:
 ///   u16 format; u32 lineage; u64 number; u64 x 2 cluster id (high, low); u64 hash seed
 ///   u32 partitions; u8 replicas
 ///   in format 4: u8 new replicas; varint highest id of a deleted bucket, next revision base
@@ -33,9 +33,9 @@ namespace coterie {
 /// varint before its bytes. Equal epochs have equal bytes.
 [[nodiscard]] Bytes encode_epoch(const Epoch& epoch);
 
-/// Decodes an epoch. `bytes` may come from an untrusted source. Errors: `corrupt` if encode_epoch()
-/// cannot have written the bytes, or Epoch::make refuses the epoch; `unsupported_version` if this
-/// build does not know the format, a kind of bucket or a stage.
+/// Decodes an epoch. `bytes` may come from an untrusted source. Errors: `corrupt` if the bytes are
+/// malformed or Epoch::make rejects the epoch; `unsupported_version` if they use a format, bucket
+/// kind or stage that this build does not know.
 [[nodiscard]] Result<Epoch> decode_epoch(BytesView bytes);
 
 /// Computes Epoch::hash(), which is the checksum at the end of the encoding. The contents must be

@@ -87,8 +87,8 @@ class PositionChoice {
     return std::ranges::any_of(room_, [](std::uint32_t room) { return room > 0; });
   }
 
-  /// For a partition whose order of owners must not change, chooses the owner that had this
-  /// position before. augment() never changes this choice.
+  /// Keeps the previous owner at the current position, for a partition whose owners must not be
+  /// reordered. augment() never overrides this choice.
   void fix(std::uint32_t partition, const std::vector<std::uint16_t>& previous) {
     const auto node = previous[std::size_t{partition} * table_.replicas + position_];
     chosen_[partition] = node;
@@ -101,10 +101,10 @@ class PositionChoice {
     --room_[node];
   }
 
-  /// Chooses an owner for this position in the list of `partition`, when all candidates have their
-  /// full share of the position. One candidate takes the partition anyway, and passes one of its
-  /// other partitions on to another node. This repeats until a node below its share takes a
-  /// partition. A breadth-first search finds the shortest such chain.
+  /// Fills the current position in the owner list of `partition` when every candidate node has
+  /// already reached its quota for that position. One candidate takes the partition anyway, and
+  /// passes one of its other partitions to another node. This repeats until it reaches a node below
+  /// its quota. A breadth-first search finds the shortest such path.
   void augment(std::uint32_t partition) {
     std::vector<std::optional<std::uint32_t>> reached_through(table_.nodes);
     std::vector<std::uint16_t> queue;
@@ -140,15 +140,17 @@ class PositionChoice {
 
   OwnerTable& table_;
   std::uint32_t position_;
-  // How many owners of each partition have no position in its list yet.
+  // The number of owners per partition that have not been assigned a position yet.
   std::uint32_t candidates_;
-  std::vector<std::uint32_t> order_;   // partitions in random order, different for each position
+  // The partitions in random order, reshuffled for each position in the owner list.
+  std::vector<std::uint32_t> order_;
   std::vector<std::uint16_t> chosen_;  // the chosen owner of each partition
   // For each node: the partitions for which it was chosen.
   std::vector<std::vector<std::uint32_t>> chosen_by_;
-  // For each node: in how many partitions it is an owner that has no position yet.
+  // For each node: the number of its partitions in which it has not yet been assigned a position in
+  // the owner list.
   std::vector<std::uint32_t> loads_;
-  // For each node: how often it may still be chosen.
+  // For each node: how many more times it may be chosen.
   std::vector<std::uint32_t> room_;
 };
 

@@ -23,14 +23,14 @@ struct OwnerTable {
 /// The node number that stands for a previous owner which has left the cluster.
 inline constexpr std::uint16_t no_node = 0xffff;
 
-/// Orders the owners of each partition, so that every node is about equally often the first owner,
-/// the second, and so on. The order matters because the first owner coordinates requests, and the
-/// second takes over if it fails. A node's partitions have different second owners, so many nodes
-/// share the work of a failed one.
+/// Orders the owners of each partition so that every node appears about equally often in each
+/// position. The order matters because the first owner coordinates requests, and the second takes
+/// over if the first fails. A node's partitions get different second owners, so a failed node's
+/// load is spread over many nodes.
 ///
-/// `previous` has the same shape as `table`, or is empty. Owners keep their position in it if
-/// possible. The partitions in the sorted list `fixed` always keep their order, which can make the
-/// positions less even.
+/// `previous` holds the previous order in the same layout as `table`, or is empty. Owners keep
+/// their previous position where possible. The partitions in the sorted list `fixed` are never
+/// reordered, which can make the distribution less even.
 void spread_positions(OwnerTable& table, const std::vector<std::uint16_t>& previous,
                       std::span<const std::uint32_t> fixed, Random& random);
 

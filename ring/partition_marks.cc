@@ -5,7 +5,8 @@
 namespace coterie {
 namespace {
 
-/// Returns the bit that marks the partition. The ring is divided evenly among all bits.
+/// Returns the index of the partition's bit in a bitmap of `bytes` bytes. Each bit covers an equal
+/// share of the ring.
 std::size_t mark_of(PartitionId partition, std::uint32_t partitions, std::size_t bytes) {
   return std::uint64_t{partition.value} * bytes * 8 / partitions;
 }

@@ -12,9 +12,9 @@ namespace coterie {
 
 inline constexpr std::size_t partition_marks_bytes = 128;
 
-/// Encodes a set of partitions in few bytes, for gossip. Each partition has one bit. If there are
-/// more partitions than bits, neighbouring partitions share a bit. If one of them is in the set,
-/// all of them count as marked. An empty set gives no bytes.
+/// Encodes a set of partitions as a small bitmap, for gossip. If there are more partitions than
+/// bits, neighbouring partitions share a bit, so marking one marks them all. An empty set is
+/// encoded as an empty string.
 [[nodiscard]] Bytes mark_partitions(std::span<const PartitionId> marked, std::uint32_t partitions);
 /// The encoded set of all partitions, for any number of partitions.
 inline constexpr BytesView all_partitions = "\xff";

@@ -18,8 +18,8 @@
 namespace coterie {
 namespace {
 
-/// Returns the seed for the random choices of a placement. The same input gives the same seed.
-/// Another input gives another seed, because otherwise each change would move the same partitions.
+/// Derives the random seed for a placement from its input. The seed must vary with the input,
+/// because otherwise every change would move the same partitions.
 std::uint64_t mixing_seed(const std::vector<PlacementNode>& nodes,
                           const std::vector<std::uint16_t>& previous) {
   Bytes bytes;
@@ -114,8 +114,8 @@ class Planner {
       fix_owners();
       keep_owners();
     }
-    // Fill all nodes up to the lower bound of their share, then up to the upper bound. fill()
-    // lowers no node's load, so the result has the least cost of all assignments within these
+    // Give all nodes their minimum share of partitions first, then allow up to their maximum share.
+    // fill() never lowers a node's load, so the result is the cheapest assignment within these
     // bounds.
     flow_.fill(least);
     const std::uint64_t left = flow_.fill(most);
@@ -162,9 +162,10 @@ class Planner {
     return shape;
   }
 
-  /// Chooses random owners for a first placement, so that each node shares partitions with many
-  /// others. Nodes that still need more partitions are chosen more often. No choice moves data,
-  /// because there are no previous owners. fill() later adds the owners that are still missing.
+  /// Chooses random owners for the initial placement, so that each node shares partitions with many
+  /// others. Nodes that need more partitions are more likely to be chosen. There are no previous
+  /// owners, so data movement is not a concern. fill() later adds any owners that are still
+  /// missing.
   void draw_owners() {
     for (std::uint32_t partition = 0; partition < partitions_; ++partition) {
       for (std::uint32_t i = 0; i < replicas_; ++i) {
@@ -209,7 +210,8 @@ class Planner {
                                         previous_replicas_);
   }
 
-  /// Returns the previous owners, with each partition's list cut or padded to the new length.
+  /// Returns the previous owners, with each partition's list truncated or padded to the new number
+  /// of replicas.
   [[nodiscard]] std::vector<std::uint16_t> previous_positions() const {
     std::vector<std::uint16_t> out;
     for (std::uint32_t partition = 0; partition < partitions_ && !previous_.empty(); ++partition) {
@@ -220,9 +222,9 @@ class Planner {
     return out;
   }
 
-  /// Keeps previous owners as far as zones and loads allow. A node above the lower bound of its
-  /// share gives up random partitions; the number of moves does not depend on which ones. If
-  /// possible, no partition loses two owners.
+  /// Keeps as many previous owners as the zone and load limits allow. A node with more than its
+  /// minimum share gives up randomly chosen partitions, since the choice does not affect the number
+  /// of moves. If possible, no partition loses two owners.
   void keep_owners() {
     for (std::size_t i = 0; i < previous_.size(); ++i) {
       if (previous_[i] == no_node) continue;
@@ -238,8 +240,8 @@ class Planner {
     for (const std::uint32_t partition : order) take_surplus(partition, replicas_);
   }
 
-  /// Removes up to `most` owners from the partition, the one with the largest surplus first. A
-  /// node's surplus is its load above the lower bound of its share. Owners without a surplus stay.
+  /// Removes up to `most` owners from the partition, largest surplus first. A node's surplus is the
+  /// number of partitions that it holds beyond its minimum share. Owners without a surplus stay.
   void take_surplus(std::uint32_t partition, std::uint32_t most) {
     if (flow_.is_fixed(partition)) return;
     const auto surplus = [&](std::uint16_t node) -> std::uint32_t {
@@ -277,7 +279,7 @@ class Planner {
   std::uint32_t replicas_;
   std::uint32_t previous_replicas_;
   std::vector<PlacementNode> nodes_;
-  std::vector<std::uint16_t> previous_;  // previous owners, each given by its node number
+  std::vector<std::uint16_t> previous_;  // the previous owners, as indexes into nodes_
   std::vector<std::uint32_t> fixed_;
   Shares shares_;
   AssignmentFlow flow_;

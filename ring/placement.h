@@ -11,38 +11,38 @@
 namespace coterie {
 
 struct PlacementInput {
-  std::vector<PlacementNode> nodes;  ///< in any order; the result does not depend on it
+  std::vector<PlacementNode> nodes;  ///< their order does not affect the result
   std::uint32_t partitions = 0;
   std::uint32_t replicas = 0;
-  /// The owners so far, ordered like EpochContents::owners. Empty if there are none. Owners that
-  /// are not in `nodes` are replaced.
+  /// The current owners, in the same layout as EpochContents::owners. Empty for the first
+  /// placement. Owners that are not in `nodes` are replaced.
   std::vector<NodeId> previous_owners;
-  /// Partitions that must keep their previous owners in the same order; sorted. These owners must
-  /// all be in `nodes`.
+  /// A sorted list of the partitions whose owner lists must stay exactly as they are. All their
+  /// owners must be in `nodes`.
   std::vector<std::uint32_t> fixed;
-  /// The number of previous owners of each partition. 0 means the same as `replicas`.
+  /// The number of owners per partition in `previous_owners`. 0 means the same as `replicas`.
   std::uint32_t previous_replicas = 0;
 };
 
 struct Placement {
-  /// The new owners, ordered like EpochContents::owners.
+  /// The new owners of all partitions, in the same layout as EpochContents::owners.
   std::vector<NodeId> owners;
   /// The number of copies that get a new owner. If there was no earlier placement, that is all
   /// copies.
   std::size_t moves = 0;
-  /// The most owners of one partition that are in the same zone. This is ceil(N / zones), or more
-  /// if some zones have too few nodes.
+  /// The maximum number of owners that a partition has in any one zone. This is ceil(N / zones), or
+  /// more if some zones have too few nodes.
   std::uint32_t zone_most = 0;
 };
 
 /// Decides which nodes own each partition (docs/architecture.md, Ring and placement). It has these
-/// goals, the most important first:
+/// goals, in order of priority:
 /// 1. The owners of a partition are distinct nodes.
 /// 2. At most zone_most of them are in one zone.
 /// 3. Each node carries its weighted share, rounded down or up (shares_beside).
-/// 4. As few owners as possible are new.
+/// 4. As few copies as possible move to a new owner.
 ///
-/// Among such placements, it mixes replica sets, so that many nodes take over the work of a failed
+/// Within these goals, it varies the owner sets, so that many nodes take over the work of a failed
 /// one. It also spreads each node evenly over the positions in the lists of owners. The same input
 /// gives the same output with every compiler.
 ///

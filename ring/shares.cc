@@ -13,8 +13,8 @@ namespace {
 // For each zone, the indexes of its nodes.
 using Zones = std::map<std::string_view, std::vector<std::size_t>>;
 
-/// Divides `units` copies among some nodes by weight. No node gets more than its `most`. A node
-/// that has got that many is full; the others are open.
+/// Divides `units` copies among nodes by weight, up to each node's maximum (`most`). A node that
+/// has reached its maximum is called full; the others are open.
 class Pool {
  public:
   Pool(std::span<const PlacementNode> nodes, std::uint64_t units,
@@ -26,7 +26,7 @@ class Pool {
     weight_ += nodes_[node].weight;
   }
 
-  /// Removes all nodes of a zone, and the copies that they will carry.
+  /// Removes a zone's nodes from the pool, along with the `units` copies assigned to them.
   void remove(const std::vector<std::size_t>& zone, std::uint64_t units) {
     for (const std::size_t node : zone) {
       if (std::erase(open_, node) != 0) {
@@ -39,8 +39,8 @@ class Pool {
     units_ -= units;
   }
 
-  /// Limits each node's share of copies to its maximum, `most`, and gives the excess to the other
-  /// nodes. Their shares only grow, so a node that has reached its maximum needs no second check.
+  /// Caps each node's share of copies at its maximum, and gives the excess to the other nodes. This
+  /// only increases their shares, so a node that has been capped need not be checked again.
   void settle() {
     for (bool again = true; again;) {
       again = false;
@@ -60,8 +60,8 @@ class Pool {
     check(!open_.empty() || units_ == 0, "shares that are cut off find room elsewhere");
   }
 
-  /// Returns true if the nodes of the zone would carry more than `zone_most` copies together. Call
-  /// it after settle().
+  /// Returns true if the nodes of the zone would hold more than `zone_most` copies in total. Call
+  /// this after settle().
   [[nodiscard]] bool exceeds(const std::vector<std::size_t>& zone, std::uint64_t zone_most) const {
     std::uint64_t full_units = 0;
     std::uint64_t open_weight = 0;
@@ -90,9 +90,9 @@ class Pool {
 
  private:
   std::span<const PlacementNode> nodes_;
-  std::uint64_t units_;                  // copies that nodes below their `most` may still take
-  std::span<const std::uint64_t> most_;  // for each node, the most copies that it may carry
-  std::uint64_t weight_ = 0;             // total weight of the nodes below their `most`
+  std::uint64_t units_;                  // copies to divide among the nodes that are not full
+  std::span<const std::uint64_t> most_;  // the maximum number of copies for each node
+  std::uint64_t weight_ = 0;             // total weight of the nodes that are not full
   std::vector<std::size_t> open_;
   std::vector<std::size_t> full_;
 };
@@ -147,8 +147,8 @@ void share_out(const Given& given, const std::vector<bool>& is_pinned, Shares& s
   for (const auto& [zone, places] : zones) {
     for (const std::size_t place : places) pool.add(place);
   }
-  // If a zone's share of copies exceeds its limit, the zone gets only the limit, and the other
-  // zones get the excess. Their shares only grow, so a zone at its limit needs no second check.
+  // Cap each zone's share of copies at its limit, and give the excess to the other zones. This only
+  // increases their shares, so a zone that has been capped need not be checked again.
   for (bool again = true; again;) {
     pool.settle();
     const auto over = std::ranges::find_if(zones, [&](const auto& zone) {
@@ -183,8 +183,8 @@ Shares shares_beside(std::span<const PlacementNode> nodes, std::uint32_t partiti
   Shares shares{.zone_most = zone_most_of(zones, replicas), .loads = {}};
   shares.loads.resize(nodes.size());
   const Given given{.nodes = nodes, .partitions = partitions, .replicas = replicas, .fixed = fixed};
-  // A node is "pinned" if its partitions that cannot move already exceed its share. Pinning a node
-  // leaves fewer copies for the others, so shares only fall, and no node is ever unpinned.
+  // A node is "pinned" if it holds more immovable partitions than its fair share. Pinning a node
+  // leaves fewer copies for the others, so their shares only shrink and no node is ever unpinned.
   std::vector<bool> is_pinned(nodes.size());
   for (bool again = true; again;) {
     share_out(given, is_pinned, shares);

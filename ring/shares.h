@@ -16,7 +16,7 @@ struct PlacementNode {
   std::uint32_t weight = 1;
 };
 
-/// A node's share of all copies by weight, rounded down and rounded up.
+/// The number of copies that a node should hold according to its weight, rounded down and up.
 struct LoadBounds {
   std::uint32_t least = 0;
   std::uint32_t most = 0;
@@ -33,12 +33,12 @@ struct Shares {
 };
 
 /// Divides all copies (partitions x replicas) among the nodes by weight, in exact integer
-/// arithmetic. Copies beyond these two limits go to the other nodes by weight:
+/// arithmetic. Two limits apply, and any excess is spread over the other nodes by weight:
 /// - A node carries at most one copy of each partition.
 /// - A zone carries at most zone_most x partitions copies.
 ///
-/// place() can reach any loads within the returned bounds, if they have the right sum and respect
-/// the zones' limits.
+/// place() can achieve any loads within the returned bounds that add up to all copies and respect
+/// the per-zone limits.
 ///
 /// There must be at least one replica, at least as many nodes as replicas, and no weight of 0.
 [[nodiscard]] Shares shares_of(std::span<const PlacementNode> nodes, std::uint32_t partitions,
@@ -46,7 +46,7 @@ struct Shares {
 
 /// Like shares_of(), but some partitions keep their owners. `fixed` says how many of these
 /// partitions each node owns. If that is more than the node's share, the node keeps them and gets
-/// no others. The other nodes divide the rest by weight. The limits of zones hold only for
+/// no others. The other nodes divide the rest by weight. The per-zone limits apply only to
 /// partitions that are not fixed.
 [[nodiscard]] Shares shares_beside(std::span<const PlacementNode> nodes, std::uint32_t partitions,
                                    std::uint32_t replicas, std::span<const std::uint32_t> fixed);

@@ -10,8 +10,8 @@
 
 namespace coterie {
 
-/// Returns the numbers from 0 to count - 1 in random order (Fisher and Yates). Unlike std::shuffle,
-/// it gives the same result with every standard library.
+/// Returns the numbers from 0 to count - 1 in random order (Fisher-Yates shuffle). Unlike
+/// std::shuffle, it gives the same result with every standard library.
 [[nodiscard]] inline std::vector<std::uint32_t> shuffled(std::uint32_t count, Random& random) {
   std::vector<std::uint32_t> order(count);
   std::iota(order.begin(), order.end(), 0U);

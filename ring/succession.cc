@@ -45,7 +45,8 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
     if (now == nullptr || (now->name != bucket.name && !bucket.is_staging())) {
       return refuse_next("bucket " + bucket.name + " is gone or renamed");
     }
-    // These settings cannot change, because they decide how the stored values were written.
+    // These settings cannot change, because the values already stored were written according to
+    // them.
     if (now->sloppy != bucket.sloppy || now->durability != bucket.durability ||
         now->resolver != bucket.resolver || now->revision_base != bucket.revision_base) {
       return refuse_next("bucket " + bucket.name +
@@ -61,7 +62,8 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
 }
 
 /// Checks two rules for the R and W of buckets:
-/// - The smallest R and W of all buckets may not fall while changes under way rely on them.
+/// - The smallest R and W of all buckets must not decrease during a change of owners, which relies
+///   on them. Only the epoch that finishes a resize may lower them.
 /// - Each bucket keeps a record of its lowest R and W. The lowest R is reset only when a change
 ///   that includes every partition finishes.
 ///
@@ -137,8 +139,8 @@ const Change* find(std::span<const Change> changes, std::uint64_t id) {
   return found != changes.end() && found->id == id ? &*found : nullptr;
 }
 
-/// Checks the parts of a change that concern all its partitions. check_partition() checks their
-/// stages.
+/// Checks the properties of a change of owners as a whole. check_partition() checks the stage of
+/// each partition.
 Result<void> check_change(const Change& change, const Epoch& base, const Epoch& next) {
   const auto which = "change " + std::to_string(change.id) + ": ";
   const Change* before = find(base.changes(), change.id);
@@ -162,7 +164,8 @@ Result<void> check_change(const Change& change, const Epoch& base, const Epoch& 
   return {};
 }
 
-/// Checks that the epoch that finishes a change also removes the members that leave with it.
+/// Checks that an epoch which finishes a change of owners also removes the members that the change
+/// lists as leaving.
 Result<void> check_finished(const Change& change, const Epoch& next) {
   if (find(next.changes(), change.id) != nullptr) return {};
   for (const NodeId node : change.leaving) {

@@ -9,7 +9,7 @@ namespace coterie {
 /// rules are:
 /// - It has the next number of the same lineage, and the same cluster.
 /// - Hash seed, partitions and the ids of buckets never change. Only staging buckets are renamed.
-/// - Replicas change only when a resize finishes. Buckets then follow transition::resized().
+/// - N changes only when a resize finishes. Buckets then follow transition::resized().
 /// - Each partition is unchanged, or one stage further with the next configuration number.
 /// - Members that leave with a change are gone once it finishes.
 /// - The lowest R and W that each bucket ever had are kept. Only a finished change of all

@@ -22,8 +22,9 @@ namespace coterie {
 [[nodiscard]] Token slotted_token_of(BucketId bucket, BytesView partition_key,
                                      std::uint64_t cluster_seed);
 
-/// Returns the partition that holds `token`; the token's top bits decide it. `partitions` must be a
-/// power of two within limits, or check() fails. The number from an `Epoch` is always valid.
+/// Returns the partition that holds `token`, which is given by the token's top bits. `partitions`
+/// must be a power of two in the supported range, or check() fails. The partition count of an
+/// `Epoch` is always valid.
 [[nodiscard]] PartitionId partition_of(Token token, std::uint32_t partitions);
 
 /// A range of tokens. Both ends are included, because the last token of the ring has no successor.

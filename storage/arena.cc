@@ -13,8 +13,8 @@ namespace {
 
 using Block = SpareBlocks::Block;
 
-/// Small allocations share blocks of this size. The first block of an arena uses small pages, so
-/// that a small arena takes only the memory that it fills.
+/// Small allocations share blocks of this size. An arena's first block does not use a huge page, so
+/// that a small arena occupies only the memory that it uses.
 constexpr std::size_t block_bytes = arena_block_bytes;
 /// Larger allocations get a block of their own, so that the end of a shared block is not wasted.
 /// Their sizes are rounded up to a multiple of large_step, so that the block of one value can be
@@ -36,8 +36,8 @@ std::byte* map(std::size_t bytes) {
   return static_cast<std::byte*>(memory);
 }
 
-/// Maps a block as a huge page, if the system gives one. That takes one page fault instead of 512,
-/// and scattered reads need fewer address translations.
+/// Maps a block as a huge page, if one is available. A huge page costs one page fault instead of
+/// 512, and scattered reads need fewer address translations.
 std::byte* map_large_page() {
   std::byte* const memory = map(2 * block_bytes);
   const auto address = reinterpret_cast<std::uintptr_t>(memory);

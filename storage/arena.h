@@ -11,8 +11,8 @@ namespace coterie {
 /// Size of the blocks from which an arena serves small allocations: one huge page.
 inline constexpr std::size_t arena_block_bytes = std::size_t{2} << 20;
 
-/// Keeps the memory blocks of the last destroyed arena for the next one, because writing to new
-/// memory is many times slower than writing to used memory. Any thread may call the methods.
+/// Keeps the memory blocks of the most recently destroyed arena for reuse, because the first write
+/// to fresh memory is many times slower than later writes. Thread-safe.
 class SpareBlocks {
  public:
   struct Block {
@@ -25,14 +25,14 @@ class SpareBlocks {
   SpareBlocks(const SpareBlocks&) = delete;
   SpareBlocks& operator=(const SpareBlocks&) = delete;
 
-  /// Returns a spare block of exactly this size, which still has its old content. If there is no
-  /// such block, the memory of the result is null.
+  /// Returns a spare block of exactly this size, without clearing it. If there is none, the
+  /// result's `memory` is null.
   [[nodiscard]] Block take(std::size_t bytes);
-  /// Keeps `blocks` for reuse, and returns the earlier spare blocks to the system.
+  /// Keeps `blocks` for reuse, and releases the previous spare blocks to the OS.
   void keep(std::vector<Block> blocks);
   [[nodiscard]] bool is_empty();
-  /// Adds a block of arena_block_bytes and writes to each of its pages. Such a first write may wait
-  /// until the system has freed memory, so call this on a thread that may wait.
+  /// Adds a spare block of arena_block_bytes and touches each of its memory pages. The page faults
+  /// can stall while the OS frees memory, so call this on a thread that is allowed to block.
   void add_touched();
 
  private:
@@ -40,10 +40,9 @@ class SpareBlocks {
   std::vector<Block> blocks_;
 };
 
-/// Allocates memory, and frees all of it at once when the arena is destroyed. The blocks then go to
-/// the SpareBlocks that the constructor got, or to the system if it got none. Blocks do not come
-/// from the heap, because the heap may keep memory that one thread has allocated and another one
-/// frees.
+/// An allocator that frees all its memory at once when it is destroyed. Its blocks then go to the
+/// SpareBlocks passed to the constructor, if any, or else back to the OS. Blocks do not come from
+/// the heap, which may hold on to memory that is allocated on one thread and freed on another.
 class Arena {
  public:
   Arena() = default;
@@ -55,7 +54,7 @@ class Arena {
   }
   ~Arena();
 
-  /// Returns memory that is aligned for pointers. Its content is undefined.
+  /// Returns uninitialized, pointer-aligned memory.
   [[nodiscard]] void* allocate(std::size_t bytes);
   [[nodiscard]] std::size_t used_bytes() const { return used_bytes_; }
 

@@ -58,8 +58,8 @@ bool CheckpointParts::is_full(const Part& part) const {
          part.bytes >= options_.part_bytes;
 }
 
-/// Adds all records of the next partition, and all changed leaves of its Merkle tree. Partitions
-/// without changes are passed over.
+/// Finds the next partition that has changes, and adds its changed records and Merkle tree leaves
+/// to `part`.
 void CheckpointParts::add_partition(Part& part) {
   auto partition = options_.partitions;
   if (const auto* next = record_.entry()) partition = partition_of(next->key());
@@ -75,8 +75,8 @@ void CheckpointParts::add_partition(Part& part) {
   }
 }
 
-/// Adds hints, votes and meta entries. They do not depend on each other, so they may be split over
-/// several commits at any point.
+/// Adds hints, votes and meta entries to `part`. They are independent of each other, so they can be
+/// split across commits at any point.
 void CheckpointParts::add_others(Part& part) {
   while (other_space_ < other_spaces.size()) {
     const auto space = other_spaces[other_space_];

@@ -36,22 +36,22 @@ class CheckpointParts {
  public:
   struct Options {
     std::uint32_t partitions = 0;
-    /// One transaction of a checkpoint ends once it has this many entries.
+    /// The number of entries at which a checkpoint commits its current transaction.
     ///
-    /// The limit is halved if the overlay has fewer than two records for each LMDB page. This saves
-    /// memory: nearly every record then changes a different page, and a commit holds all changed
-    /// pages in memory.
+    /// The limit is halved if the overlay has fewer than two records per LMDB page. This saves
+    /// memory: nearly every record then changes a different page, and a transaction holds all
+    /// changed pages in memory.
     std::size_t part_entries = 0;
-    /// One transaction of a checkpoint also ends once its entries have this many bytes.
+    /// A checkpoint also commits its current transaction once the entries reach this total size.
     std::size_t part_bytes = limits::checkpoint_part_bytes;
   };
   CheckpointParts(std::shared_ptr<const Frozen> frozen, const Options& options)
       : frozen_(std::move(frozen)), options_(options) {}
 
-  /// Commits the next part of the checkpoint's data. Errors: those of the table.
+  /// Commits the next part of the checkpoint's data. Returns the table's error if that fails.
   [[nodiscard]] Result<void> commit_next(Table& table);
   [[nodiscard]] bool is_done() const { return is_done_; }
-  /// Returns how much of the checkpoint's data is in the table already, from 0 to 1.
+  /// Returns the fraction of the checkpoint's data that has been committed, from 0 to 1.
   [[nodiscard]] double progress() const;
 
  private:

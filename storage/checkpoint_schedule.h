@@ -47,8 +47,8 @@ class CheckpointSchedule {
   /// These short pauses keep the overlay from filling up, which would block writers until the
   /// checkpoint ends.
   [[nodiscard]] bool holds_writers() const;
-  /// Call this at the end of each turn of the loop. It notes for has_released_writers() whether
-  /// writers must wait now.
+  /// Call this at the end of each turn. It saves the value of holds_writers() for
+  /// has_released_writers().
   void end_turn() { held_writers_ = holds_writers(); }
   /// Returns true if holds_writers() was true at the end of the last turn, and is false now.
   [[nodiscard]] bool has_released_writers() const { return held_writers_ && !holds_writers(); }

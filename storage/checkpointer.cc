@@ -38,8 +38,8 @@ bool Checkpointer::may_begin() const {
 
 void Checkpointer::log_synced(LogPosition synced) {
   synced_ = synced;
-  // If the table was too full for the last commit, commit all remaining data in one transaction.
-  // The erasures in that data may free enough room for the rest.
+  // If the last commit failed because the table was full, commit the rest of the checkpoint in one
+  // transaction. Its deletes may free enough space for its writes.
   if (may_begin() && frozen_->position <= synced_) begin(full_.has_value());
 }
 
@@ -71,7 +71,8 @@ void Checkpointer::submit(std::shared_ptr<CheckpointParts> parts) {
       [&table = table_, job]() {
         job->result = job->parts->commit_next(table);
         job->is_done = !job->result || job->parts->is_done();
-        if (job->is_done) job->parts.reset();  // free the sorted leaves here, not on the loop
+        // Free the checkpoint's memory on the worker thread, so that the event loop is not delayed.
+        if (job->is_done) job->parts.reset();
       },
       [this, alive = alive_, job]() {
         if (!*alive) return;
@@ -88,8 +89,8 @@ void Checkpointer::finish(const Result<void>& result) {
     committed_ = frozen_->position;
     checkpoints_ += 1;
     full_.reset();
-    // Free the entries on the worker's thread. There may be a hundred thousand of them, which would
-    // block the loop.
+    // Free the checkpointed entries on the worker thread. There may be a hundred thousand of them,
+    // so freeing them here would stall the event loop.
     worker_.submit([done = std::move(frozen_)]() mutable { done.reset(); }, []() {});
   } else if (result.error().code == ErrorCode::read_only) {
     full_ = result.error();

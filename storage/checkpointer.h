@@ -13,8 +13,8 @@
 
 namespace coterie {
 
-/// Makes checkpoints: commits overlays that take no more writes to the table, on the checkpoint
-/// thread. All methods are called on the loop.
+/// Performs checkpoints: commits a frozen (read-only) overlay to the table on the checkpoint
+/// thread. Call all methods on the shard's event loop.
 class Checkpointer {
  public:
   /// Called on the loop when one of a checkpoint's commits has succeeded or failed, but never from
@@ -31,12 +31,12 @@ class Checkpointer {
   Checkpointer(const Checkpointer&) = delete;
   Checkpointer& operator=(const Checkpointer&) = delete;
 
-  /// Takes over the data for the next checkpoint. Until the data is in the table, reads find it in
-  /// frozen().
+  /// Takes ownership of the data for the next checkpoint. Until the data is in the table, reads
+  /// find it in frozen().
   ///
-  /// Call this only if frozen() is null or can_join() is true. In the second case the table was too
-  /// full for the previous checkpoint's data. The new data is merged with it, because new erasures
-  /// may make room.
+  /// Call this only if frozen() is null or can_join() is true. In the second case the previous
+  /// checkpoint's data did not fit in the table. The old and new data are then merged, because
+  /// deletions in the new data may free enough space.
   void freeze(Frozen frozen);
   /// Call this when the log has been synced through `synced`. The commit begins once all of the
   /// checkpoint's data is synced.
@@ -53,14 +53,14 @@ class Checkpointer {
   void log_waits_for_room(LogPosition synced);
 
   [[nodiscard]] const Overlay* frozen() const { return frozen_ ? &frozen_->overlay : nullptr; }
-  /// Returns how much of the checkpoint's data is in the table already, from 0 to 1.
+  /// Returns the fraction of the checkpoint's data that is already in the table, from 0 to 1.
   [[nodiscard]] double progress() const { return progress_; }
   /// True if the last commit failed because the disk or the table was full. The checkpointer then
   /// waits before it tries again.
   [[nodiscard]] bool can_join() const { return retry_timer_.has_value(); }
   [[nodiscard]] bool is_busy() const { return in_flight_; }
   [[nodiscard]] const std::optional<Error>& full() const { return full_; }
-  /// The error after which no more checkpoints are made, if there was one.
+  /// Returns the error that stopped checkpointing, if any.
   [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
   /// Returns the log position up to which this run's checkpoints have moved the data to the table.
   /// 0 if no checkpoint has finished.

@@ -65,8 +65,8 @@ Result<ClientContext> decode_context(BytesView key, BytesView bytes) {
   if (reader.u8() != context_format) {
     return fail(ErrorCode::unsupported_version, "a newer version made this context");
   }
-  // The key is compared after all other checks. So bytes that are not a context at all give the
-  // error invalid_argument, and not wrong_context.
+  // Check last that the context belongs to this key, so that malformed input fails with
+  // invalid_argument rather than wrong_context.
   const std::uint64_t bound_to = reader.u64();
   ClientContext context;
   context.greatest.value = reader.u64();

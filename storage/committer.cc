@@ -6,13 +6,13 @@
 
 namespace coterie {
 
-/// Work for the commit thread, and its result. Only one thread at a time uses a job, except for the
-/// field `covers`.
+/// A task for the commit thread, and its result. Only `covers` is accessed by two threads at the
+/// same time.
 struct Committer::Job {
   std::optional<LogBatch> batch;
   bool syncs = false;
-  /// The sync includes at least everything up to this position. Until the sync begins, this is the
-  /// greatest possible value, because the sync will include whatever is written by then.
+  /// This job's sync covers the log at least up to this position. The value is UINT64_MAX until the
+  /// sync starts, because the sync will cover whatever has been written by then.
   std::atomic<LogPosition> covers{LogPosition{UINT64_MAX}};
 
   Result<void> written;
@@ -26,8 +26,9 @@ struct Committer::Job {
   }
 
   void sync(LogWriter& writer) {
-    // Set `covers` to 0 until the real position is known. Otherwise the loop could write more data
-    // just after written() returns, and wrongly assume that this sync includes it.
+    // `covers` is the log position up to which this sync makes data durable. Keep it at 0 until
+    // that position is known. Otherwise the event loop could write more data just after written()
+    // returns, and wrongly assume that this sync includes that data.
     covers = LogPosition{};
     covers = writer.written();
     synced = writer.sync();
@@ -69,8 +70,8 @@ void Committer::request_sync() {
   sync_wanted_ = last();
 }
 
-/// Returns true if a sync that already runs or waits includes all written data for which a sync was
-/// requested.
+/// Returns true if a running or queued sync will cover all written data that callers of
+/// request_sync() are waiting for.
 bool Committer::is_sync_coming() const {
   if (syncs_under_way_.empty()) return false;
   return syncs_under_way_.back()->covers.load() >= std::min(sync_wanted_, written_);
@@ -90,8 +91,8 @@ void Committer::flush() {
   if (may_write()) {
     write_there();
   } else if (wants_sync() && written_ > synced_) {
-    // Sync even while writing to the log is paused. A checkpoint must wait for this sync before it
-    // can free the room that the writes need.
+    // Sync even while log writes are paused. The writes may be waiting for a checkpoint to free
+    // space, and that checkpoint must wait for this sync.
     sync_there();
   }
 }
@@ -126,13 +127,15 @@ void Committer::start_sync_timer() {
   });
 }
 
-/// Writes a batch without appends, which records how far the log is synced. The next start needs
-/// this if it cannot read the last appends. If they were synced, the log is damaged. If not, a
-/// crash may just have cut them off.
+/// Writes an empty batch that records how far the log is synced. Recovery needs this position if
+/// the last appends are unreadable. If those appends had been synced, the log is damaged. Otherwise
+/// a crash may simply have truncated them.
 void Committer::note_sync() {
   if (batches_.noted() == synced_ || failure_) return;
-  if (is_busy()) return start_sync_timer();  // a running sync may not include the new batch
-  // This batch only records how far the log is synced. That is not worth beginning a new segment.
+  // Retry later, because a sync that is already running might not cover the new batch.
+  if (is_busy()) return start_sync_timer();
+  // This batch only records how far the log is synced, so drop it rather than start a new segment
+  // for it.
   if (!writer_->fits(batches_.open())) return batches_.drop_newest();
   flush();
   sync_there();
@@ -144,8 +147,9 @@ void Committer::recycle(LogPosition position) {
   segments_.recycle(position, is_at_rest ? LogWriter::spares_at_rest : LogWriter::spares_most);
 }
 
-/// Lets the commit thread write the next batch. This is needed while writes are slow, and when a
-/// new segment begins, because the segment before it must be synced first.
+/// Writes the next batch on the commit thread, so that the event loop does not block. This is
+/// needed while the disk is slow or memory is short, and at the start of a new segment, when the
+/// previous segment must be synced first.
 void Committer::write_there() {
   is_writing_ = true;
   auto job = std::make_shared<Job>();
@@ -177,7 +181,7 @@ void Committer::finish(Job& job) {
     syncs_under_way_.pop_front();
   }
   if (failure_) {
-    // The log has failed before, so the result of this job does not matter.
+    // The log has already failed, so ignore the result of this job.
   } else if (job.batch && !job.written) {
     keep_unwritten(*std::move(job.batch), job.written.error());
   } else if (!job.synced) {
@@ -189,8 +193,8 @@ void Committer::finish(Job& job) {
   on_progress_();
 }
 
-/// Keeps a batch for which the disk had no room, to write it later. After any other error the log
-/// accepts no more writes.
+/// Handles a failed log write. If the disk was full, the batch is kept for a retry. After any other
+/// error, the log accepts no more writes.
 void Committer::keep_unwritten(LogBatch batch, const Error& why) {
   if (why.code != ErrorCode::read_only) return fail_for_good(why);
   batches_.put_back(std::move(batch));

@@ -20,11 +20,12 @@
 
 namespace coterie {
 
-/// The loop's side of the log. It collects appends in batches, and tracks how far the log is
-/// written and synced. All methods are called on the loop.
+/// The event loop's interface to the log. Collects appends in batches, and tracks how much of the
+/// log has been written and synced. All methods must be called on the event loop.
 ///
-/// The loop writes a batch itself if that does not block. The commit thread syncs and begins new
-/// segments. After slow writes, that thread also takes over all writes for a while.
+/// The loop writes a batch itself if it can do so without blocking. A separate commit thread syncs
+/// the log and starts new segments. If writes become slow, that thread also takes over all writes
+/// for a while.
 class Committer {
  public:
   struct Options {
@@ -32,8 +33,8 @@ class Committer {
     SlowWrites::Options slow_writes;
     SegmentUpkeep::Options segments;
     Duration interval_sync{};
-    /// True while the machine is short of memory. The commit thread then does all writes, because a
-    /// write to a new page waits until the system has freed memory.
+    /// Returns true while the machine is low on memory. The commit thread then does all log writes,
+    /// because a write may block until the kernel has freed memory for the page cache.
     std::function<bool()> is_memory_short = [] { return false; };
     /// While this returns true, no batch is written to the log. New writes are then not
     /// acknowledged, so writers slow down.
@@ -51,21 +52,21 @@ class Committer {
   LogPosition add(std::span<const Write> writes);
   /// Makes the next flush() begin a sync of everything added so far.
   void request_sync();
-  /// Writes the waiting batches and begins the requested sync. If another sync is running, the new
-  /// one waits on the commit thread, and also covers what is written meanwhile. flush() does not
-  /// call `on_progress`, so check written() and failure() afterwards.
+  /// Writes the pending batches, and starts a sync if request_sync() was called. If another sync is
+  /// running, the new one is queued on the commit thread, and also covers anything written in the
+  /// meantime. Does not call `on_progress`, so check written() and failure() afterwards.
   void flush();
-  /// Frees the log segments that have no appends after `position`, because the table holds
-  /// everything through `position`.
+  /// Frees the log segments that have no appends after `position`. Call this once everything up to
+  /// `position` has been checkpointed.
   void recycle(LogPosition position);
 
   [[nodiscard]] LogPosition last() const { return batches_.last(); }
   [[nodiscard]] LogPosition written() const { return written_; }
   [[nodiscard]] LogPosition synced() const { return synced_; }
-  /// The error that stopped the log for good, if there was one.
+  /// Returns the error that permanently stopped the log, if any.
   [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
-  /// The disk's error while there is no room for a new segment, else nullopt. While it is set,
-  /// callers should write nothing but erasures.
+  /// Returns the disk error if there is no room for a new segment, and nullopt otherwise. While the
+  /// disk is full, callers should only erase data.
   [[nodiscard]] const std::optional<Error>& full() const { return segments_.full(); }
   /// True while a batch waits because the disk has no room for it.
   [[nodiscard]] bool waits_for_room() const { return segments_.waits_for_room(); }
@@ -103,7 +104,7 @@ class Committer {
   LogPosition written_;
   LogPosition synced_;
   LogPosition sync_wanted_;
-  // True while the commit thread writes; the loop must not write then.
+  // True while the commit thread is writing to the log. The event loop must not write meanwhile.
   bool is_writing_ = false;
   std::deque<std::shared_ptr<Job>> syncs_under_way_;
   std::optional<TimerId> sync_timer_;

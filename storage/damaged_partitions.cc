@@ -9,7 +9,8 @@ namespace coterie {
 namespace {
 
 constexpr BytesView damage_prefix = "store/damaged/";
-// The end of the range: in ASCII, '0' follows '/'.
+// The exclusive upper bound of the keys that start with "store/damaged/". In ASCII, '0' follows
+// '/'.
 constexpr BytesView damage_end = "store/damaged0";
 
 /// Returns the prefix of all meta keys that record damage to this partition.

@@ -12,19 +12,20 @@
 
 namespace coterie {
 
-/// The partitions of a shard that have lost synced appends and were not yet repaired from other
-/// owners. Keys in Space::meta record them (docs/storage-formats.md, The store's own meta keys).
+/// The partitions of a shard that have lost synced appends and have not yet been repaired from
+/// other owners. Each is recorded under a key in Space::meta (docs/storage-formats.md, The store's
+/// own meta keys).
 class DamagedPartitions {
  public:
-  /// Returns the key under which a partition is recorded as damaged. `run` is the number of the run
-  /// that found the damage, so new damage gets a new key. Otherwise a replay of the log could
-  /// repeat the erasure for earlier, repaired damage, and so hide the new damage.
+  /// Returns the meta key that marks a partition as damaged. The key includes the number of the run
+  /// that found the damage, so new damage gets a new key. A repair erases the key. If keys were
+  /// reused, a log replay could repeat that erase and hide the new damage.
   [[nodiscard]] static Bytes key(PartitionId partition, std::uint64_t run);
 
-  /// Reads from the store which partitions are damaged. Errors: those of the table.
+  /// Loads the set of damaged partitions from the store. Passes on any error from the table.
   [[nodiscard]] Result<void> load(const ShardData& data);
-  /// Marks a partition as no longer damaged. Returns the writes that the caller must make, so that
-  /// this is durable. Errors: those of the table.
+  /// Marks a partition as no longer damaged. Returns the writes that the caller must apply to make
+  /// this durable. Passes on any error from the table.
   [[nodiscard]] Result<std::vector<Write>> clear(const ShardData& data, PartitionId partition);
 
   [[nodiscard]] std::vector<PartitionId> all() const { return {damaged_.begin(), damaged_.end()}; }

@@ -11,7 +11,7 @@ namespace coterie {
 
 namespace {
 
-/// No tree has this many levels: it would hold about 32^12 entries.
+/// An upper bound on the depth of the tree. Reaching it would take about 32^12 entries.
 constexpr std::size_t depth_most = 12;
 
 /// Returns the first eight bytes of a key as a number. If two keys have different numbers, the key
@@ -47,14 +47,15 @@ void OverlayEntry::set(Arena& arena, LogPosition position, std::optional<BytesVi
   value_bytes_ = static_cast<std::uint32_t>(value->size());
 }
 
-/// A node of the tree, with its keys in order. An inner node has one key for each child: the least
-/// key that the child had when it was made.
+/// A tree node, with its keys in sorted order. An inner node has one key per child: the child's
+/// smallest key at the time the child was created.
 struct EntryTree::Node {
   std::size_t count = 0;
   std::array<std::uint64_t, fan_out> heads{};
   std::array<OverlayEntry*, fan_out> entries{};
 
-  /// Returns the index of the first key, from `first` on, that is not less than `key`.
+  /// Returns the index of the first key that is not less than `key`. The search starts at index
+  /// `first`.
   [[nodiscard]] std::size_t lower_bound(std::size_t first, std::uint64_t head,
                                         BytesView key) const {
     const auto* begin = heads.data();
@@ -69,8 +70,8 @@ struct EntryTree::Node {
         from, to, [key](const OverlayEntry* entry) { return entry->key() < key; });
     return at + static_cast<std::size_t>(place - from);
   }
-  /// Asks the processor to load all memory that a search or an insertion will read. The loads then
-  /// run at the same time, and not one after the other.
+  /// Prefetches the parts of this tree node that a search or an insertion will read, so that the
+  /// cache misses overlap.
   void fetch() const {
     constexpr std::size_t line = 64 / sizeof(std::uint64_t);
     __builtin_prefetch(this);
@@ -106,7 +107,8 @@ struct EntryTree::Inner : Node {
   std::array<Node*, fan_out> children{};
 };
 
-/// The way from the root to a leaf: the inner nodes, and the index of the child taken at each.
+/// The path from the root to a leaf: the inner nodes, and the index of the child chosen at each
+/// one.
 struct EntryTree::Path {
   std::array<Inner*, depth_most> nodes{};
   std::array<std::size_t, depth_most> taken{};
@@ -135,7 +137,8 @@ EntryTree::Place EntryTree::descend(std::uint64_t head, BytesView key, Path* pat
   Node* node = root_;
   for (std::size_t depth = 0; depth < depth_; ++depth) {
     auto* inner = static_cast<Inner*>(node);
-    // Begin with the second key: a key that is below all others belongs to the first child.
+    // Start the search at index 1, because every key below the second one belongs to the first
+    // child.
     auto taken = inner->lower_bound(1, head, key);
     if (!inner->is(taken, head, key)) --taken;
     if (path != nullptr) {
@@ -149,8 +152,8 @@ EntryTree::Place EntryTree::descend(std::uint64_t head, BytesView key, Path* pat
   return {.leaf = leaf, .at = leaf->lower_bound(0, head, key)};
 }
 
-/// Returns true if the last find() ended at this key, or at the place within a leaf where the key
-/// must be inserted.
+/// Returns true if `hint_`, the position cached by the last find(), is where `key` is stored or
+/// would be inserted. An insert position at either end of a leaf does not count.
 bool EntryTree::is_at_hint(std::uint64_t head, BytesView key) const {
   const auto* leaf = hint_.leaf;
   if (leaf == nullptr || hint_.at >= leaf->count) return false;
@@ -171,8 +174,8 @@ EntryTree::Found EntryTree::find_or_make(Arena& arena, BytesView key) {
   if (root_ == nullptr) root_ = first_ = new (arena.allocate(sizeof(Leaf))) Leaf();
   Path path;
   auto place = hint_;
-  // If the leaf is full, insert() has to split it. For that it needs the path from the root to the
-  // leaf, which hint_ does not have.
+  // Do not use the cached position `hint_` to insert into a full leaf. Splitting the leaf requires
+  // the path from the root, which only descend() provides.
   const bool is_near =
       is_at_hint(head, key) && (place.leaf->count < fan_out || place.leaf->is(place.at, head, key));
   if (!is_near) place = descend(head, key, &path);
@@ -189,8 +192,8 @@ void EntryTree::insert(Arena& arena, Place place, const Path& path, std::uint64_
   auto* leaf = place.leaf;
   if (leaf->count < fan_out) return leaf->put(place.at, head, entry);
   auto* right = new (arena.allocate(sizeof(Leaf))) Leaf();
-  // If keys come in ascending order, no more of them will go to the old leaf. So leave it full
-  // instead of half empty.
+  // An insert at the very end suggests that keys are arriving in ascending order. The old leaf
+  // would then get no more keys, so leave it almost full instead of splitting it in half.
   const bool is_last = leaf->next == nullptr && place.at == leaf->count;
   leaf->split(is_last ? fan_out - 1 : fan_out / 2, *right);
   right->next = std::exchange(leaf->next, right);
@@ -202,8 +205,8 @@ void EntryTree::insert(Arena& arena, Place place, const Path& path, std::uint64_
   add_child(arena, path, depth_, right, right->heads[0], right->entries[0]);
 }
 
-/// Adds `child`, a new node at `depth`, to the inner node above it. Its place there is right after
-/// the node from which it was split.
+/// Inserts `child`, a new tree node at `depth`, into its parent, right after the node that it was
+/// split from.
 void EntryTree::add_child(Arena& arena, const Path& path, std::size_t depth, Node* child,
                           std::uint64_t head, OverlayEntry* least) {
   const auto put = [](Inner& inner, std::size_t at, Node* node, std::uint64_t node_head,

@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// A key and its latest value in an overlay. Both lie in the overlay's arena. The key directly
-/// follows this object.
+/// A key and its latest value in an overlay. Both are stored in the overlay's arena, with the key
+/// directly after this object.
 class OverlayEntry {
  public:
   [[nodiscard]] static OverlayEntry* make(Arena& arena, BytesView key);
@@ -24,7 +24,7 @@ class OverlayEntry {
   }
   /// The log position of the append that wrote the value.
   [[nodiscard]] LogPosition position() const { return position_; }
-  /// Replaces the value. The new value takes the memory of the old one if it fits there.
+  /// Replaces the value. Reuses the old value's memory if the new one fits.
   void set(Arena& arena, LogPosition position, std::optional<BytesView> value);
 
  private:
@@ -55,7 +55,8 @@ class EntryTree {
    public:
     Cursor() = default;
     Cursor(const Leaf* leaf, std::size_t at);
-    [[nodiscard]] const OverlayEntry* entry() const;  // null at the end of the tree
+    // Returns the current entry, or null if the cursor is past the last one.
+    [[nodiscard]] const OverlayEntry* entry() const;
     void advance();
 
    private:
@@ -65,7 +66,7 @@ class EntryTree {
     std::size_t at_ = 0;
   };
 
-  /// Returns null if the tree does not have the key.
+  /// Returns the entry for `key`, or null if there is none.
   [[nodiscard]] OverlayEntry* find(BytesView key) const;
   /// The result of find_or_make(): the key's entry. If the key was not in the tree, it is a new
   /// entry without a value.

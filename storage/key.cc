@@ -67,8 +67,8 @@ Result<KeyParts> decode_key(BytesView key) {
 KeyRange range_of(Token token, BucketId bucket, BytesView partition_key) {
   KeyRange range;
   if (partition_key.empty() || partition_key.size() > limits::key_bytes) {
-    // No record has an empty or too long partition key, so return a range without keys. An empty
-    // `to` would mean that the range has no end.
+    // No record has an empty or oversized partition key, so return an empty range. `to` must still
+    // be set, because an empty `to` means that the range is unbounded.
     range.from = range.to = token_bytes(token.value);
     return range;
   }

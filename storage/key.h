@@ -23,7 +23,7 @@ struct KeyParts {
 inline constexpr std::size_t key_overhead_bytes = 14;
 
 /// Returns the stored form of a key. Errors: invalid_argument if the partition key is empty,
-/// too_large if both keys together exceed limits::key_bytes.
+/// too_large if the partition key and the sort key together exceed limits::key_bytes.
 [[nodiscard]] Result<Bytes> encode_key(const KeyParts& parts);
 /// Splits a stored key into its parts. They point into `key`. Errors: corrupt.
 [[nodiscard]] Result<KeyParts> decode_key(BytesView key);
@@ -34,7 +34,8 @@ struct KeyRange {
   Bytes to;  // empty if the range has no end
 };
 [[nodiscard]] KeyRange range_of(Token token, BucketId bucket, BytesView partition_key);
-/// Returns the keys of one partition. `partitions` is the number of all partitions, a power of two.
+/// Returns the key range of one partition. `partitions` is the total number of partitions, a power
+/// of two.
 [[nodiscard]] KeyRange range_of(PartitionId partition, std::uint32_t partitions);
 
 }  // namespace coterie

@@ -11,9 +11,10 @@ namespace coterie {
 
 namespace {
 
-/// Makes the file in memory and returns its descriptor, with a high number if the system allows it.
-/// The number matters because lock.mdb links to /proc/PID/fd/NUMBER, and the link outlives a crash.
-/// Another process may get the same PID, but is unlikely to have such a high descriptor open.
+/// Creates the in-memory lock file and returns its descriptor, using a high descriptor number if
+/// possible. The number matters because lock.mdb links to /proc/PID/fd/NUMBER, and that symlink
+/// survives a crash. Another process may get the same PID, but is unlikely to have such a high
+/// descriptor open.
 int make_file_in_memory() {
   constexpr int high_number = 900;
   const int file = ::memfd_create("lock.mdb", MFD_CLOEXEC);
@@ -27,7 +28,7 @@ int make_file_in_memory() {
 
 LmdbLockInMemory::LmdbLockInMemory(const std::string& directory)
     : path_(directory + "/lock.mdb"), file_(make_file_in_memory()) {
-  // The link contains the id of this process, so its target disappears when the process dies.
+  // The symlink points into /proc/<pid>, so its target disappears when this process dies.
   const auto target = "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(file_);
   const auto fresh = path_ + ".new";
   ::unlink(fresh.c_str());

@@ -4,10 +4,10 @@
 
 namespace coterie {
 
-/// Makes lock.mdb a link to a file in memory while this object lives. LMDB writes to this lock file
-/// through a memory map, which would end the process (SIGBUS) on a full disk. The file need not be
-/// on disk, because only one process at a time opens a table. If the system does not support files
-/// in memory, LMDB makes its own lock file.
+/// Makes lock.mdb a symbolic link to an in-memory file for the lifetime of this object. LMDB writes
+/// to its lock file through a memory map, so a full disk would crash the process with SIGBUS. The
+/// file need not be on disk, because only one process at a time opens a table. If the system does
+/// not support in-memory files, LMDB creates an ordinary lock file.
 class LmdbLockInMemory {
  public:
   explicit LmdbLockInMemory(const std::string& directory);

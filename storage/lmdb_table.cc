@@ -55,8 +55,8 @@ void touch_pages(BytesView value) {
   constexpr std::size_t page_bytes = 4096;
   if (value.size() > page_bytes) {
     const auto before = reinterpret_cast<std::uintptr_t>(value.data()) % page_bytes;
-    // Ask the kernel to read all pages at once. This only saves time, so it does not matter if it
-    // fails.
+    // Ask the kernel to prefetch all pages of the value. This is only an optimization, so errors
+    // are ignored.
     (void)::madvise(const_cast<char*>(value.data()) - before, before + value.size(), MADV_WILLNEED);
   }
   volatile char seen = 0;
@@ -83,8 +83,8 @@ thread_local std::string failed_assertion;
 
 extern "C" void on_failed_assertion(MDB_env* environment, const char* what) {
   failed_assertion = what;
-  // Leave LMDB's function with an exception, although LMDB is written in C. That is safe for reads,
-  // because they hold no lock at this point and leave nothing half done.
+  // Throw an exception through LMDB's C code. This is safe for reads, because they hold no lock at
+  // this point and leave nothing half done.
   if (is_reading_guarded) throw FailedAssertion{};
   const auto* directory = static_cast<const std::string*>(mdb_env_get_userctx(environment));
   std::fprintf(stderr,
@@ -93,8 +93,8 @@ extern "C" void on_failed_assertion(MDB_env* environment, const char* what) {
                directory->c_str());
 }
 
-/// Makes a call that reads from LMDB, and returns its error code. If an assertion of LMDB fails,
-/// the code is MDB_CORRUPTED.
+/// Runs `call`, which reads from LMDB, and returns its error code. Returns MDB_CORRUPTED if an
+/// assertion fails inside LMDB.
 template <class Call>
 int guarded(const Call& call) {
   is_reading_guarded = true;
@@ -131,8 +131,8 @@ Result<Transaction> begin(MDB_env* environment, unsigned flags) {
 /// does not fit may leave some space free.
 constexpr off_t no_room_bytes = 1U << 20;
 
-/// Returns true if the disk or this user's quota is full. It tries to make a small file, because
-/// the system does not tell how much a quota still allows.
+/// Returns true if the disk is full or the user's disk quota is used up. Tests this by creating a
+/// small file, because the system does not report the remaining quota.
 bool is_disk_full(const std::string& directory) {
   const auto path = directory + "/room";
   const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
@@ -176,7 +176,7 @@ Result<std::optional<Bytes>> look_up(MDB_txn* transaction, MDB_dbi database, Byt
   return spare_copy(view(data));
 }
 
-/// Makes the names of the table's files durable. LMDB syncs only the files themselves.
+/// Makes the directory entries of the table's files durable. LMDB syncs only the files themselves.
 Result<void> sync_directory(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0) return refuse(errno, "opening " + path);
@@ -239,8 +239,8 @@ Result<std::unique_ptr<LmdbTable>> LmdbTable::open(const Options& options) {
   return table;
 }
 
-/// Opens the table's databases. It checks the format first, because the table of a newer build must
-/// not be changed.
+/// Opens the table's LMDB databases. Checks the format version first, because a table written by a
+/// newer version of Coterie must not be modified.
 Result<void> LmdbTable::open_databases() {
   auto transaction = begin(environment_, 0);
   if (!transaction) return std::unexpected(std::move(transaction).error());
@@ -337,7 +337,8 @@ Result<void> LmdbTable::apply_space(MDB_txn* transaction, Space space,
   return {};
 }
 
-/// Counts the entries and pages after a commit, so that the loop can read the numbers at any time.
+/// Caches the entry and page counts after a commit, so that the event loop can read them at any
+/// time.
 Result<void> LmdbTable::measure() {
   auto transaction = begin(environment_, MDB_RDONLY);
   if (!transaction) return std::unexpected(std::move(transaction).error());
@@ -357,7 +358,7 @@ Result<void> LmdbTable::measure() {
   MDB_val data{};
   const auto next = [&] { return mdb_cursor_get(cursor->get(), &key, &data, MDB_NEXT); };
   while ((code = guarded(next)) == 0) {
-    std::size_t pages = 0;  // each entry begins with the number of pages that it lists
+    std::size_t pages = 0;  // a free-list entry begins with its page count
     std::memcpy(&pages, data.mv_data, std::min(sizeof pages, data.mv_size));
     free_pages += pages;
   }
@@ -371,7 +372,7 @@ std::uint64_t LmdbTable::free_bytes() const {
   const auto used = used_bytes_.load();
   const auto of_map = options_.map_bytes > used ? options_.map_bytes - used : 0;
   if (!options_.disk_free) return of_map;
-  // Without min(), the next sum could overflow.
+  // Cap the value so that the addition below cannot overflow.
   const auto on_disk = std::min(options_.disk_free(), of_map);
   return std::min(of_map, on_disk + unused_bytes_);
 }

@@ -15,16 +15,16 @@ struct MDB_txn;
 
 namespace coterie {
 
-/// A table in one LMDB environment. Each space has a named database, and one more holds the table's
-/// format version and position. Every commit is synced; MDB_NOSYNC and MDB_WRITEMAP are never used.
-/// A process may open a directory only once at a time.
+/// A table in one LMDB environment. Each `Space` of keys has its own LMDB database. One more
+/// database holds the table's format version and log position. Every commit is synced; MDB_NOSYNC
+/// and MDB_WRITEMAP are never used. A process must not have the same directory open twice.
 class LmdbTable final : public Table {
  public:
   struct Options {
     /// Absolute or relative path. The directory is made if it does not exist, but its parent must
     /// exist.
     std::string directory;
-    /// The largest size of the table. It reserves address space, not disk space.
+    /// The maximum size of the table. LMDB reserves this much address space, but no disk space.
     std::uint64_t map_bytes = 0;
     /// free_bytes() calls this to learn how many free bytes the disk has. If it is not set, only
     /// map_bytes limits the table.
@@ -68,13 +68,13 @@ class LmdbTable final : public Table {
   const Options options_;
   std::array<unsigned, spaces> databases_{};
   unsigned own_database_ = 0;
-  // The loop's read transaction. It is kept between calls, and renewed after a commit has ended.
+  // The event loop's read transaction. It is reused across calls, and renewed after a commit.
   mutable MDB_txn* reader_ = nullptr;
   mutable bool is_reading_ = false;
   mutable std::uint64_t reader_commits_ = 0;
   std::atomic<std::uint64_t> commits_ = 0;
   std::atomic<std::uint64_t> used_bytes_ = 0;
-  // Size of the file's free pages, which later commits use.
+  // The total size of the file's free pages, which later commits can reuse.
   std::atomic<std::uint64_t> unused_bytes_ = 0;
   std::array<std::atomic<std::uint64_t>, spaces> entries_{};
 };

@@ -26,9 +26,10 @@ class LogBatches {
   LogBatches(const Options& options, LogPosition last)
       : options_(options), last_(last), noted_(last) {}
 
-  /// Adds an append to the newest batch, or to a new one if that is full. Returns its position.
+  /// Adds `writes` as one append, and returns the append's log position. Starts a new batch if the
+  /// newest one is full.
   LogPosition add(std::span<const Write> writes);
-  /// Adds a batch without appends. Later appends may go into it.
+  /// Starts a new, empty batch. Later appends may go into it, but it can also be written empty.
   const LogBatch& open();
   /// Removes the newest batch, which must have no appends.
   void drop_newest() { batches_.pop_back(); }
@@ -40,13 +41,13 @@ class LogBatches {
            batches_.back().bytes.size() >= options_.bytes;
   }
   [[nodiscard]] const LogBatch& oldest() const { return batches_.front(); }
-  /// Removes the oldest batch and returns it, to be written to the log. `synced` says how far the
-  /// log is synced; the batch records this.
+  /// Removes the oldest batch and returns it for writing to the log. `synced`, the position up to
+  /// which the log is synced, is stored in the batch's header.
   [[nodiscard]] LogBatch take_oldest(LogPosition synced);
-  /// Puts a batch back that could not be written. It becomes the oldest again.
+  /// Returns a batch to the front of the queue after writing it has failed.
   void put_back(LogBatch batch) { batches_.push_front(std::move(batch)); }
-  /// Keeps the buffer of a written batch for a new batch. A new buffer would have to grow again,
-  /// and each time its content would be copied.
+  /// Saves the buffer of a written batch for use by a later batch. This avoids the reallocations of
+  /// growing a new buffer.
   void reuse(Bytes buffer);
   /// Frees the buffer that reuse() keeps.
   void free_buffer() { spare_ = {}; }
@@ -54,8 +55,8 @@ class LogBatches {
 
   /// The position of the last append.
   [[nodiscard]] LogPosition last() const { return last_; }
-  /// Each batch's header records how far the log was synced. Returns the highest such position that
-  /// was written. After a crash, the next start reads it from the log.
+  /// Returns the highest synced position recorded in a batch header so far. After a crash, the
+  /// headers are how the node learns how far the log was synced.
   [[nodiscard]] LogPosition noted() const { return noted_; }
 
  private:
@@ -63,7 +64,7 @@ class LogBatches {
   LogPosition last_;
   LogPosition noted_;
   std::deque<LogBatch> batches_;
-  Bytes spare_;  // the buffer that reuse() keeps
+  Bytes spare_;  // a buffer that reuse() has saved for the next batch
 };
 
 }  // namespace coterie

@@ -30,34 +30,34 @@ struct Header {
   /// True if the batch has writes that do not belong to a single partition, such as votes.
   bool has_other_spaces = false;
   std::uint64_t log_id = 0;
-  /// How many times the log had been opened when the batch was written. It never falls from one
+  /// How many times the log had been opened when the batch was written. It never decreases from one
   /// batch to the next.
   std::uint64_t run = 0;
-  /// The position of the first append. The others follow without gaps.
+  /// The log position of the batch's first append (a group of writes). The batch's other appends
+  /// have consecutive positions.
   LogPosition first;
   std::uint32_t appends = 0;
   std::uint32_t partitions_bytes = 0;
   std::uint64_t payload_bytes = 0;
   /// How far the log was known to be synced when this batch was written.
   LogPosition synced;
-  /// The checksum of the batch before this one. With it, a reader checks that no batch is missing
-  /// in between.
+  /// The checksum of the previous batch, which lets a reader detect a missing batch.
   std::uint64_t previous = 0;
   std::uint64_t payload_checksum = 0;
   std::uint64_t partitions_checksum = 0;
   /// The checksum of all fields above.
   std::uint64_t checksum = 0;
 
-  /// The position of the last append of this batch. If it has none, the position of the last append
-  /// before it.
+  /// The log position of this batch's last append. For an empty batch, the position of the last
+  /// append in earlier batches.
   [[nodiscard]] LogPosition last() const { return {first.value + appends - 1}; }
   /// The size of the whole batch with its padding.
   [[nodiscard]] std::uint64_t batch_bytes() const;
 };
 
-/// Completes a batch. `batch` must hold header_bytes of room and then the payload, and `partitions`
-/// must be sorted. Adds the partition list and padding, and fills in the header with its sizes and
-/// checksums.
+/// Completes a batch: appends the partition list and padding, and fills in the header's sizes and
+/// checksums. `batch` must start with header_bytes of reserved space, followed by the payload.
+/// `partitions` must be sorted.
 void finish_batch(Bytes& batch, Header& header, std::span<const std::uint32_t> partitions);
 
 /// Returns the header at the beginning of `bytes`, or nullopt if no whole header of this log is
@@ -72,7 +72,7 @@ void finish_batch(Bytes& batch, Header& header, std::span<const std::uint32_t> p
 /// Returns the payload of the batch at the beginning of `bytes`, or nullopt if it is damaged.
 [[nodiscard]] std::optional<BytesView> read_payload(BytesView bytes, const Header& header);
 
-/// Adds one append to a payload.
+/// Encodes a group of writes (an "append") at the end of a batch's payload.
 void write_append(Bytes& payload, std::span<const Write> writes);
 /// Removes the next append from `payload` and returns its writes, without leaf hashes. Errors:
 /// corrupt.

@@ -23,7 +23,7 @@ struct FoundSegment {
   bool is_live = false;
 };
 
-/// A batch that lies beyond the point where the replay stopped at a missing or invalid batch.
+/// A batch found after the missing or invalid batch that stopped the replay.
 struct LaterBatch {
   Header header;
   std::vector<std::uint32_t> partitions;
@@ -67,7 +67,8 @@ class Replayer {
   }
 
   [[nodiscard]] bool continues(const Header& header) const {
-    // Accept a batch of a newer version here. replay_segment() then returns the error for it.
+    // Let a batch with a newer format version pass, so that replay_segment() reports the
+    // unsupported version.
     if (header.version > log_format::version) return true;
     if (header.previous != previous_) return false;
     return header.first.value == last_.value + 1 ||
@@ -116,7 +117,7 @@ class Replayer {
     while (found.replayed_bytes < bytes->size()) {
       const auto rest = BytesView(*bytes).substr(found.replayed_bytes);
       auto header = log_format::read_header(rest, options_.log_id);
-#ifdef COTERIE_PLANT_OLD_BATCH  // a bug planted on purpose, which a test must find
+#ifdef COTERIE_PLANT_OLD_BATCH  // a deliberate bug that a test must detect
       if (header && !header->is_opening) {
         header->first = LogPosition{last_.value + 1};
         header->previous = previous_;
@@ -154,14 +155,14 @@ class Replayer {
     return {};
   }
 
-  /// Looks for batches beyond the point where the replay stopped. An intact header is enough to
-  /// prove that the log continued, so the rest of a batch may be damaged.
+  /// Looks for batches beyond the point where the replay stopped. An intact batch header proves
+  /// that the log continued, even if the rest of that batch is damaged.
   Result<void> find_later() {
     for (const auto& found : found_) {
       const auto from = std::min(found.replayed_bytes, found.segment.size_bytes);
       auto bytes = found.segment.file->read_at(from, found.segment.size_bytes - from);
       if (!bytes) return std::unexpected(std::move(bytes).error());
-      // Most of a segment is zeros, which find() passes over quickly.
+      // Most of a segment is zeros, which find() skips quickly.
       for (auto at = bytes->find(log_format::magic_bytes); at != Bytes::npos;
            at = bytes->find(log_format::magic_bytes, at + 1)) {
         if (at % log_format::alignment != 0) continue;
@@ -170,7 +171,8 @@ class Replayer {
         if (!header) continue;
         last_run_ = std::max(last_run_, header->run);
         note_found(header->last());
-        // A batch without appends only says how far the log was synced.
+        // Skip batches that show nothing beyond the last replayed append. For a batch without
+        // appends, use the synced position that it records.
         if ((header->appends == 0 ? header->synced : header->last()) <= last_) continue;
         auto partitions = log_format::read_partitions(rest, *header);
         const bool concerns_all = !partitions || header->has_other_spaces;
@@ -190,8 +192,8 @@ class Replayer {
     last_found_ = last_found_ ? std::max(*last_found_, last) : last;
   }
 
-  /// Decides whether the log is damaged, or only ends with a batch that a crash cut off. It is
-  /// damaged if something beyond the last replayed batch had been synced.
+  /// Decides whether the log is damaged or merely ends in a batch that a crash left incomplete. The
+  /// log is damaged if any data after the last replayed batch had already been synced.
   void judge(LogReplay& replay) {
     const bool is_short = !has_chain_ || last_ < options_.table;
     const auto covered = is_short ? options_.table : last_;
@@ -218,15 +220,15 @@ class Replayer {
     replay.end.run = last_run_ + 1;
   }
 
-  /// Returns the partitions that lost appends. The batches that were found but could not be
-  /// replayed list them. Returns nullopt if other partitions may have lost appends, too.
+  /// Returns the partitions that lost appends, as listed in the batches that were found but could
+  /// not be replayed. Returns nullopt if that list may be incomplete.
   [[nodiscard]] std::optional<std::vector<std::uint32_t>> damaged_partitions() const {
     std::vector<std::uint32_t> all;
     auto next = last_.value + 1;
     for (const auto& batch : later_) {
       const auto first = batch.header.first.value;
-      // A batch without appends has the position of the next append as its `first`. So it may come
-      // before or after the batch that contains this append.
+      // In a batch without appends, `first` is the position of the next append. The batch that
+      // contains that append has the same `first`, so the two may be sorted in either order.
       const bool follows = batch.header.appends == 0 ? first <= next : first == next;
       if (!follows || batch.concerns_all) return std::nullopt;
       all.insert(all.end(), batch.partitions.begin(), batch.partitions.end());
@@ -239,8 +241,8 @@ class Replayer {
 
   Result<void> hand_over(LogEnd& end) {
     for (auto* live : live_) {
-      // If the last process was killed, what it wrote may be only in the page cache. A power loss
-      // could still erase that, so sync it.
+      // If the previous process was killed, its writes may exist only in the page cache. Sync the
+      // segment so that a power failure cannot lose them.
       if (auto done = live->segment.file->sync(); !done) return done;
       end.live.push_back(std::move(live->segment));
     }

@@ -17,25 +17,26 @@ namespace coterie {
 struct LogReaderOptions {
   std::string directory;
   std::uint64_t log_id = 0;
-  /// The table holds everything through this position.
+  /// The table already contains all writes up to and including this log position.
   LogPosition table;
 };
 
 /// The result of replay_log().
 struct LogReplay {
   LogEnd end;
-  /// True if appends are lost that had been synced.
+  /// True if some appends were lost even though they had been synced.
   bool is_damaged = false;
-  /// The partitions that lost appends. Empty if only hints for other nodes were lost. nullopt if it
-  /// is unknown which partitions lost some.
+  /// The partitions that lost writes, or nullopt if they cannot be determined. Empty if only hints
+  /// for other nodes were lost.
   std::optional<std::vector<std::uint32_t>> damaged;
-  std::string what_happened;  // an explanation for people; empty if nothing was damaged
+  std::string what_happened;  // a human-readable explanation; empty if nothing was damaged
 };
 
 using ReplayVisitor = std::function<Result<void>(LogPosition, std::vector<Write>)>;
-/// Passes every append that the table lacks to `apply`, in order, until a batch is missing or
-/// invalid. Drops an incomplete batch at the end, which was never synced. Syncs what it has read,
-/// so that a later loss of power cannot erase it. Errors: unsupported_version, io.
+/// Replays the log: calls `apply` in order for every append that is not in the table yet, and stops
+/// at the first missing or invalid batch. Drops an incomplete last batch that was never synced.
+/// Syncs the replayed data, so that a later power loss cannot erase it. Errors:
+/// unsupported_version, io.
 [[nodiscard]] Result<LogReplay> replay_log(FileSystem& files, const LogReaderOptions& options,
                                            const ReplayVisitor& apply);
 

@@ -19,14 +19,14 @@ struct LogSegment {
   /// The checksum of the batch before the segment's first batch. Only set for segments that were
   /// found when the log was opened.
   std::uint64_t chained_to = 0;
-  /// The size of the part at the segment's end to which nothing was ever written. The file system
-  /// must record the first write to each place there, so the sync of such a write takes longer.
+  /// The number of bytes at the end of the segment that have never been written. The first write to
+  /// them also updates file system metadata, which makes its sync slower.
   std::uint64_t unfilled_bytes = 0;
 };
 
 /// Returns a name like "segment-00000007".
 [[nodiscard]] std::string segment_name(std::uint64_t number);
-/// Returns the number in a segment's name, or 0 if `name` is something else.
+/// Parses the number from a segment's file name. Returns 0 if `name` is not such a name.
 [[nodiscard]] std::uint64_t segment_number(const std::string& name);
 
 }  // namespace coterie

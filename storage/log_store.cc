@@ -10,8 +10,8 @@ namespace coterie {
 
 namespace {
 
-/// Lowers the overlay's limit of records if the shard has few partitions, because a checkpoint
-/// commits all records of a partition at once.
+/// Lowers the overlay's record limit if the shard has few partitions. A checkpoint commits all
+/// changed records of a partition at once, so its commits would otherwise be too large.
 LogStoreOptions bounded(LogStoreOptions options) {
   const std::size_t partitions = (options.partitions + options.shards - 1U) / options.shards;
   options.overlay_records =
@@ -243,7 +243,7 @@ void LogStore::on_progress() {
   continue_checkpoint();
   recycle_log();
   if (schedule_.is_due()) freeze();
-  if (schedule_.has_released_writers()) arm_turn_end();  // write the batches that waited
+  if (schedule_.has_released_writers()) arm_turn_end();  // flush the held-back batches
   update_health();
   if (const auto latest = news(); latest != told_) {
     told_ = latest;
@@ -262,9 +262,8 @@ void LogStore::recycle_log() {
 
 void LogStore::update_health() {
   const bool waits_for_table = health_.update(*committer_, checkpointer_);
-  // The disk or the table is full, so check for free space again after `full_retry`. The timer also
-  // begins a checkpoint, because log segments can be used again once the overlay's data is in the
-  // table.
+  // If the disk or the table is full, check for free space again after `full_retry`. The timer also
+  // starts a checkpoint, which frees log segments for reuse.
   if ((waits_for_table || committer_->waits_for_room()) && !is_closing_) {
     room_timer_.start(options_.full_retry);
   }
@@ -282,8 +281,8 @@ void LogStore::close(std::move_only_function<void()> done) {
   close_timer_.start(Duration::zero());
 }
 
-/// Completes close() once all data is in the table. If the table cannot take the data, closing is
-/// still safe, because the log has it.
+/// Completes close() once all data has been checkpointed. If the checkpoint fails, closing is still
+/// safe, because the data is in the log.
 void LogStore::continue_close() {
   if (!close_done_ || close_timer_.is_running()) return;
   if (committer_->is_busy() || checkpointer_.is_busy()) return;
@@ -298,7 +297,8 @@ void LogStore::continue_close() {
     if (checkpointer_.frozen() != nullptr) return;
   }
   health_.stop("closed");
-  // Do not call the progress handler for the stop: the caller of close() expects it.
+  // Mark the stop as already reported, so that closing the store does not trigger the progress
+  // handler.
   told_ = news();
   // This must come last, because the callback may destroy this store.
   std::exchange(close_done_, nullptr)();

@@ -28,20 +28,21 @@ namespace coterie {
 /// Meta keys that begin with "store/" are reserved for the store itself.
 class LogStore final : public Store {
  public:
-  /// Recovers the data from the table and the log. Blocks the caller until that is done. Errors:
-  /// corrupt (table and log do not belong together), unsupported_version, invalid_argument (other
-  /// partitions or shards than before), io, read_only.
+  /// Opens the store, and blocks until its data has been recovered from the table and the log.
+  /// Errors: corrupt (the table and the log do not belong together), unsupported_version,
+  /// invalid_argument (the partition or shard settings have changed), io, read_only.
   [[nodiscard]] static Result<std::unique_ptr<LogStore>> open(const LogStoreParts& parts,
                                                               const LogStoreOptions& options);
-  /// If close() was not called, this is like a crash: appends that were not written are lost.
+  /// Destroying the store without calling close() is like a crash: appends that have not been
+  /// written to the log are lost.
   ~LogStore() override;
 
   [[nodiscard]] Result<Stored> read(Space space, BytesView key) const override;
   [[nodiscard]] bool is_at_hand(Space space, BytesView key) const override;
   [[nodiscard]] bool fetch(std::vector<Wanted> wanted, Instant until,
                            std::move_only_function<void()> done) override;
-  /// Errors: those of Store::append(); also invalid_argument if a key is empty, and too_large if a
-  /// key exceeds limits::table_key_bytes.
+  /// Fails like Store::append(). Also returns invalid_argument if a key is empty, and too_large if
+  /// a key exceeds limits::table_key_bytes.
   [[nodiscard]] Result<LogPosition> append(std::span<Write> writes) override;
   [[nodiscard]] LogPosition last() const override;
   [[nodiscard]] LogPosition written() const override;
@@ -58,15 +59,16 @@ class LogStore final : public Store {
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   void close(std::move_only_function<void()> done) override;
 
-  /// Ends a loop turn. Writes the turn's appends or has the commit thread write them, and ends the
-  /// table's read transaction. May call the progress handler. If the code that runs the loop does
-  /// not call this, a timer does so right after the turn.
+  /// Call this at the end of each event loop turn; otherwise a timer calls it right afterwards.
+  /// Writes the turn's appends to the log, or hands them to the commit thread, and ends the table's
+  /// read transaction. May call the progress handler.
   void flush();
 
   /// A random number, chosen when the log was created.
   [[nodiscard]] std::uint64_t log_id() const { return committer_->log_id(); }
 
-  /// The problems that open() found, for the node's log. Empty if there were none.
+  /// Returns a log message that describes the problems open() found, or an empty string if there
+  /// were none.
   [[nodiscard]] const std::string& recovery_note() const { return recovery_note_; }
 
  private:
@@ -84,7 +86,7 @@ class LogStore final : public Store {
   void update_health();
   void continue_close();
 
-  /// If one of these values changes, the store calls the progress handler.
+  /// The state that the store monitors. It calls the progress handler whenever a field changes.
   struct News {
     LogPosition written;
     LogPosition synced;
@@ -104,7 +106,7 @@ class LogStore final : public Store {
   std::unique_ptr<Committer> committer_;  // null until open() has recovered the log
   std::string recovery_note_;
   std::function<void()> handler_;
-  News told_;             // the values when the progress handler was last called
+  News told_;             // the store's state when the progress handler was last called
   LogPosition recycled_;  // log segments were freed up to this position
   mutable SingleTimer turn_end_;
   SingleTimer room_timer_;

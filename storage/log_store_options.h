@@ -16,8 +16,8 @@
 
 namespace coterie {
 
-/// The objects that a LogStore uses. All must outlive it. Destroy the workers before `files` and
-/// `table`: their destructors wait for work that uses these.
+/// The dependencies of a LogStore, which must all outlive it. Destroy the two workers before
+/// `files` and `table`, because a worker's destructor waits for pending tasks that still use both.
 struct LogStoreParts {
   FileSystem& files;
   Table& table;
@@ -25,8 +25,8 @@ struct LogStoreParts {
   Worker& checkpoint;
   const Clock& clock;
   Timers& timers;
-  /// Reads the table on worker threads if the loop would have to wait for the disk. If it is null,
-  /// the loop makes all reads itself.
+  /// Reads the table on worker threads when a read would block the event loop on disk I/O. If null,
+  /// all reads run on the loop.
   PagePool* pages = nullptr;
 };
 
@@ -36,21 +36,20 @@ struct LogStoreOptions {
   std::uint32_t partitions = limits::partitions_default;
   ShardIndex shard;
   std::uint16_t shards = 1;
-  /// The directory of the segments, relative to the file system's root. It is made if it does not
-  /// exist.
+  /// The directory for log segments, relative to the FileSystem's root. Created if missing.
   std::string directory = "log";
-  /// A random number. If open() creates the log, this becomes the log's id; else it is not used.
+  /// A random number that becomes the log's id if open() creates the log. Otherwise unused.
   std::uint64_t new_log_id = 0;
-  /// Used only if open() creates the log. True if the shard has lost what it held before, so that
-  /// all its partitions are damaged.
+  /// True if the shard has lost all its data, so every partition must be marked as damaged. Used
+  /// only if open() creates the log.
   bool has_lost_all = false;
 
   std::size_t segment_bytes = limits::log_segment_bytes;
   std::size_t batch_writes = limits::batch_writes;
   std::size_t batch_bytes = limits::batch_bytes;
   std::size_t overlay_bytes = limits::overlay_bytes;
-  /// The most records in the overlay. The store lowers this to at most
-  /// limits::overlay_partition_records for each partition of the shard.
+  /// The maximum number of records in the overlay. The store caps it at
+  /// limits::overlay_partition_records times the number of partitions in the shard.
   std::size_t overlay_records = limits::overlay_records;
   Duration overlay_age = limits::overlay_age;
   std::size_t checkpoint_part = limits::checkpoint_part_entries;
@@ -63,7 +62,7 @@ struct LogStoreOptions {
   Duration slow_pause = limits::slow_log_pause;
   std::size_t fill_bytes = limits::log_fill_bytes;
   Duration fill_pause = limits::log_fill_pause;
-  /// The room to keep free in the table. With less free room, the store accepts only erasures. Two
+  /// The space to keep free in the table. With less than this, the store accepts only erasures. Two
   /// rules adjust this reserve, in this order:
   /// - It is lowered to at most an eighth of the table's capacity.
   /// - It is raised to at least what the overlays' data will need, so that all accepted writes fit.

@@ -11,11 +11,11 @@ namespace coterie {
 
 namespace {
 
-/// If the disk has no room for a whole segment when a run begins, the log makes a small one. Its
-/// size is the usual size divided by this number.
+/// If the disk has no room for a full segment at startup, the log creates a smaller one: the usual
+/// segment size divided by this number.
 constexpr std::uint64_t small_part = 64;
 
-/// The most bytes that a partition's number takes as a varint.
+/// The maximum size of a partition number encoded as a varint.
 constexpr std::size_t partition_bytes_most = 5;
 
 /// The size of a page in the kernel's page cache.
@@ -49,7 +49,7 @@ Result<void> LogWriter::start(LogPosition table) {
   table_ = table;
   auto begun = begin();
   if (begun) begun = replenish();
-  // If the disk is full, open the store all the same: its data can still be read.
+  // Open the store even if the disk is full, because its data can still be read.
   if (!begun && begun.error().code != ErrorCode::read_only) return begun;
   return {};
 }
@@ -70,10 +70,10 @@ Result<void> LogWriter::begin() {
   return recycle(table_);
 }
 
-/// Returns the segment in which the new run begins. If there is room, keeps the previous run's last
-/// segment until the new one is written. Without that segment, a crash during the first write would
-/// leave a log that ends before the last checkpoint. The next start would wrongly conclude that an
-/// old log was restored.
+/// Returns the first segment for this run. If disk space allows, the previous run's last segment is
+/// kept until the new one is written. Otherwise a crash during the first write would leave a log
+/// that ends before the last checkpoint, and after a restart the node would wrongly conclude that
+/// someone had restored an old log.
 Result<LogSegment> LogWriter::take_first_segment() {
   if (auto done = recycle_full(1); !done) return std::unexpected(std::move(done).error());
   if (auto done = drop_odd_spares(); !done) return std::unexpected(std::move(done).error());
@@ -85,8 +85,7 @@ Result<LogSegment> LogWriter::take_first_segment() {
   segment = take_segment(options_.segment_bytes);
   if (segment || segment.error().code != ErrorCode::read_only) return segment;
   if (full_.size() > 1 && full_.back().last == full_[full_.size() - 2].last) {
-    // The earlier run has appended nothing to this segment, so the log loses no append if the new
-    // run uses it.
+    // The previous run appended nothing to this segment, so reusing it loses no data.
     auto unused = std::move(full_.back());
     full_.pop_back();
     previous_ = unused.chained_to;
@@ -95,7 +94,7 @@ Result<LogSegment> LogWriter::take_first_segment() {
   return create_segment(options_.segment_bytes / small_part);
 }
 
-/// Returns the most bytes that the batch can take in the log.
+/// Returns an upper bound on the batch's size in the log.
 std::uint64_t LogWriter::room_for(const LogBatch& batch) const {
   return batch.bytes.size() + batch.partitions.size() * partition_bytes_most +
          log_format::alignment;
@@ -133,15 +132,15 @@ Result<void> LogWriter::write_at_end(LogBatch& batch, bool is_opening) {
   // Write whole pages. If only a part of a page is written, the kernel may first read the rest from
   // the disk.
   if (end > page_end(offset_)) {
-// A build with this deliberate bug omits the padding. The bug replays old batches of a reused
-// segment, and the padding would overwrite them.
+// Omit the padding in the test build with a deliberate bug that replays old batches of a reused
+// segment. The padding would overwrite those batches and hide the bug.
 #ifndef COTERIE_PLANT_OLD_BATCH
     batch.bytes.resize(std::min(page_end(end), current_.size_bytes) - offset_);
 #endif
   }
   if (auto done = current_.file->write_at(offset_, batch.bytes); !done) {
-    // A part of the batch may be in the file now. A reader drops an incomplete batch, and the next
-    // try writes over it.
+    // The batch may have been partly written. That is safe: log replay ignores an incomplete batch,
+    // and the next attempt overwrites it.
     batch.bytes.resize(unfinished);
     const bool is_full = done.error().code == ErrorCode::read_only;
     return fail(is_full ? ErrorCode::read_only : ErrorCode::io,
@@ -156,7 +155,7 @@ Result<void> LogWriter::write_at_end(LogBatch& batch, bool is_opening) {
 Result<LogPosition> LogWriter::sync() {
   const auto through = written();
   if (sync_failure_) return std::unexpected(*sync_failure_);
-  // Nothing was written in this run, and earlier runs were synced when the log was opened.
+  // This run has written nothing, and older data was synced when the log was opened.
   if (!has_begun_) return through;
 #ifndef COTERIE_PLANT_NO_FDATASYNC  // a bug planted on purpose, which a test must find
   if (auto done = current_.file->sync(); !done) {
@@ -171,8 +170,8 @@ Result<LogPosition> LogWriter::sync() {
 Result<void> LogWriter::rotate(std::uint64_t room_bytes) {
   auto next = take_segment(std::max<std::uint64_t>(options_.segment_bytes, room_bytes));
   if (!next) return std::unexpected(std::move(next).error());
-  // Sync the old segment first. If a power loss kept the next segment but not the end of this one,
-  // the log would have a gap.
+  // Sync the old segment first. Otherwise a power loss could destroy its end while the next segment
+  // survives, leaving a gap in the log.
   auto synced = sync();
   if (!synced) return std::unexpected(std::move(synced).error());
   synced_ = *synced;
@@ -205,7 +204,7 @@ Result<LogSegment> LogWriter::create_segment(std::uint64_t size_bytes) {
   next_number_ += 1;
   if (auto done = prepare(); !done) {
     segment.file.reset();
-    // If the file cannot be removed now, the next start removes it.
+    // If the file cannot be removed now, it is removed when the node restarts.
     [[maybe_unused]] const auto removed = files_.remove(path);
     return fail(done.error().code,
                 "cannot create log segment " + path + ": " + done.error().message);
@@ -213,14 +212,15 @@ Result<LogSegment> LogWriter::create_segment(std::uint64_t size_bytes) {
   return segment;
 }
 
-/// Recycles full segments whose appends are all in the table. At least `kept` full segments stay.
+/// Recycles full segments whose data has all been checkpointed, but keeps at least `kept` full
+/// segments.
 Result<void> LogWriter::recycle_full(std::size_t kept) {
   while (full_.size() > kept && full_.front().last <= table_) {
     auto segment = std::move(full_.front());
     full_.pop_front();
     if (segment.size_bytes == options_.segment_bytes) {
-      // Use this segment before new spare ones, because the first write to a file's blocks is
-      // slower.
+      // Prefer this segment to spares that were never used, because overwriting a file's blocks is
+      // faster than writing them for the first time.
       spares_.push_front(std::move(segment));
     } else if (auto done = remove(segment); !done) {
       return done;
@@ -245,9 +245,9 @@ Result<void> LogWriter::remove(LogSegment& segment) {
   return files_.remove(options_.directory + "/" + segment.name);
 }
 
-/// Removes spare segments beyond spares_most, and those that do not have the configured size. Such
-/// segments remain if a crash came while a segment was made, if the setting was changed, or if a
-/// batch needed a larger segment.
+/// Removes spare segments that exceed the limit spares_most or do not have the configured size.
+/// These can be left over from a crash during segment creation, a changed setting, or an oversized
+/// batch.
 Result<void> LogWriter::drop_odd_spares() {
   std::deque<LogSegment> kept;
   for (auto& spare : spares_) {
@@ -280,7 +280,7 @@ Result<void> LogWriter::fill(std::size_t bytes) {
   if (done) return {};
   auto broken = std::move(*spare);
   spares_.erase(spare);
-  // If the file cannot be removed now, the next start removes it.
+  // If the file cannot be removed now, it is removed when the node restarts.
   [[maybe_unused]] const auto removed = remove(broken);
   return fail(done.error().code,
               "cannot write zeros to log segment " + broken.name + ": " + done.error().message);

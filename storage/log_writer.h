@@ -15,7 +15,7 @@
 
 namespace coterie {
 
-/// Appends that the loop collects, to be written together.
+/// Log appends that the event loop collects so that they can be written together.
 struct LogBatch {
   Bytes bytes;  // space for the header, then the appends
   LogPosition first;
@@ -27,15 +27,15 @@ struct LogBatch {
   bool has_other_spaces = false;
 };
 
-/// The end of a log as its reader found it. A LogWriter continues there.
+/// The end of a log, as found when the log was read at startup. A LogWriter appends from there.
 struct LogEnd {
   std::uint64_t log_id = 0;
-  std::uint64_t run = 0;          // number of the new run; each opening of the log raises it
-  LogPosition last;               // position of the last append; the new run continues after it
+  std::uint64_t run = 0;          // a counter that increases each time the log is opened
+  LogPosition last;               // position of the last append; new appends follow it
   std::uint64_t previous = 0;     // checksum of the last batch
   std::deque<LogSegment> live;    // segments with appends that the table may lack; oldest first
   std::deque<LogSegment> spares;  // segments whose content is not needed any more
-  std::uint64_t next_number = 1;  // number in the name of the next new segment
+  std::uint64_t next_number = 1;  // number for the file name of the next new segment
 };
 
 /// What the loop needs to know about the log's segments.
@@ -58,20 +58,22 @@ class LogWriter {
     std::string directory;
     std::size_t segment_bytes = 0;
   };
-  /// Number of spare segments that are kept for erasures while the disk is full.
+  /// The number of spare segments held in reserve, so that records can still be erased when the
+  /// disk is full.
   static constexpr std::size_t reserve_segments = 1;
-  /// Spare segments beyond spares_most are removed. Once everything is in the table, only
-  /// spares_at_rest are kept.
+  /// The maximum number of spare segments. Once all logged writes are in the table, the lower limit
+  /// spares_at_rest applies.
   static constexpr std::size_t spares_most = 4;
   static constexpr std::size_t spares_at_rest = 2;
 
   LogWriter(FileSystem& files, Options options, LogEnd end);
 
-  /// Begins the new run of the log in a new segment: writes a batch without appends and syncs it.
-  /// This batch keeps a reader from taking an earlier run's leftover bytes for a part of this run.
-  /// Then recycles the segments that have no appends after `table`, the table's log position.
+  /// Starts writing after the log was opened: writes an empty batch to a new segment and syncs it.
+  /// This batch prevents recovery from mistaking bytes left over from before the restart for new
+  /// appends. Then recycles the segments that have no appends after `table`, the table's log
+  /// position.
   ///
-  /// If the disk has no room for this, the first write() that finds room begins the run.
+  /// If the disk is full, the start is deferred to the first write() that finds room.
   [[nodiscard]] Result<void> start(LogPosition table);
 
   /// Writes a batch to the log. Errors:
@@ -81,15 +83,16 @@ class LogWriter {
   [[nodiscard]] Result<void> write(LogBatch& batch);
   /// True if the current segment has room for the batch. Must not be called during write().
   [[nodiscard]] bool fits(const LogBatch& batch) const;
-  /// Makes everything durable that was written before the call. Returns the position of the last
-  /// append that is durable now. The loop may write meanwhile. Errors are final: after a failed
-  /// sync every later one fails.
+  /// Makes all earlier writes durable, and returns the position of the last durable append. The
+  /// event loop may keep writing during the call. Errors are permanent: once a sync has failed,
+  /// every later one fails.
   [[nodiscard]] Result<LogPosition> sync();
   /// Returns the position of the last append that was written. The loop and the commit thread may
   /// call this.
   [[nodiscard]] LogPosition written() const { return written_; }
-  /// Call this when all appends through `position` are in the table. Segments that have only such
-  /// appends become spare ones. Spare segments beyond `most` are removed. Errors: io.
+  /// Turns segments into spares if they hold no appends after `position`. Keeps at most `most`
+  /// spares and removes the rest. All appends up to and including `position` must already be in the
+  /// table. Errors: io.
   [[nodiscard]] Result<void> recycle(LogPosition position, std::size_t most = spares_most);
   /// Makes new spare segments until there are reserve_segments of them. Errors: read_only, io.
   [[nodiscard]] Result<void> replenish();
@@ -99,7 +102,7 @@ class LogWriter {
   [[nodiscard]] Result<void> fill(std::size_t bytes);
 
   [[nodiscard]] SegmentState state() const;
-  /// The random number that the log got when it was created.
+  /// Returns the random id that was assigned to the log when it was created.
   [[nodiscard]] std::uint64_t log_id() const { return log_id_; }
 
  private:
@@ -118,15 +121,15 @@ class LogWriter {
   const Options options_;
   const std::uint64_t log_id_;
   const std::uint64_t run_;
-  // Only the thread that writes at the moment may use the next fields.
+  // Only the thread that is currently writing to the log may use the fields below.
   std::atomic<LogPosition> written_;
   LogPosition synced_;
   std::uint64_t previous_;
   std::uint64_t offset_ = 0;
   bool has_begun_ = false;
   LogPosition table_;
-  // Only the commit thread may use the next fields. There is one exception: the loop may read
-  // current_ whenever it may write, because only write() changes this field.
+  // Only the commit thread may use the fields below. There is one exception: the event loop may
+  // read current_ while it is allowed to write to the log, because only write() changes that field.
   LogSegment current_;
   std::deque<LogSegment> full_;
   std::deque<LogSegment> spares_;

@@ -15,10 +15,11 @@ namespace coterie {
 class MemoryStore final : public Store {
  public:
   enum class Durability {
-    /// synced() equals last() as soon as append() returns. The handler is called only when the
-    /// state changes.
+    /// Each append() counts as synced immediately, so synced() always equals last(). The progress
+    /// handler is called only when the store's state changes.
     immediate,
-    /// Only write() and sync() below change written() and synced(), and call the handler.
+    /// written() and synced() advance only when the test calls write() or sync(). Those calls also
+    /// invoke the progress handler.
     by_hand,
   };
 
@@ -33,14 +34,14 @@ class MemoryStore final : public Store {
   void set_state(StoreState state, std::string reason);
   void set_backlog(Backlog backlog) { backlog_ = backlog; }
   void set_damaged(std::vector<PartitionId> damaged) { damaged_ = std::move(damaged); }
-  /// Simulates data that must be read from disk. While `is_cold` is set, is_at_hand() is false for
-  /// every key, and fetches wait for end_fetches(). At most `room` fetches can wait; more are
-  /// refused.
+  /// Simulates data that must be read from disk. While `is_cold` is true, is_at_hand() returns
+  /// false for every key, and fetches stay pending until end_fetches(). At most `room` fetches can
+  /// be pending; further ones are refused.
   void set_cold(bool is_cold, std::size_t room = SIZE_MAX) {
     is_cold_ = is_cold;
     fetch_room_ = room;
   }
-  /// The data that waits to be fetched, in order.
+  /// Returns the pending fetches, oldest first.
   [[nodiscard]] const std::vector<Wanted>& wanted() const { return wanted_; }
   void end_fetches();
   /// Makes all later scans fail with this error. With nullopt they succeed again.
@@ -66,7 +67,7 @@ class MemoryStore final : public Store {
   [[nodiscard]] StoreStatus status() const override;
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   [[nodiscard]] Backlog backlog() const override { return backlog_; }
-  /// Calls `done` from within this call.
+  /// Calls `done` before returning.
   void close(std::move_only_function<void()> done) override;
 
  private:
@@ -78,7 +79,8 @@ class MemoryStore final : public Store {
   void tell();
 
   const Durability durability_;
-  // An erased key stays here without a value, because read() must know the position of the erasure.
+  // Erased keys stay in these maps without a value, because read() needs the log position at which
+  // they were erased.
   std::map<Space, std::map<Bytes, Entry, std::less<>>> maps_;
   ShardTrees trees_;
   LogPosition last_;

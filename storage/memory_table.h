@@ -10,14 +10,14 @@
 
 namespace coterie {
 
-/// A table in memory, for the simulator. If the simulator keeps the object when it lets a node
-/// crash, the data survives the crash. The visitor of a scan() must not call this table.
+/// An in-memory table for the simulator. Its data survives a simulated crash as long as the
+/// simulator keeps this object. The callback passed to scan() must not call back into the table.
 class MemoryTable final : public Table {
  public:
-  /// Commits fail with read_only if the table would then hold more than this many bytes of keys and
-  /// values.
+  /// Limits the total size of keys and values. A commit that would exceed `bytes` fails with
+  /// read_only.
   void set_capacity(std::uint64_t bytes);
-  /// Makes all later commits fail with this error. With nullopt they succeed again.
+  /// Makes all later commits fail with `failure`. Pass nullopt to let them succeed again.
   void set_failure(std::optional<Error> failure);
 
   [[nodiscard]] Result<void> commit(std::span<const Entry> entries,
@@ -37,7 +37,8 @@ class MemoryTable final : public Table {
 
   mutable std::mutex mutex_;
   std::array<Map, spaces> maps_;
-  // get() returns a view of this copy, because a later commit may change the value itself.
+  // get() copies the value into this buffer and returns a view of the buffer, because a later
+  // commit may change the stored value.
   mutable Bytes lent_;
   LogPosition position_;
   std::uint64_t used_bytes_ = 0;

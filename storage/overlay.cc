@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::size_t filter_from_records = 8192;
 
-/// Returns the three bits of a filter word that belong to a key. The high bits of the key's hash
-/// choose them. The low bits choose the word.
+/// Returns the mask of the three bits that a key sets in one word of the Bloom filter. The high
+/// bits of the key's hash select these bits, and the low bits select the word.
 std::uint64_t filter_bits(std::uint64_t hash) {
   constexpr unsigned bits = 6;
   std::uint64_t mask = 0;
@@ -22,8 +22,8 @@ std::uint64_t filter_bits(std::uint64_t hash) {
   return mask;
 }
 
-/// Visits a range of up to two overlays in key order. If both have a key, the entry of the newer
-/// one counts.
+/// Iterates in order over a key range of up to two overlays. If both contain a key, the newer
+/// overlay's entry wins.
 class OverlayCursor {
  public:
   OverlayCursor(const Overlay* newer, const Overlay* older, Space space, BytesView from,
@@ -33,7 +33,7 @@ class OverlayCursor {
     if (older != nullptr) older_ = older->entries(space).lower_bound(from);
   }
 
-  /// Returns null at the end.
+  /// Returns the current entry, or null at the end of the range.
   [[nodiscard]] const OverlayEntry* current() const {
     const auto* newer = within(newer_);
     const auto* older = within(older_);

@@ -16,9 +16,8 @@ namespace coterie {
 
 class Table;
 
-/// The writes that the log holds and the table does not have yet. Each space has its own sorted
-/// entries. All entries lie in the overlay's own memory. An overlay must not be used after it was
-/// moved from.
+/// The writes that are in the log but not yet in the table, sorted by key within each `Space`. The
+/// overlay owns the memory of all its entries. Do not use a moved-from overlay.
 class Overlay {
  public:
   Overlay() = default;
@@ -26,8 +25,8 @@ class Overlay {
   Overlay(Overlay&&) = default;
   Overlay& operator=(Overlay&&) = default;
 
-  /// Replaces the value of a key, or erases it if there is no value. Copies both. `position` must
-  /// not be lower than in earlier calls.
+  /// Sets the value of a key, or erases the key if `value` is nullopt. The key and the value are
+  /// copied. `position` must not be lower than in earlier calls.
   void apply(LogPosition position, Space space, BytesView key, std::optional<BytesView> value);
   /// Copies every entry of `newer` into this overlay. `newer` must have been filled after this one.
   void merge(const Overlay& newer);
@@ -41,9 +40,9 @@ class Overlay {
   [[nodiscard]] std::size_t records() const { return records_; }
 
  private:
-  /// A Bloom filter in which all bits of a key lie in one word. It recognizes nearly every key that
-  /// the overlay does not have, with one cache miss. A small overlay has no filter, because a
-  /// search in it finds everything in the processor's cache.
+  /// A Bloom filter that keeps all bits of a key in one word. It rules out nearly all absent keys
+  /// at the cost of one cache miss. A small overlay has no filter, because it fits in the CPU cache
+  /// and is fast to search.
   using Filter = std::array<std::uint64_t, std::size_t{1} << 16>;
 
   void put(LogPosition position, std::size_t space, BytesView key, std::optional<BytesView> value);

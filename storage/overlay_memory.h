@@ -9,8 +9,8 @@
 
 namespace coterie {
 
-/// Keeps the memory of old overlays and gives it to new ones. The checkpoint thread prepares new
-/// memory, because the first write to it may have to wait.
+/// Recycles the memory of old overlays for new ones. Fresh memory is prepared on the checkpoint
+/// thread, because the first write to it causes slow page faults.
 class OverlayMemory {
  public:
   explicit OverlayMemory(Worker& checkpoint) : worker_(checkpoint) {}

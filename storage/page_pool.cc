@@ -75,8 +75,8 @@ void PagePool::begin(Instant now) {
   }
 }
 
-/// Returns the queue from which to take the next read, or null. Reads of single keys go first. But
-/// one read of a range may always run, so that ranges do not wait for ever.
+/// Returns the queue from which to take the next read, or null. Single-key reads have priority, but
+/// one range read may always run, so that range reads do not starve.
 PagePool::Queue* PagePool::next_queue() {
   const std::size_t ranges = singles_.empty() ? limits::fetch_ranges_begun : 1;
   if (!ranges_.empty() && reading_ranges_ < ranges) return &ranges_;
@@ -142,8 +142,8 @@ void PagePool::measure(Instant now) {
 Duration PagePool::time_a_read(Instant now) const {
   const Duration passed = now - window_since_;
   if (reading_ == 0 || passed < limits::fetch_rate_window) return known_time_a_read_;
-  // No read has ended for a while, so the disk may hang. The longer this lasts, the higher the
-  // estimated time for a read becomes.
+  // No read has completed for a while, so the disk may be stalled. The longer this lasts, the
+  // higher the estimated time per read.
   return std::clamp<Duration>(
       passed / (window_reads_ + 1), known_time_a_read_,
       std::max<Duration>(known_time_a_read_, limits::request_deadline_most));

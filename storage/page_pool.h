@@ -15,20 +15,19 @@
 
 namespace coterie {
 
-/// Reads pages of a table into memory on worker threads before the loop reads them, so that the
-/// loop does not wait for the disk. This is needed only while is_cold() returns true. Single keys
-/// are read before ranges. A range is read in parts, and other reads get their turn between two
-/// parts. All methods are called on the loop's thread.
+/// Prefetches a table's pages on worker threads, so that the event loop does not block on the disk.
+/// This is needed only while is_cold() returns true. Single keys have priority over ranges. A range
+/// is read in parts, so that other reads can run in between. All methods are called on the loop's
+/// thread.
 class PagePool {
  public:
   struct Parts {
     const Table& table;
-    /// Runs the reads, in any order. It needs one thread for each read that may wait for the disk
-    /// at the same time.
+    /// Runs the disk reads, in any order. It needs one thread for each concurrent read.
     Worker& worker;
     /// Must be safe to use from any thread.
     const Clock& clock;
-    /// Returns how often the calling thread has waited for a page of a file.
+    /// Returns the number of major page faults of the calling thread.
     std::function<std::uint64_t()> faults;
   };
 
@@ -36,20 +35,21 @@ class PagePool {
 
   PagePool(const PagePool&) = delete;
   PagePool& operator=(const PagePool&) = delete;
-  /// Drops the reads that have not begun.
+  /// Cancels the reads that have not started yet.
   ~PagePool() { *is_over_ = true; }
 
-  /// True if the loop or a worker thread has lately waited for a page that was not in memory.
+  /// True if the loop or a worker thread recently had to wait for a page to be read from disk.
   [[nodiscard]] bool is_cold() const { return is_cold_; }
-  /// Call this after reads on the loop. It updates is_cold() if the loop had to wait for a page.
-  /// Most calls return at once: the check runs at most once in each period of limits::cold_look.
+  /// Checks whether the loop's thread has had major page faults, and updates is_cold(). Call this
+  /// after reading on the loop. It is cheap, because the check runs at most once per
+  /// limits::cold_look.
   void look();
   /// Reads the wanted data into memory. The arguments and the result are those of Store::fetch().
   [[nodiscard]] bool fetch(std::vector<Wanted> wanted, Instant until,
                            std::move_only_function<void()> done);
-  /// Returns the number of all fetches so far.
+  /// Returns the total number of fetches so far.
   [[nodiscard]] std::uint64_t fetches() const { return fetches_; }
-  /// Returns the number of fetches that wait or are under way.
+  /// Returns the number of fetches that are queued or in progress.
   [[nodiscard]] std::size_t fetching() const { return singles_.size() + ranges_.size() + reading_; }
 
  private:
@@ -61,7 +61,7 @@ class PagePool {
     std::size_t next = 0;  // index in `wanted`; everything before it has been read
     bool has_waited = false;
 
-    /// True if everything wanted has been read.
+    /// True if all entries of `wanted` have been read.
     [[nodiscard]] bool is_done() const { return next >= wanted.size(); }
     /// Reads the next part of `wanted`. Runs on a worker thread.
     void read_part(const Table& table);
@@ -69,13 +69,13 @@ class PagePool {
   using Queue = std::deque<std::shared_ptr<Job>>;
 
   void note_faults();
-  /// Gives waiting jobs to the worker, up to its limit.
+  /// Hands queued jobs to the worker, up to the limit on concurrent reads.
   void begin(Instant now);
   [[nodiscard]] Queue* next_queue();
   void read(const std::shared_ptr<Job>& job);
   void on_read(const std::shared_ptr<Job>& job);
   void measure(Instant now);
-  /// Returns the average time between the ends of two reads while all threads are busy.
+  /// Returns the average interval between read completions while all worker threads are busy.
   [[nodiscard]] Duration time_a_read(Instant now) const;
   void drop_expired(Instant now);
 
@@ -84,12 +84,12 @@ class PagePool {
   std::uint64_t known_faults_;
   bool is_cold_ = false;
   Instant cold_until_;
-  std::size_t reads_in_memory_ = 0;  // reads in a row that found everything in memory
+  std::size_t reads_in_memory_ = 0;  // number of consecutive reads that needed no disk access
   Instant look_at_;
   std::uint64_t fetches_ = 0;
   Queue singles_;
   Queue ranges_;
-  std::size_t reading_ = 0;  // number of jobs that the worker has now
+  std::size_t reading_ = 0;  // number of jobs submitted to the worker and not yet finished
   std::size_t reading_ranges_ = 0;
   Duration known_time_a_read_{0};
   Instant window_since_;  // beginning of the period over which read times are averaged

@@ -24,8 +24,8 @@ constexpr std::uint8_t flag_expires = 2;
 constexpr std::uint8_t flag_request = 4;
 constexpr std::uint8_t flags_known = flag_delete | flag_expires | flag_request;
 
-// The fewest bytes that an encoded entry of each kind takes. A decoder uses them to refuse a number
-// of entries that cannot fit into the bytes.
+// The minimum encoded size of each kind of entry. The decoder uses these sizes to reject an entry
+// count that is too large for the remaining input.
 constexpr std::size_t context_entry_least = 9;
 constexpr std::size_t dot_least = 2;
 constexpr std::size_t content_least = 10;
@@ -43,8 +43,8 @@ std::size_t sized_bytes(BytesView bytes) {
   return varint_bytes(bytes.size()) + bytes.size();
 }
 
-/// Finds the index of a sibling's actor in the context. Both are sorted, so the search only goes
-/// forward.
+/// Finds the index of each sibling's actor in a record's context. Siblings and context are both
+/// sorted by actor, so each search continues where the last one stopped.
 class ActorPlaces {
  public:
   explicit ActorPlaces(const VersionVector& context) : entries_(context.entries()) {}

@@ -12,15 +12,15 @@
 
 namespace coterie {
 
-/// One of the concurrent values of a key. `value` points into the bytes from which it was decoded,
-/// or into the request that brought it.
+/// One of the concurrent values of a key. `value` does not own its bytes: it points into the
+/// encoded record or into the write request.
 struct Sibling {
   Dot dot;
   Timestamp timestamp;
   std::uint64_t expires_ms = 0;  // wall-clock milliseconds since 1970; 0 if it never expires
   RequestId request;
-  /// True for a delete in an lww bucket. There a delete is stored as a sibling, and the newest
-  /// sibling wins.
+  /// True if this sibling represents a delete. Only lww buckets store deletes as siblings, so that
+  /// the newest put or delete wins.
   bool is_delete = false;
   BytesView value;
 
@@ -55,7 +55,7 @@ inline constexpr std::uint8_t record_format = 1;
 /// makes the same bytes, and decode_record() accepts no others.
 [[nodiscard]] Bytes encode_record(BytesView key, const Record& record);
 
-/// Decodes a record and verifies its checksum, of which `key` is a part. The result points into
+/// Decodes a record and verifies its checksum, which also covers `key`. The result points into
 /// `bytes`. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<Record> decode_record(BytesView key, BytesView bytes);
 
@@ -70,8 +70,8 @@ struct OpenedRecord {
   BytesView rest;  ///< the bytes between the kind and the checksum
 };
 
-/// Checks the format, the kind and the checksum of a stored record of any kind. `key` is part of
-/// the checksum. The result points into `bytes`. Errors: corrupt, unsupported_version.
+/// Verifies the format, kind and checksum of any stored record. The checksum also covers `key`. The
+/// result points into `bytes`. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<OpenedRecord> open_record(BytesView key, BytesView bytes);
 
 /// Returns a hash of the record's version: its context, dots and optional fields. Values are left

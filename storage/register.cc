@@ -9,8 +9,8 @@
 namespace coterie {
 namespace {
 
-// The fewest bytes that an encoded entry of each kind takes. A decoder uses them to refuse a number
-// of entries that cannot fit into the bytes.
+// The minimum encoded size of each kind of list entry. Decoders use these sizes to reject an entry
+// count that is too large for the remaining input.
 constexpr std::size_t entry_least = 5;
 constexpr std::size_t page_name_least = 3;
 constexpr std::size_t client_least = 11;
@@ -92,7 +92,8 @@ bool read_clients(ByteReader& reader, std::vector<RegisterClient>& clients) {
   return reader.ok();
 }
 
-/// Writes a list whose items name a page. `rest` writes the other fields of an item.
+/// Writes a list of items that each refer to a page. The callback `rest` writes an item's other
+/// fields.
 template <class Item, class Rest>
 void write_named(ByteWriter& writer, const std::vector<Item>& items, const Rest& rest) {
   writer.varint(items.size());

@@ -10,11 +10,11 @@
 
 namespace coterie {
 
-/// The name of one attempt to change a register. Attempts are ordered by their ballots. Two
-/// coordinators never use the same ballot, and a coordinator never uses one ballot for two
-/// different contents.
+/// Identifies one attempt to change a register. Attempts are ordered by their ballots. Two
+/// coordinators never use the same ballot, and a coordinator never proposes different contents
+/// under the same ballot.
 struct Ballot {
-  /// The partition's configuration in which the attempt was made. Votes count only within one
+  /// The partition's configuration when this ballot was created. Votes count only within one
   /// configuration.
   ConfigurationNumber configuration;
   std::uint64_t counter = 0;
@@ -35,7 +35,8 @@ struct RegisterEntry {
   std::uint64_t revision = 0;    ///< the register's revision after the change that wrote the entry
   std::uint64_t expires_ms = 0;  ///< wall-clock milliseconds since 1970; 0 if it never expires
   BytesView value;
-  /// A prefix of sort keys: all records with this prefix expire with this record. Empty for none.
+  /// If this is not empty, all records whose sort keys start with it expire together with this
+  /// record.
   BytesView owns;
 
   bool operator==(const RegisterEntry&) const = default;
@@ -52,11 +53,12 @@ struct PageName {
 /// A reference to a child page in a large register's B-tree, with a summary of the records below
 /// it.
 struct PageLink {
-  /// No record under this link has a lower sort key. The first link of a page has no such bound.
+  /// A lower bound for the sort keys in the child's subtree. The first link of a page has no lower
+  /// bound.
   BytesView from;
   PageName page;
   std::uint64_t records = 0;
-  std::uint64_t expires_ms = 0;  ///< the earliest expiry among the records below; 0 if none expires
+  std::uint64_t expires_ms = 0;  ///< earliest expiry in the child's subtree; 0 if nothing expires
 
   bool operator==(const PageLink&) const = default;
 };
@@ -88,40 +90,41 @@ struct RegisterOutcome {
   bool operator==(const RegisterOutcome&) const = default;
 };
 
-/// What a register remembers of a client that has changed it lately.
+/// The state that a register keeps about a client that changed it recently.
 struct RegisterClient {
   std::uint64_t id = 0;
-  /// The client has the answers of all its changes through this number. A late duplicate of such a
-  /// change must not be executed any more.
+  /// The client has received the answers to all its changes up to and including this number. A late
+  /// duplicate of such a change must not be executed.
   std::uint64_t answered_through = 0;
   /// The time of the client's last change, by the coordinator's wall clock.
   std::uint64_t time_ms = 0;
-  /// The answers to the client's changes after `answered_through`, ascending by number.
+  /// The answers to the client's changes with numbers above `answered_through`, in ascending order.
   std::vector<RegisterOutcome> outcomes;
 
   bool operator==(const RegisterClient&) const = default;
 };
 
-/// All records with one partition key in a linearizable bucket, and what an owner must remember
-/// about the votes on them (docs/architecture.md, Linearizable buckets). A register is stored under
-/// the key with an empty sort key. A large one is the root of a B-tree. Each other page of the tree
-/// is stored in the same format under page_key(), with page_ballot() in place of a ballot.
+/// All records with one partition key in a linearizable bucket, plus the owner's voting state for
+/// them (docs/architecture.md, Linearizable buckets). A register is stored under its partition key
+/// and an empty sort key. For a large register, this struct is the root of a B-tree. The other
+/// pages are stored in the same format under page_key(), with page_ballot() in place of a ballot.
 struct Register {
-  /// The highest ballot that the owner has promised. Accepting a ballot already promises its
-  /// successor, so this is empty (is_none()) unless it is higher than accepted.successor().
+  /// The highest ballot that the owner has promised. Accepting a ballot implies a promise for its
+  /// successor, so only promises above accepted.successor() are stored here. Otherwise the field is
+  /// empty (is_none()).
   Ballot promised;
-  /// The ballot under which the owner accepted the contents below. Empty if the owner has only
-  /// promised.
+  /// The ballot under which the owner accepted the register's contents. Empty if the owner has
+  /// promised a ballot but accepted nothing yet.
   Ballot accepted;
   std::uint64_t revision = 0;           ///< grows with each change
-  std::vector<RegisterEntry> entries;   ///< ascending by sort key
-  std::vector<RegisterClient> clients;  ///< ascending by id
+  std::vector<RegisterEntry> entries;   ///< ordered by sort key
+  std::vector<RegisterClient> clients;  ///< sorted by id
   /// The number of B-tree levels below this page. If it is not 0, `links` is used instead of
   /// `entries`.
   std::uint8_t height = 0;
   std::vector<PageLink> links;
-  std::uint64_t page_counter = 0;  ///< the highest number or version that was given to a page
-  std::vector<HeldPage> held;      ///< ascending by number
+  std::uint64_t page_counter = 0;  ///< the highest page number or page version assigned so far
+  std::vector<HeldPage> held;      ///< sorted by page number
   std::vector<DroppedPage> dropped;
 
   bool operator==(const Register&) const = default;
@@ -129,9 +132,9 @@ struct Register {
 
 /// Returns the stored key for page `number`. `key` is the register's own stored key.
 [[nodiscard]] Bytes page_key(BytesView key, std::uint64_t number);
-/// Returns the ballot that a B-tree page stores in `accepted`, which only carries the page's
-/// version. Its configuration is 0, which no real ballot has. Owners do not vote on pages: they
-/// keep the highest version.
+/// Returns the pseudo-ballot that a B-tree page stores in `accepted` to record its version. This
+/// ballot has configuration 0, which no real ballot has. Owners do not vote on pages: they keep the
+/// highest version.
 [[nodiscard]] constexpr Ballot page_ballot(std::uint64_t version) {
   return {.configuration = {}, .counter = version, .coordinator = {}};
 }
@@ -143,7 +146,8 @@ struct Register {
 [[nodiscard]] std::uint64_t records_in(const Register& value);
 /// Returns the earliest expiry among the records that records_in() counts, or 0 if none expires.
 [[nodiscard]] std::uint64_t first_expiry_ms(const Register& value);
-/// Returns true if the register has expired records or unused pages. A round of votes removes them.
+/// Returns true if the register has expired records or unused pages. Removing them takes a round of
+/// voting among the owners.
 [[nodiscard]] bool needs_tidying(const Register& value, std::uint64_t now_ms);
 
 /// Encodes a register as nodes store and send it: a record of kind 1 (docs/storage-formats.md).
@@ -151,11 +155,11 @@ struct Register {
 /// alone, because all owners that accept a ballot accept the same contents under it.
 [[nodiscard]] Bytes encode_register(BytesView key, const Register& value);
 
-/// Decodes a register and verifies its checksum, of which `key` is a part. The result points into
-/// `bytes`. Errors: corrupt, unsupported_version (also for a record of another kind).
+/// Decodes a register and verifies its checksum, which also covers `key`. The result points into
+/// `bytes`. Errors: corrupt, unsupported_version (also if the record is not a register).
 [[nodiscard]] Result<Register> decode_register(BytesView key, BytesView bytes);
 
-/// Returns true if the bytes of a stored record begin like those of a register.
+/// Returns true if the first bytes of a stored record identify it as a register.
 [[nodiscard]] bool is_register(BytesView bytes);
 
 }  // namespace coterie

@@ -7,7 +7,8 @@ namespace coterie {
 /// Work for the commit thread, and its result. Only one thread at a time uses a job.
 struct SegmentUpkeep::Job {
   bool recycles = false;
-  // Free the segments that have no appends after this position. 0 means none.
+  // Segments that end at or before this log position are freed for reuse. If it is 0, none are
+  // freed.
   LogPosition recycle;
   std::size_t spares_most = LogWriter::spares_most;
   std::size_t fill_bytes = 0;
@@ -71,8 +72,8 @@ void SegmentUpkeep::finish(const Job& job) {
   on_change_();
 }
 
-/// Writes zeros to new spare segments, one piece at a time, so that a sync never has to wait long
-/// for this work.
+/// Fills new spare segments with zeros, in small chunks, so that log syncs are only delayed
+/// briefly.
 void SegmentUpkeep::fill_later() {
   if (fill_timer_) return;
   fill_timer_ = timers_.start(options_.fill_pause, [this]() {

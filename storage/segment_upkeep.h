@@ -15,47 +15,49 @@
 
 namespace coterie {
 
-/// Keeps segments ready for the log, and knows whether the disk has room for more. The commit
-/// thread does the work: it recycles segments whose appends are all in the table, makes spare ones,
-/// and fills them with zeros. All methods are called on the loop.
+/// Keeps spare segments ready for the log, and tracks whether the disk is full. The file I/O runs
+/// on the commit thread, which recycles fully checkpointed segments, creates spare ones and fills
+/// them with zeros. All methods must be called on the shard's event loop.
 class SegmentUpkeep {
  public:
   struct Options {
-    /// The pause after which the log looks again for room on a full disk.
+    /// How long to wait before retrying when the disk is full.
     Duration full_retry{};
-    /// Zeros are written to this many bytes of a spare segment at once. Then a pause of fill_pause
-    /// follows.
+    /// A spare segment is filled with zeros in chunks of this size, with a delay of `fill_pause`
+    /// after each chunk.
     std::size_t fill_bytes = 0;
     Duration fill_pause{};
   };
 
-  /// `on_change` is called on the loop, never from within a method of this class. It is called when
-  /// some work has ended, and when a batch for which the disk was too full should be written again.
+  /// `on_change` is called when a job on the commit thread finishes, and when it is time to retry a
+  /// write that failed on a full disk. It runs on the event loop, and never inside a call to this
+  /// class.
   SegmentUpkeep(std::shared_ptr<LogWriter> writer, Worker& worker, Timers& timers,
                 const Options& options, std::function<void()> on_change);
   ~SegmentUpkeep() { stop(); }
   SegmentUpkeep(const SegmentUpkeep&) = delete;
   SegmentUpkeep& operator=(const SegmentUpkeep&) = delete;
 
-  /// Recycles the segments that have no appends after `position`. Keeps at most `spares_most` spare
-  /// segments, and makes new ones if there are too few.
+  /// Recycles the segments that contain nothing written after `position`. Keeps at most
+  /// `spares_most` spare segments, and creates new ones if there are too few.
   void recycle(LogPosition position, std::size_t spares_most);
-  /// Call this when the log has failed. `on_change` is not called any more.
+  /// Call this when the log has failed. After that, `on_change` is never called again.
   void stop();
 
-  /// Call this after other work of the commit thread on the log. `state` is the state of the
-  /// segments after that work.
+  /// Updates the cached state of the segments. Call this when the commit thread finishes a job that
+  /// another class submitted, such as a log write.
   void learn(const SegmentState& state) { state_ = state; }
-  /// Call this when the disk has no room for a batch. Do not write it again while waits_for_room()
-  /// is true.
+  /// Call this when writing a batch of log entries fails because the disk is full. Do not retry the
+  /// write while waits_for_room() is true.
   void on_no_room(const Error& why);
-  /// Call this when a batch was written or synced.
+  /// Call this after a batch of log entries has been written or synced.
   void on_written();
   /// Makes a new spare segment if there are too few.
   void replenish();
 
   [[nodiscard]] bool waits_for_room() const { return waits_for_room_; }
-  /// The disk's error while there is no room for a new segment or for a batch, else nullopt.
+  /// Returns the disk's error while the disk is too full for a new segment or a log write.
+  /// Otherwise returns nullopt.
   [[nodiscard]] const std::optional<Error>& full() const { return full_; }
   [[nodiscard]] std::uint64_t log_bytes() const { return state_.log_bytes; }
 

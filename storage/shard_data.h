@@ -13,9 +13,9 @@
 
 namespace coterie {
 
-/// The data of one shard, as reads see it. It lies in three layers: the overlay that takes new
-/// writes, the previous overlay while a checkpoint moves it, and the table. The partitions' trees
-/// always match the records.
+/// The data of one shard, as reads see it. It has three layers: the active overlay, which receives
+/// new writes; the previous overlay, while it is being checkpointed; and the table. The partitions'
+/// Merkle trees are kept in sync with the records.
 class ShardData {
  public:
   /// `checkpointer` holds the previous overlay until a checkpoint has moved it to the table.
@@ -37,15 +37,15 @@ class ShardData {
   /// Applies a write to the active overlay and to the trees. `position` is the position of its
   /// append in the log.
   void apply(LogPosition position, const Write& write);
-  /// Takes the active overlay and the changed leaves of the Merkle trees, for a checkpoint through
-  /// `position`, and begins a new overlay.
+  /// Returns what a checkpoint up to `position` must store: the active overlay and the changed
+  /// Merkle tree leaves. Later writes go to a new overlay.
   [[nodiscard]] Frozen freeze(LogPosition position);
 
   [[nodiscard]] ShardTrees& trees() { return trees_; }
   [[nodiscard]] const ShardTrees& trees() const { return trees_; }
   [[nodiscard]] const Overlay& active() const { return *active_; }
   [[nodiscard]] OverlayMemory& memory() { return memory_; }
-  /// The size of both overlays together.
+  /// The combined size of the active overlay and the one that is being checkpointed.
   [[nodiscard]] std::size_t overlay_bytes() const;
   [[nodiscard]] std::size_t overlay_records() const;
 

@@ -213,7 +213,7 @@ Result<void> ShardTrees::deepen(const Scan& scan) {
   if (is_whole) {
     finish_deepening();
   } else {
-    deepening_->next = last + '\0';  // the least key above `last`
+    deepening_->next = last + '\0';  // the smallest key greater than `last`
   }
   return {};
 }
@@ -224,8 +224,8 @@ void ShardTrees::begin_deepening() {
     shallow_.erase(shallow_.begin());
     const auto& tree = trees_.at(partition);
     const auto depth = wanted_depth(tree.root().records);
-    // Skip the tree if it is deep enough now. It may have been replaced or have lost records since
-    // it was queued to get more levels.
+    // Skip the tree if it is already deep enough. It may have been replaced, or its partition may
+    // have shrunk, since it was queued for deepening.
     if (depth <= tree.depth()) continue;
     auto range = range_of(partition, partitions_);
     deepening_.emplace(Deepening{.tree = PartitionTree(partition, partitions_, depth),

@@ -29,8 +29,8 @@ struct StoredLeaf {
   [[nodiscard]] static Result<StoredLeaf> decode(BytesView key, BytesView value);
 };
 
-/// The Merkle trees of a shard's partitions. Also replaces a tree by a deeper one when it has too
-/// many records for its leaves.
+/// Maintains the Merkle trees of a shard's partitions. A tree with too many records per leaf is
+/// replaced with a deeper one.
 class ShardTrees {
  public:
   explicit ShardTrees(std::uint32_t partitions);
@@ -44,32 +44,34 @@ class ShardTrees {
   /// after the change; 0 stands for no record.
   void change(BytesView key, std::uint64_t old_hash, std::uint64_t new_hash);
   using Scan = std::function<Result<void>(BytesView from, BytesView to, const Store::Visitor&)>;
-  /// Computes the leaf of `key` again from all its records, which `scan` reads from the store's
-  /// Space::records. Errors: those of `scan`; the leaf is then unchanged.
+  /// Recomputes the leaf that covers `key` from all records in the leaf's range, which `scan` reads
+  /// from Space::records. Errors: those of `scan`; the leaf is then unchanged.
   [[nodiscard]] Result<void> recount(BytesView key, const Scan& scan);
-  /// Sets a leaf to `cell`, which was computed from all its records. Returns false and changes
-  /// nothing if the tree has another depth.
+  /// Overwrites a leaf with `cell`, which the caller has computed from all of the leaf's records.
+  /// Returns false and changes nothing if the tree's depth is not `depth`.
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                const TreeCell& cell);
-  /// Returns null before the partition's first record.
+  /// Returns the partition's Merkle tree, or null if the partition has had no records yet.
   [[nodiscard]] const PartitionTree* tree(PartitionId partition) const;
   [[nodiscard]] std::uint64_t records() const { return records_; }
 
   /// Returns the leaves that changed since the last call, for the next checkpoint.
   [[nodiscard]] std::vector<StoredLeaf> take_changed();
 
-  /// True if a tree has so many records for each leaf that a deeper tree should replace it.
+  /// Returns true if any Merkle tree has so many records per leaf that a deeper tree should replace
+  /// it.
   [[nodiscard]] bool wants_deepening() const;
-  /// Returns the records that deepen() reads next, or nullopt if it has nothing to do.
+  /// Describes which records deepen() will read next. Returns nullopt if deepen() has nothing to
+  /// do.
   [[nodiscard]] std::optional<Wanted> next_page();
-  /// Does one step of building a deeper tree. A step reads only a limited number of records, so
-  /// that the loop does not stall. Changes that are made between two steps go into the deeper tree,
-  /// too.
-  /// Errors: those of `scan`; the deeper tree is then dropped.
+  /// Does one step of building a deeper Merkle tree. A step reads only a limited number of records,
+  /// so that the event loop does not stall. Writes between two steps also update the deeper tree.
+  /// Errors: those of `scan`; the deeper tree is then discarded.
   [[nodiscard]] Result<void> deepen(const Scan& scan);
 
  private:
-  /// A deeper tree that will replace a partition's tree once it has all records.
+  /// A deeper Merkle tree under construction. Once complete, it replaces the partition's current
+  /// tree.
   struct Deepening {
     PartitionTree tree;
     Bytes next;  // all records with a lower key are in the new tree

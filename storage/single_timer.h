@@ -8,8 +8,7 @@
 
 namespace coterie {
 
-/// A timer that can be started again and again, and always calls the same function. The destructor
-/// cancels it.
+/// A restartable timer with a fixed callback. The destructor cancels the timer.
 class SingleTimer {
  public:
   SingleTimer(Timers& timers, std::function<void()> call)
@@ -18,7 +17,8 @@ class SingleTimer {
   SingleTimer(const SingleTimer&) = delete;
   SingleTimer& operator=(const SingleTimer&) = delete;
 
-  /// Calls the function once when `after` has passed. Does nothing if the timer already runs.
+  /// Schedules the callback to run once, with the delay `after`. Does nothing if the timer is
+  /// already running.
   void start(Duration after) {
     if (id_) return;
     id_ = timers_.start(after, [this]() {

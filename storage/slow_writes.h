@@ -7,15 +7,15 @@
 
 namespace coterie {
 
-/// Notices when the loop's writes to the log become slow. If the disk is busy, even a write into
-/// the page cache may have to wait, and all requests of the loop wait with it. The loop should then
-/// leave its writes to another thread for a while.
+/// Detects when an event loop's log writes become slow. On a busy disk, even a write to the page
+/// cache may block, which stalls all requests on that loop. The loop should then hand its writes to
+/// another thread for a while.
 class SlowWrites {
  public:
   struct Options {
     /// Writes are slow if they take longer than this on average.
     Duration slow_write{};
-    /// After slow writes, is_slow() returns true for this long.
+    /// How long is_slow() stays true after slow writes are detected.
     Duration pause{};
   };
   SlowWrites(const Clock& clock, const Options& options) : clock_(clock), options_(options) {}

@@ -19,7 +19,8 @@
 
 namespace coterie {
 
-/// The key spaces of a shard. Each is an ordered map of bytes. The numbers are stored on disk.
+/// The key spaces of a shard. Each is an ordered map from byte strings to byte strings. The enum
+/// values are stored on disk, so they must not change.
 enum class Space : std::uint8_t { records = 1, trees = 2, hints = 3, acceptors = 4, meta = 5 };
 inline constexpr std::size_t spaces = 5;
 
@@ -38,8 +39,9 @@ struct LogPosition {
   constexpr auto operator<=>(const LogPosition&) const = default;
 };
 
-/// One change of a key. In Space::records, the leaf hashes of the old and the new record update the
-/// partition's tree. The caller knows both, because it has just read the old record.
+/// A write to one key. In Space::records, the store needs the leaf hashes of the old and the new
+/// record to update the partition's Merkle tree. The caller supplies both, because it has just read
+/// the old record.
 struct Write {
   Space space = Space::records;
   Bytes key;
@@ -49,8 +51,8 @@ struct Write {
   /// True if the write frees space, or must be made before something else can be erased. Even a
   /// full store accepts such a write.
   bool frees_room = false;
-  /// True if the old value has a wrong checksum. Its leaf hash is then unknown, so the store
-  /// computes the tree leaf again from all its records.
+  /// True if the old value has a bad checksum. Its leaf hash is then unknown, so the store
+  /// recomputes the Merkle tree leaf from all records in that leaf.
   bool replaces_damaged = false;
 };
 
@@ -58,26 +60,26 @@ inline bool needs_room(const Write& write) {
   return write.value.has_value() && !write.frees_room;
 }
 
-/// Names data that a caller is about to read: one key, or the first `records` records of [key, to).
-/// An empty `to` means no end.
+/// Describes data that a caller is about to read: either one key, or up to `records` records from
+/// the start of [key, to). An empty `to` means no upper bound.
 struct Wanted {
   Space space = Space::records;
   Bytes key;
   Bytes to;
-  std::size_t records = 0;  // 0 means only the key itself
-  /// The read also ends once its values have this many bytes. The value that reaches the limit is
-  /// still read.
+  std::size_t records = 0;  // the number of records to read; 0 reads only `key`
+  /// A range read stops early once its values add up to this many bytes. The value that reaches the
+  /// limit is included.
   std::size_t bytes = limits::range_scan_bytes;
 };
 
-/// Says if a store accepts writes.
+/// Whether a store accepts writes.
 enum class StoreState : std::uint8_t {
   healthy,
   /// The disk or the table is full. The store still accepts reads, erasures and other writes that
-  /// free room. This state ends when there is room again.
+  /// free space. It leaves this state when space is available again.
   read_only,
-  /// A write or sync failed, so it is unknown what is durable. The store serves no requests until a
-  /// restart.
+  /// A write or sync failed, so the store cannot tell which data is durable. It serves no requests
+  /// until the node restarts.
   stopped,
 };
 
@@ -85,13 +87,13 @@ enum class StoreState : std::uint8_t {
 enum class Backlog : std::uint8_t {
   none,
   slowed,         ///< the store slows writes down to the speed of checkpoints
-  clients_wait,   ///< writes of clients should be refused
-  replicas_wait,  ///< writes of other nodes should be refused, too
+  clients_wait,   ///< writes from clients should be refused
+  replicas_wait,  ///< writes from other nodes should be refused, too
 };
 
 struct StoreStatus {
   StoreState state = StoreState::healthy;
-  std::string reason;  // an explanation for people; empty while healthy
+  std::string reason;  // explains `state` to the operator; empty while healthy
   std::uint64_t records = 0;
   std::uint64_t overlay_bytes = 0;
   std::uint64_t overlay_records = 0;
@@ -99,9 +101,9 @@ struct StoreStatus {
   std::uint64_t map_bytes = 0;
   std::uint64_t checkpoints = 0;
   std::uint64_t syncs = 0;
-  bool is_cold = false;       // reads have waited for the disk lately
-  std::uint64_t fetches = 0;  // number of reads that worker threads have made for the loop
-  // Number of reads for the loop that are queued or running on worker threads.
+  bool is_cold = false;       // true if recent reads had to wait for the disk
+  std::uint64_t fetches = 0;  // the number of fetch() calls accepted so far
+  // The number of fetch() reads that are queued or running on worker threads.
   std::uint64_t fetching = 0;
   Backlog backlog = Backlog::none;
   /// Partitions whose log was damaged. Their copies refuse reads until they have been repaired from
@@ -121,27 +123,28 @@ class Store {
   /// An answer that shows the value must wait until synced() reaches the position. With interval
   /// durability, it waits for written() instead.
   struct Stored {
-    /// Valid until the next call or the end of the loop's turn. nullopt if the key is absent or was
-    /// erased at `rests_on`.
+    /// The value, or nullopt if the key is absent or was erased at position `rests_on`. The view is
+    /// valid until the next call on the store or the end of the loop's turn.
     std::optional<BytesView> value;
     LogPosition rests_on;
   };
   [[nodiscard]] virtual Result<Stored> read(Space space, BytesView key) const = 0;
-  /// Like read(), but returns a copy of the value without its position. Do not use it to answer a
-  /// request, because such an answer may have to wait until the position is durable.
+  /// Like read(), but returns a copy of the value and no log position. Do not use it to answer a
+  /// request: the caller needs that position to hold the answer back until the value is durable.
   [[nodiscard]] Result<std::optional<Bytes>> get(Space space, BytesView key) const {
     auto stored = read(space, key);
     if (!stored) return std::unexpected(std::move(stored).error());
     return stored->value ? std::optional<Bytes>(*stored->value) : std::nullopt;
   }
 
-  /// Returns true if read() of the key will probably not wait for a disk. With an empty key, says
-  /// whether that holds for all keys. Always true while the data lies in memory.
+  /// Returns true if read() of the key is unlikely to block on disk I/O. Pass an empty key to ask
+  /// about all keys. Always true while the data is in memory.
   [[nodiscard]] virtual bool is_at_hand(Space space, BytesView key) const = 0;
-  /// Lets worker threads read data into memory, single keys before ranges. When the data is there,
-  /// `done` is called once on the loop, never from within this call. If the store is destroyed or
-  /// `until` passes first, `done` is not called and nothing more is read. Returns false and reads
-  /// nothing if too many fetches wait, or if this one would probably not end before `until`.
+  /// Prefetches data into memory on worker threads. Single keys take priority over ranges. Once the
+  /// data is loaded, `done` is called on the loop, never from within this call. If the deadline
+  /// `until` passes or the store is destroyed first, reading stops and `done` is not called.
+  /// Returns false and reads nothing if too many fetches are pending, or if this one would probably
+  /// miss its deadline.
   [[nodiscard]] virtual bool fetch(std::vector<Wanted> wanted, Instant until,
                                    std::move_only_function<void()> done) = 0;
 
@@ -150,12 +153,12 @@ class Store {
   /// StoreState), closed (the store has stopped).
   [[nodiscard]] virtual Result<LogPosition> append(std::span<Write> writes) = 0;
 
-  /// The position of the last append. If a request finds that nothing has to change, its answer
-  /// must still wait until this position is durable, because it may depend on unsynced writes.
+  /// The position of the last append. Even a request that ends up changing nothing must wait for
+  /// this position to be durable, because its answer may depend on unsynced writes.
   [[nodiscard]] virtual LogPosition last() const = 0;
-  /// Everything through this position is in the log file. The end of this process does not lose it.
+  /// All appends up to and including this position are in the log file and survive a process crash.
   [[nodiscard]] virtual LogPosition written() const = 0;
-  /// Everything through this position is synced. A power loss does not lose it.
+  /// All appends up to and including this position are synced and survive a power loss.
   [[nodiscard]] virtual LogPosition synced() const = 0;
   /// Requests a sync of everything appended so far. If nobody requests one, the store syncs within
   /// limits::interval_sync. All requests of one turn share one sync.
@@ -166,24 +169,25 @@ class Store {
 
   using Visitor = std::function<bool(BytesView key, BytesView value)>;
   /// Visits the keys in [from, to) in order until the visitor returns false. An empty `to` means no
-  /// end. A scan keeps a read transaction of the table open, so it must be short: read at most
-  /// limits::scan_page_records at a time.
+  /// upper bound. A scan holds an LMDB read transaction open, so keep it short: read at most
+  /// limits::scan_page_records records per call.
   [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
                                           const Visitor& visit) const = 0;
 
-  /// Returns the tree of a partition of this shard, or null before its first record.
+  /// Returns the Merkle tree of one of this shard's partitions, or null if no record has been
+  /// written to the partition yet.
   [[nodiscard]] virtual const PartitionTree* tree(PartitionId partition) const = 0;
-  /// Corrects a leaf of a partition's tree. The caller has read all records of the leaf since the
-  /// last append, and found that the leaf should be `cell`. The next checkpoint stores the
-  /// correction. Returns false and changes nothing if the tree has another depth.
+  /// Sets a leaf of a partition's Merkle tree to `cell`. The caller must have computed `cell` from
+  /// all records of the leaf, with no append since. The next checkpoint stores the correction.
+  /// Returns false and changes nothing if the tree's depth is not `depth`.
   [[nodiscard]] virtual bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                        const TreeCell& cell) = 0;
   [[nodiscard]] virtual StoreStatus status() const = 0;
   /// The same as status().backlog, but fast enough to be called for every write.
   [[nodiscard]] virtual Backlog backlog() const = 0;
 
-  /// Ends the damaged state of a partition that has been repaired from its other owners. This is
-  /// durable once synced() reaches the returned position. Errors: closed, io.
+  /// Marks a partition as no longer damaged after it has been repaired from its other owners. This
+  /// is durable once synced() reaches the returned position. Errors: closed, io.
   [[nodiscard]] virtual Result<LogPosition> clear_damage(PartitionId partition) = 0;
 
   /// Syncs, makes a checkpoint and stops, then calls `done` on the loop. No method may be called

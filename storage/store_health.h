@@ -12,22 +12,22 @@
 
 namespace coterie {
 
-/// Decides whether a store accepts writes, and says why not.
+/// Decides whether a store accepts writes and, if it does not, gives the reason.
 class StoreHealth {
  public:
-  /// LogStoreOptions::table_reserve_bytes explains the last argument.
+  /// For `table_reserve_bytes`, see LogStoreOptions::table_reserve_bytes.
   StoreHealth(const Table& table, const ShardData& data, std::uint64_t table_reserve_bytes)
       : table_(table), data_(data), table_reserve_bytes_(table_reserve_bytes) {}
 
-  /// Updates state() and reason(). Returns true if the store is read_only just because the table
-  /// lacks room. The caller must then call update() again after a pause. Otherwise the store would
-  /// not notice new free space, because it refuses writes without trying them.
+  /// Updates state() and reason(). Returns true if the store is read_only solely because the table
+  /// is out of space. The caller must then call update() again later: a read-only store attempts no
+  /// writes, so it would not otherwise notice that space has been freed.
   bool update(const Committer& committer, const Checkpointer& checkpointer);
-  /// Stops the store for good.
+  /// Stops the store permanently.
   void stop(std::string reason) { enter(StoreState::stopped, std::move(reason)); }
 
   [[nodiscard]] StoreState state() const { return state_; }
-  /// An explanation for people. Empty while the state is healthy.
+  /// Returns a human-readable explanation of state(). It is empty while the store is healthy.
   [[nodiscard]] const std::string& reason() const { return reason_; }
 
  private:

@@ -18,8 +18,8 @@ namespace {
 constexpr BytesView identity_key = "store/log";
 constexpr std::uint16_t identity_format = 1;
 
-/// What the table stores about its log: the log's id, and the numbers of partitions and shards for
-/// which the data was written.
+/// Stored in the table to identify its shard's data: the id of the log, the shard's index, and the
+/// partition and shard counts with which the data was written.
 struct Identity {
   std::uint64_t log_id = 0;
   std::uint32_t partitions = 0;
@@ -100,7 +100,8 @@ std::vector<Bytes> damage_keys(std::span<const std::uint32_t> partitions, std::u
   return keys;
 }
 
-/// Returns the entries that record damage in the table. They point into `keys` and `what_happened`.
+/// Returns the table entries that mark partitions as damaged. They point into `keys` and
+/// `what_happened`.
 std::vector<Table::Entry> damage_entries(std::span<const Bytes> keys, BytesView what_happened) {
   std::vector<Table::Entry> entries;
   entries.reserve(keys.size() + 1);
@@ -131,8 +132,8 @@ Result<RecoveredLog> create(const LogStoreParts& parts, const LogStoreOptions& o
   if (auto done = make_directories(parts.files, options.directory); !done) {
     return std::unexpected(std::move(done).error());
   }
-  // An earlier start may have made log segments, and ended before it stored their log's id in the
-  // table. replay_log() finds these segments, so that the new log can use them.
+  // An earlier run may have created log segments but crashed before storing the log's id in the
+  // table. replay_log() finds these segments, so that the new log can reuse them.
   auto replay =
       replay_log(parts.files, {.directory = options.directory, .log_id = options.new_log_id},
                  [](LogPosition, const std::vector<Write>&) -> Result<void> { return {}; });
@@ -171,8 +172,9 @@ Result<void> apply(ShardData& data, LogPosition position, std::vector<Write> wri
   return {};
 }
 
-/// Records in the table which partitions are damaged. The log is not used for this, because the
-/// record must be durable before the new run of the log begins. Returns a note for the node's log.
+/// Marks the damaged partitions directly in the table. This bypasses the shard's log, because the
+/// information must be durable before this run starts writing to that log. Returns a message for
+/// the operator.
 Result<std::string> record_damage(const LogStoreParts& parts, const LogStoreOptions& options,
                                   const LogReplay& replay, LogPosition position) {
   const auto keys =
@@ -203,9 +205,9 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
   if (!replayed) return std::unexpected(std::move(replayed).error());
   RecoveredLog log;
   if (replayed->is_damaged) {
-    // The table's log position must move past the lost appends, because new appends continue there.
-    // The checkpoint after a replay does that. If nothing was replayed, there is no such
-    // checkpoint, so do it here.
+    // New appends will be numbered after the lost ones, so the log position stored in the table
+    // must skip the lost appends. Normally the checkpoint after log replay does this. If nothing
+    // was replayed, no checkpoint follows, so advance the position here.
     const auto position = data.active().is_empty() ? replayed->end.last : *table;
     auto note = record_damage(parts, options, *replayed, position);
     if (!note) return std::unexpected(std::move(note).error());

@@ -17,9 +17,9 @@ struct RecoveredLog {
   std::string note;
 };
 
-/// Finds the log that belongs to the table, or creates it. Loads the trees, replays what the table
-/// lacks into `data`, records in the table which partitions are damaged, and begins a new run of
-/// the log. Blocks. Errors: those of LogStore::open().
+/// Opens or creates the table's log and prepares it for new writes. Loads the Merkle trees, replays
+/// into `data` the writes that the table lacks, and records in the table which partitions are
+/// damaged. This call blocks. Errors: those of LogStore::open().
 [[nodiscard]] Result<RecoveredLog> recover_log(const LogStoreParts& parts,
                                                const LogStoreOptions& options, ShardData& data);
 

@@ -28,22 +28,22 @@ class Table {
   /// Called on the checkpoint thread. Errors: read_only (map or disk full; may be tried again), io.
   [[nodiscard]] virtual Result<void> commit(std::span<const Entry> entries,
                                             std::optional<LogPosition> position) = 0;
-  /// The last position that a commit stored; 0 for a new table.
+  /// Returns the log position that commit() last stored, or 0 for a new table.
   [[nodiscard]] virtual Result<LogPosition> position() const = 0;
 
-  /// get() and scan() read the state after the last finished commit. They are called on the loop's
-  /// thread, also while a commit runs. The value that get() returns is valid until the next call of
-  /// this table.
+  /// get() and scan() see the last finished commit. They are called on the loop's thread, possibly
+  /// while another commit is running. The value that get() returns is valid until the next call to
+  /// any method of this table.
   [[nodiscard]] virtual Result<std::optional<BytesView>> get(Space space, BytesView key) const = 0;
   [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
                                           const Store::Visitor& visit) const = 0;
-  /// Reads the wanted data, so that it is in memory afterwards. If a range is too long for one read
-  /// transaction, reads only a part of it, sets `wanted` to the rest and returns true. Subtracts
-  /// the bytes read from `wanted.bytes`. Reports no errors. Any thread may call this at any time.
+  /// Prefetches the data that `wanted` describes into memory. If a range is too long for one read
+  /// transaction, reads only part of it, sets `wanted` to the rest and returns true. Subtracts the
+  /// bytes read from `wanted.bytes`. Ignores errors. Any thread may call this at any time.
   [[nodiscard]] virtual bool touch(Wanted& wanted) const = 0;
-  /// Ends the read transaction that get() and scan() keep between calls. The loop calls this at the
-  /// end of each turn. While the transaction is open, the table cannot use its free pages again and
-  /// grows.
+  /// Ends the read transaction that get() and scan() keep open between calls. The loop calls this
+  /// at the end of each turn, because an open transaction prevents the reuse of free LMDB pages and
+  /// so makes the table grow.
   virtual void end_read() = 0;
   /// Returns how many bytes of the table were in use after the last commit.
   [[nodiscard]] virtual std::uint64_t used_bytes() const = 0;

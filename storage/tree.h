@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// A summary of a set of records: the XOR of their leaf_hash() values, and their number. Sets with
-/// equal records have equal cells. With XOR, the same operation adds and removes a record.
+/// A summary of a set of records: the XOR of their leaf_hash() values, and their count. Equal sets
+/// have equal cells. XOR is used so that the same operation both adds and removes a record.
 struct TreeCell {
   std::uint64_t hash = 0;
   std::uint64_t records = 0;
@@ -24,22 +24,22 @@ struct TreeCell {
 
 /// Number of children of a cell.
 inline constexpr std::size_t tree_fan_out = 16;
-/// The depth of the deepest tree, which has 16^6 leaves.
+/// The maximum depth of a tree, which gives 16^6 leaves.
 inline constexpr unsigned tree_depth_most = 6;
 
-/// Returns the depth of the tree for a partition copy with this many records: the smallest depth at
-/// which a leaf has at most limits::tree_leaf_records on average. A tree with more than one leaf
-/// takes at most about 4 bytes for each record.
+/// Returns the tree depth for a partition copy with this many records: the smallest depth at which
+/// leaves average at most limits::tree_leaf_records records. Unless it has only one leaf, such a
+/// tree uses at most about 4 bytes per record.
 [[nodiscard]] unsigned wanted_depth(std::uint64_t records);
 
-/// The Merkle tree of one partition copy. Each cell above the leaves has 16 children, which divide
-/// its tokens evenly. Only the leaves are kept; a cell above them is the sum of its leaves. The
-/// tree changes with each record, and the checkpoint that stores the record stores the tree, too.
-/// So it is never rebuilt in normal running.
+/// The Merkle tree of one partition copy. Each inner cell has 16 children, which split its token
+/// range evenly. Only the leaves are stored; an inner cell is the sum of the leaves below it. Every
+/// write updates the tree, and checkpoints store the tree together with the records, so it is never
+/// rebuilt in normal operation.
 ///
-/// The depth follows the number of records (wanted_depth()). A deeper tree cannot be made from the
-/// old one: all records must be read and added with change(). If two copies have trees of different
-/// depth, they are compared at the lesser depth.
+/// The depth depends on the number of records (wanted_depth()). A deeper tree cannot be derived
+/// from a shallower one: all records must be read and added with change(). Trees of different
+/// depths are compared at the smaller depth.
 class PartitionTree {
  public:
   /// `depth` is at most tree_depth_most, and `partitions` is a power of two.
@@ -48,9 +48,9 @@ class PartitionTree {
   /// Call this when the record at `token` has changed. The token must lie in the partition. The
   /// hashes are the record's leaf_hash() before and after the change; 0 stands for no record.
   void change(Token token, std::uint64_t old_hash, std::uint64_t new_hash);
-  /// Sets a leaf to what a checkpoint stored. The leaf does not count as changed.
+  /// Sets a leaf to the value loaded from a checkpoint, without marking the leaf as changed.
   void restore_leaf(std::size_t index, const TreeCell& cell);
-  /// Sets a leaf to a cell that was computed again from its records. The leaf counts as changed.
+  /// Sets a leaf to a value recomputed from its records, and marks the leaf as changed.
   void replace_leaf(std::size_t index, const TreeCell& cell);
 
   [[nodiscard]] const TreeCell& root() const { return root_; }
@@ -59,9 +59,9 @@ class PartitionTree {
   [[nodiscard]] std::size_t leaves() const { return leaves_.size(); }
   /// Returns the 16^level cells of a level. Level 0 is the root; `level` is at most depth().
   [[nodiscard]] std::vector<TreeCell> level(unsigned level) const;
-  /// Returns the range in which the keys of a cell's records lie.
+  /// Returns the key range that a cell covers.
   [[nodiscard]] KeyRange range_of(unsigned level, std::size_t index) const;
-  /// Returns the index of the leaf in which a token lies.
+  /// Returns the index of the leaf that covers a token.
   [[nodiscard]] std::size_t leaf_of(Token token) const;
   [[nodiscard]] const TreeCell& leaf(std::size_t index) const { return leaves_[index]; }
   /// Returns the leaves that changed since the last call, in order. The next checkpoint stores

@@ -19,8 +19,8 @@ void TreeDeepening::step() {
   fetch(*std::move(page));
 }
 
-/// Lets worker threads load the next batch of records into memory. If they refuse or take too long,
-/// on_change() tries again after `patience`.
+/// Asks the worker threads to load the next batch of records into memory. If the fetch is rejected
+/// or times out, on_change() retries once `patience` has passed.
 void TreeDeepening::fetch(Wanted page) {
   constexpr Duration patience = limits::request_deadline_default;
   patience_.start(patience);

@@ -23,7 +23,7 @@ class TreeDeepening {
   TreeDeepening(const TreeDeepening&) = delete;
   TreeDeepening& operator=(const TreeDeepening&) = delete;
 
-  /// Call this after each change of a tree. Begins to work if a tree needs it.
+  /// Call this whenever a Merkle tree changes. Schedules a rebuild if any tree needs more levels.
   void on_change() {
     if (trees_.wants_deepening() && !patience_.is_running()) pause_.start(limits::deepening_pause);
   }
@@ -37,8 +37,8 @@ class TreeDeepening {
   const ShardTrees::Scan scan_;
   PagePool* const pages_;
   const Clock& clock_;
-  SingleTimer pause_;     // time between two steps
-  SingleTimer patience_;  // limits how long worker threads may take to load the next records
+  SingleTimer pause_;     // the pause between batches of records
+  SingleTimer patience_;  // the timeout for worker threads to load the next records
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -12,7 +12,7 @@
 
 namespace coterie {
 
-/// The name of exactly one write.
+/// Uniquely identifies one write.
 struct Dot {
   ActorId actor;
   std::uint64_t sequence = 0;
@@ -20,30 +20,30 @@ struct Dot {
   constexpr auto operator<=>(const Dot&) const = default;
 };
 
-/// The greatest sequence that a dot may have. No actor ever creates that many dots. Without this
-/// limit, a forged context could make the next sequence overflow.
+/// The maximum sequence number of a dot. No actor ever creates that many dots. Without this limit,
+/// a forged context could make the next sequence number overflow.
 inline constexpr std::uint64_t sequence_most = std::uint64_t{1} << 62;
 
-/// A version vector: the greatest sequence seen from each actor. Entries are sorted by actor, and
-/// sequences begin at 1.
+/// A version vector: the highest sequence number seen from each actor. Entries are sorted by actor,
+/// and sequence numbers start at 1.
 class VersionVector {
  public:
   using Entry = std::pair<ActorId, std::uint64_t>;
   using Entries = SmallVector<Entry, 4>;
 
   VersionVector() = default;
-  /// Returns nullopt unless the actors ascend strictly and all sequences are from 1 to
-  /// sequence_most.
+  /// Returns nullopt unless the actors are in strictly ascending order and every sequence number is
+  /// between 1 and sequence_most.
   [[nodiscard]] static std::optional<VersionVector> from_sorted(Entries entries);
 
   [[nodiscard]] bool covers(const Dot& dot) const { return dot.sequence <= sequence(dot.actor); }
-  /// True if this vector covers every entry of `other`.
+  /// Returns true if, for every actor, this vector's sequence number is at least that of `other`.
   [[nodiscard]] bool covers(const VersionVector& other) const;
-  /// Returns the greatest sequence seen from `actor`, or 0 if there is none.
+  /// Returns the highest sequence number seen from `actor`, or 0 if there is none.
   [[nodiscard]] std::uint64_t sequence(ActorId actor) const;
-  /// Takes the greater sequence of both vectors for each actor.
+  /// Merges `other` into this vector, keeping the higher sequence number for each actor.
   void join(const VersionVector& other);
-  /// Raises the actor's sequence to at least that of `dot`.
+  /// Raises the sequence number of the dot's actor to at least that of `dot`.
   void add(const Dot& dot);
   [[nodiscard]] std::span<const Entry> entries() const {
     return {entries_.data(), entries_.size()};

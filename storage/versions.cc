@@ -67,9 +67,9 @@ Record::Siblings surviving(const Record& a, const Record& b) {
   return out;
 }
 
-/// Checks that a merge lost nothing of one of its two inputs, `mine`. The context of the result
-/// must cover that of `mine`. The result may lack a sibling of `mine` only if `other` has
-/// overwritten it, or if another sibling won in an lww bucket.
+/// Returns true if `merged`, the result of merging `mine` and `other`, has lost nothing from
+/// `mine`. Its context must cover the context of `mine`. A sibling of `mine` may be missing only if
+/// `other` has overwritten it, or if another sibling won in an lww bucket.
 [[maybe_unused]] bool keeps(const Record& merged, const Record& mine, const Record& other,
                             Resolver resolver) {
   const auto is_right = [&](const Sibling& sibling) {
@@ -171,7 +171,8 @@ Record sync(const Record& a, const Record& b, Resolver resolver) {
   std::ranges::set_union(a.optional_fields, b.optional_fields,
                          std::back_inserter(out.optional_fields));
   if (resolver == Resolver::lww) keep_winner(out);
-#ifndef COTERIE_PLANT_KEEP_COVERED  // a test, and not this check, must find the deliberate bug
+// Skip this check in the build with a deliberate bug, so that a test has to find the bug.
+#ifndef COTERIE_PLANT_KEEP_COVERED
   check(keeps(out, a, b, resolver) && keeps(out, b, a, resolver),
         "a merge keeps what neither record knows to be overwritten, and no more");
 #endif

@@ -22,51 +22,52 @@ namespace coterie {
 [[nodiscard]] Record put(const Record& record, const VersionVector& seen, const Sibling& write,
                          Resolver resolver);
 
-/// Checks whether put() may be called with input from outside. A put that makes the record smaller
+/// Validates untrusted input before a call to put(). A put that makes the record smaller
 /// is never refused for its size. Errors:
 /// - too_many_siblings: the record would have more than limits::siblings_most siblings.
-/// - too_large: the siblings would exceed limits::record_bytes, or the context
+/// - too_large: the siblings would exceed limits::record_bytes, or the context would exceed
 ///   limits::context_actors_put.
 /// - invalid_argument: `seen` covers the write's new dot, so the client made it up.
 /// - internal: the timestamp of an lww write does not exceed the record's.
 [[nodiscard]] Result<void> admits_put(const Record& record, const VersionVector& seen,
                                       const Sibling& write, Resolver resolver);
 
-/// Returns the record after a delete in a siblings bucket. The result lacks the siblings that
-/// `seen` covers, but keeps their context. If `seen` is empty, all siblings stay. `dot` names the
-/// delete. It is added to the context, so that a comparison of two copies shows which of them has
-/// the delete. It must be new, as for put().
+/// Returns the record that results from a delete in a bucket that keeps siblings. The siblings that
+/// `seen` covers are removed, but their context is kept. If `seen` is empty, all siblings stay.
+///
+/// `dot` identifies the delete and must be new, as for put(). It is added to the context, so that
+/// comparing two copies shows which of them has the delete.
 [[nodiscard]] Record remove(const Record& record, const VersionVector& seen, const Dot& dot);
 
-/// Checks whether remove() may be called with input from outside. The errors are those of
-/// admits_put(), as far as they can occur.
+/// Validates untrusted input before a call to remove(). Errors: those of admits_put() that apply to
+/// a delete.
 [[nodiscard]] Result<void> admits_remove(const Record& record, const VersionVector& seen,
                                          const Dot& dot);
 
-/// Checks whether sync() may be called with records from outside. Errors: too_large if the merged
-/// context would exceed limits::context_actors, because it could not be stored.
+/// Validates untrusted records before a call to sync(). Errors: too_large if the merged context
+/// would exceed limits::context_actors and so could not be stored.
 [[nodiscard]] Result<void> admits_sync(const Record& a, const Record& b);
 
-/// Merges two copies of a record. The merge is commutative, associative and idempotent. The result
-/// has the optional fields of both. The function checks that it has dropped only overwritten
-/// siblings and, in an lww bucket, those that lost.
+/// Merges two versions of a record. The merge is commutative, associative and idempotent. The
+/// result has the optional fields of both. Asserts that every dropped sibling was overwritten or,
+/// in an lww bucket, lost to a newer one.
 [[nodiscard]] Record sync(const Record& a, const Record& b, Resolver resolver);
 
 /// True if `a` includes all changes that `b` has, so that sync(a, b) == a. Compares dots, contexts
 /// and optional fields.
 [[nodiscard]] bool descends(const Record& a, const Record& b);
 
-/// Returns the record with a shorter context, which names only the actors of its siblings. Equal
-/// records give equal results. Store the result only if all owners hold the record alike
-/// (docs/architecture.md, Deletes and expiry). All of them then know that the dots left out are
-/// overwritten, and refuse late messages that still have these dots.
+/// Returns the record with its context reduced to the actors of its siblings. Equal records give
+/// equal results. Store the result only if the record is identical on all owners
+/// (docs/architecture.md, Deletes and expiry). Every owner then knows that the dots dropped from
+/// the context are overwritten, and refuses late messages that still carry them.
 [[nodiscard]] Record trimmed(const Record& record);
 
 /// The greatest timestamp among the siblings.
 [[nodiscard]] Timestamp greatest_timestamp(const Record& record);
 
-/// The context that clients hand back with a put, with the greatest timestamp seen. The encoded
-/// form is valid only for the key for which it was made.
+/// The context that a client sends with a put, plus the greatest timestamp that the client has
+/// seen. An encoded context is valid only for the key that it was issued for.
 struct ClientContext {
   VersionVector seen;
   Timestamp greatest;
@@ -86,9 +87,9 @@ struct ClientContext {
                                           const Dot& dot, Timestamp timestamp);
 
 [[nodiscard]] Bytes encode_context(BytesView key, const ClientContext& context);
-/// Decodes the context that a client sent for `key`. Empty bytes give an empty context, for a put
-/// without a read before it. Errors: wrong_context (it belongs to another key), invalid_argument
-/// (the bytes are not a context), unsupported_version.
+/// Decodes the context that a client sent for `key`. Empty input yields an empty context, as used
+/// by a put with no preceding read. Errors: wrong_context (the context belongs to another key),
+/// invalid_argument (the bytes are not a context), unsupported_version.
 [[nodiscard]] Result<ClientContext> decode_context(BytesView key, BytesView bytes);
 
 /// Returns the checksum at the end of an encoded context; `body` is everything before it. For

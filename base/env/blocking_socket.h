@@ -14,20 +14,20 @@
 
 namespace coterie {
 
-/// Makes TCP acknowledge the received bytes at once. Call it after a TLS handshake, whose last
-/// message gets no answer. Otherwise a client without TCP_NODELAY holds its request back for 40 ms.
+/// Sends a TCP ACK for the received bytes immediately. Call this after a TLS handshake, because the
+/// last handshake message has no reply that could carry the ACK. A client without TCP_NODELAY would
+/// wait 40 ms for the delayed ACK before sending its request.
 void acknowledge_now(int socket);
 
-/// Reads and writes a connected socket, with or without TLS, on a thread that may wait. The caller
-/// owns the descriptor.
+/// Blocking I/O on a connected socket, with or without TLS. The caller owns the file descriptor.
 class BlockingSocket {
  public:
-  /// `patience` is the longest time that one read or write waits for the other side.
+  /// `patience` is the timeout for each read or write.
   BlockingSocket(int socket, Duration patience) : socket_(socket), patience_(patience) {}
 
   /// Sets a deadline: all further input must arrive within `time` from now.
   void limit_time(Duration time);
-  /// From now on, the other side may send this many bytes.
+  /// Limits how many more bytes may be read from the socket.
   void limit_bytes(std::size_t bytes) { bytes_left_ = bytes; }
 
   /// Waits for the first byte and leaves it unread. Returns nullopt if none comes in time.

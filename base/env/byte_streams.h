@@ -14,11 +14,10 @@ struct StreamEnds {
   Address theirs;
   Address ours;
   bool is_encrypted = false;
-  std::string
-      certificate_user{};  ///< the user that the client's verified certificate names, if any
+  std::string certificate_user{};  ///< the user named in the client's verified certificate, if any
 };
 
-/// Receives the events of a ByteStreams object, never from within one of that object's methods.
+/// The callbacks of a ByteStreams object. They are never invoked from inside a ByteStreams method.
 class ByteStreamHandler {
  public:
   virtual ~ByteStreamHandler() = default;
@@ -33,20 +32,21 @@ class ByteStreamHandler {
   virtual void on_closed(ConnectionId connection) = 0;
 };
 
-/// The accepted connections of one loop that carry plain bytes instead of frames. Calls for a
-/// connection that has ended do nothing.
+/// The connections that one event loop has accepted for protocols that use raw bytes instead of
+/// frames. Calls on a closed connection do nothing.
 class ByteStreams {
  public:
   virtual ~ByteStreams() = default;
-  /// Sends the bytes at once, and queues those that the socket does not take. The caller must limit
-  /// the queue.
+  /// Sends as many bytes as the socket accepts right now, and queues the rest. The caller must keep
+  /// the queue from growing too large.
   virtual void send(ConnectionId connection, Bytes bytes) = 0;
   [[nodiscard]] virtual std::size_t queued_bytes(ConnectionId connection) const = 0;
-  /// Pauses or resumes on_bytes().
+  /// Pauses or resumes reading from the connection, and with it the on_bytes() callbacks.
   virtual void set_reading(ConnectionId connection, bool is_reading) = 0;
-  /// Closes the connection once the other side has all bytes, or after some seconds.
+  /// Closes the connection once all queued bytes are delivered, or after a timeout of a few
+  /// seconds.
   virtual void close(ConnectionId connection) = 0;
-  /// Closes the connection and drops its queue.
+  /// Closes the connection immediately and discards any unsent bytes.
   virtual void abort(ConnectionId connection) = 0;
 };
 

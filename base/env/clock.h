@@ -9,7 +9,7 @@ namespace coterie {
 class Clock {
  public:
   virtual ~Clock() = default;
-  /// A time that never goes back. Only the difference between two such times has a meaning.
+  /// Returns the monotonic time. Only the difference between two such times is meaningful.
   [[nodiscard]] virtual Instant now() const = 0;
   /// The wall clock. It may jump, and it differs between nodes.
   [[nodiscard]] virtual WallTime wall_now() const = 0;

@@ -8,20 +8,20 @@ namespace coterie {
 class DatagramHandler {
  public:
   virtual ~DatagramHandler() = default;
-  /// Called for each packet that arrives. `packet` is valid only during the call. `from` is the
-  /// sender's address as the packet states it; nobody has verified it.
+  /// Called for each incoming packet. `packet` is valid only during the call. `from` is the
+  /// packet's source address, which is not verified.
   virtual void on_datagram(const Address& from, BytesView packet) = 0;
 };
 
-/// Sends packets that may get lost, arrive late, arrive twice or change their order. Gossip uses
-/// them. All methods are called on the loop's thread.
+/// The interface through which gossip sends packets. Packets may be lost, delayed, duplicated or
+/// reordered. All methods must be called on the event loop's thread.
 class Datagrams {
  public:
   virtual ~Datagrams() = default;
   /// Tries to send the packet. Failures are not reported.
   virtual void send(const Address& to, BytesView packet) = 0;
-  /// Call this if `address` may not lead to the right node any more. If the address has a host
-  /// name, the name is looked up again.
+  /// Call this if `address` may no longer reach the right node. If the address contains a host
+  /// name, the name is resolved again.
   virtual void doubt(const Address& address) { static_cast<void>(address); }
 };
 

@@ -14,8 +14,8 @@ namespace coterie {
 void occupy_standard_streams() {
   for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     if (::fcntl(stream, F_GETFD) >= 0) continue;
-    // open() returns the lowest free number. That is `stream`, because all numbers below it are in
-    // use.
+    // open() returns the lowest free file descriptor. That is `stream`, because all lower ones are
+    // in use.
     const int flags = stream == STDIN_FILENO ? O_WRONLY : O_RDONLY;
     [[maybe_unused]] const int opened = ::open("/dev/null", flags);
   }
@@ -29,8 +29,8 @@ DescriptorUse descriptor_use() {
   if (::stat("/proc/self/fd", &directory) != 0) return use;
   use.open = static_cast<std::uint64_t>(directory.st_size);
   if (use.open > 0) return use;
-  // Linux before version 6.2 reports a size of 0, so count the entries. One of them is the
-  // descriptor that is used for counting.
+  // Before Linux 6.2, the size of /proc/self/fd is always 0, so count its entries instead. Subtract
+  // one for the descriptor that the directory iterator itself uses.
   std::error_code unknown;
   const std::filesystem::directory_iterator open("/proc/self/fd", unknown);
   if (!unknown) use.open = static_cast<std::uint64_t>(std::distance(begin(open), end(open))) - 1;
@@ -41,7 +41,7 @@ void raise_descriptor_limit() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == limit.rlim_max) return;
   limit.rlim_cur = limit.rlim_max;
-  // If the system refuses, the soft limit stays as it was.
+  // A failure is ignored: the soft limit just stays unchanged.
   [[maybe_unused]] const int raised = ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 

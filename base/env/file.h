@@ -10,10 +10,9 @@
 
 namespace coterie {
 
-/// An open file. Its methods block. Only one thread at a time may use it, but while one thread is
-/// in sync(), another may write. A power loss can destroy written data until a sync() that began
-/// after the write has succeeded. After a failed sync(), unsynced data may be lost, even if a later
-/// sync() succeeds.
+/// An open file with blocking methods. Only one thread may use it at a time, except that one thread
+/// may write while another is in sync(). A write is durable only once a sync() that started after
+/// it has succeeded. If a sync() fails, unsynced data may be lost even if a later sync() succeeds.
 class File {
  public:
   virtual ~File() = default;
@@ -34,10 +33,10 @@ class File {
 class FileSystem {
  public:
   virtual ~FileSystem() = default;
-  /// `create` opens a file like `read_write`, and makes it first if it does not exist.
+  /// How to open a file. `create` is like `read_write`, but creates the file if it does not exist.
   enum class Mode { read, read_write, create };
   [[nodiscard]] virtual Result<std::unique_ptr<File>> open(const std::string& path, Mode mode) = 0;
-  /// Also succeeds if the directory exists already.
+  /// Creates a directory. It is not an error if the directory already exists.
   [[nodiscard]] virtual Result<void> make_directory(const std::string& path) = 0;
   /// Returns the names (not the paths) in a directory, sorted.
   [[nodiscard]] virtual Result<std::vector<std::string>> list(

@@ -12,15 +12,14 @@ namespace coterie {
 
 namespace {
 
-/// The smallest buffer in which the reader collects an incomplete frame. The buffer usually has
-/// room for the following frames, too.
+/// The minimum size of the buffer in which an incomplete frame is assembled. This usually leaves
+/// room for the frames that follow.
 constexpr std::size_t own_bytes_least = std::size_t{64} << 10;
-/// If at most this many bytes of an incomplete frame have arrived, the reader allocates exactly
-/// that much memory for them. Before the next read, it copies them back into the loop's shared
-/// scratch space.
+/// A partly received frame of up to this many bytes is saved in an allocation of exactly its size.
+/// Before the next read, it is copied back into the loop's shared scratch buffer.
 constexpr std::size_t beginning_bytes_most = std::size_t{4} << 10;
 
-// A bug planted on purpose leaves this check out. The fuzzer must find that.
+// This macro plants a deliberate bug by disabling the frame length check. The fuzzer must find it.
 #ifdef COTERIE_PLANT_NO_LENGTH_CHECK
 constexpr bool checks_length = false;
 #else
@@ -44,8 +43,8 @@ std::span<char> FrameReader::space(std::span<char> scratch) {
     lent_ = scratch.data();
     return scratch.subspan(end_);
   }
-  // Grow only when the memory is full of bytes that have arrived. So a header that only announces a
-  // large frame costs little memory.
+  // Grow the buffer only when received bytes have filled it. That way, a header that merely
+  // announces a large frame costs little memory.
   if (end_ == own_bytes_) hold(own_bytes_ * 2);
   return {own_.get() + end_, own_bytes_ - end_};
 }

@@ -12,12 +12,12 @@
 namespace coterie {
 
 /// Splits the bytes of one connection into frames. All connections of a loop read into the same
-/// scratch space, and frame bodies are used there without a copy. Only an incomplete frame gets
-/// memory of its own. That memory grows with the bytes that really arrived, and is freed once the
-/// frame has been used.
+/// scratch space, and frame bodies are used in place, without copying. Only an incomplete frame is
+/// moved to a private buffer. That buffer grows only as bytes actually arrive, and is freed once
+/// the frame has been consumed.
 ///
-/// For each read of the socket, call space(), filled(), next() until it returns nullopt, and
-/// settle(). If the socket had no bytes to read, leave out the calls after space().
+/// For each read of the socket, call space(), then filled(), then next() until it returns nullopt,
+/// and finally settle(). If the socket had no data, skip the calls after space().
 class FrameReader {
  public:
   struct Frame {
@@ -28,18 +28,18 @@ class FrameReader {
     BytesView whole;
   };
 
-  /// Frames longer than `frame_bytes_most`, header included, are refused as soon as their header is
-  /// there.
+  /// A frame longer than `frame_bytes_most`, including the header, is rejected as soon as its
+  /// header arrives.
   explicit FrameReader(std::size_t frame_bytes_most) : frame_bytes_most_(frame_bytes_most) {}
   void set_limit(std::size_t frame_bytes_most) { frame_bytes_most_ = frame_bytes_most; }
 
-  /// Returns the memory for the next read, which is never empty. `scratch` must be 8-byte aligned
-  /// and longer than a header. Nobody else may change it until settle().
+  /// Returns a non-empty buffer for the next read. `scratch` must be 8-byte aligned and longer than
+  /// a frame header, and nothing else may modify it until settle() is called.
   [[nodiscard]] std::span<char> space(std::span<char> scratch);
   /// Tells the reader that `count` bytes were read into space().
   void filled(std::size_t count);
-  /// Adds bytes that the caller has read into its own memory. Call it in place of space() and
-  /// filled().
+  /// Adds bytes that the caller has already read into a separate buffer. Use this instead of
+  /// space() and filled().
   void feed(BytesView bytes);
 
   /// Returns the next complete frame, or nullopt if more must be read first. After an error (see
@@ -51,17 +51,17 @@ class FrameReader {
 
   /// Bytes that were read and not yet returned as a frame.
   [[nodiscard]] BytesView pending() const { return {data_ + begin_, end_ - begin_}; }
-  /// The size of the reader's own memory, for tests.
+  /// The size of the reader's private buffer, for tests.
   [[nodiscard]] std::size_t own_bytes() const { return own_bytes_; }
 
  private:
-  /// Moves the pending bytes to new memory of the reader's own. `bytes` is the size of that memory.
+  /// Moves the pending bytes to a new private buffer of size `bytes`.
   void hold(std::size_t bytes);
 
   std::size_t frame_bytes_most_;
   std::unique_ptr<char[]> own_;
   std::size_t own_bytes_ = 0;
-  bool is_beginning_ = false;  // true if own_ is exactly as large as the bytes in it
+  bool is_beginning_ = false;  // true if own_ is a small buffer with no spare room
   char* data_ = nullptr;  // points to the received bytes, in own_ or in the shared scratch space
   // Points to the shared scratch space if own_ was copied there for the next read. Otherwise null.
   char* lent_ = nullptr;

@@ -26,9 +26,9 @@ class OwnedHello {
   Bytes build_;
 };
 
-/// The content of the first frame on a connection. If the frame is a hello, `hello` points into it.
-/// Otherwise `hello` is an error. If the other side sent this error to refuse the connection,
-/// is_refusal is true.
+/// The decoded first frame of a connection. `hello` holds either a hello, which points into the
+/// frame, or an error. `is_refusal` is true if the other side sent that error to refuse the
+/// connection.
 struct Greeting {
   Result<wire::Hello> hello;
   bool is_refusal = false;

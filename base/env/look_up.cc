@@ -24,7 +24,7 @@ std::unexpected<Error> unknown(const Address& name, const std::string& why) {
   return fail(ErrorCode::not_found, "cannot resolve the name '" + name.host + "': " + why);
 }
 
-/// Blocks until the system's name service has answered.
+/// Resolves `name` with the system's resolver. Blocks until the resolver answers.
 LookedUp ask_system(const Address& name) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -71,7 +71,8 @@ LookedUp look_up(const Address& name, Duration patience) {
     std::condition_variable arrived;
     std::optional<LookedUp> addresses;
   };
-  // Shared, because the thread may answer after this function has returned.
+  // A shared_ptr, because the resolver thread may store its answer after this function has
+  // returned.
   const auto answer = std::make_shared<Answer>();
   look_up_aside(name, [answer](LookedUp addresses) {
     const std::scoped_lock lock(answer->mutex);

@@ -14,10 +14,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// After an answer, a name is not looked up again for this time.
+// The minimum time between a DNS answer and the next lookup of the same name.
 constexpr Duration news = 1s;
-constexpr Duration patience = 200ms;  // if the name service takes longer, its last answer is used
-// find() asks the name service again after this time. After a call of doubt() it asks sooner.
+// If a DNS lookup takes longer than this, the previous result is used.
+constexpr Duration patience = 200ms;
+// How long find() uses a cached DNS result before refreshing it. Calling doubt() shortens this
+// time.
 constexpr Duration lifetime = 1min;
 constexpr Duration doubt_time = 1min;
 
@@ -66,11 +68,11 @@ class Names::Book : public std::enable_shared_from_this<Book> {
 
  private:
   struct Name {
-    std::vector<Address> addresses;  // addresses of the last answer; their ports are not used
+    std::vector<Address> addresses;  // the result of the last lookup; ports are ignored
     Instant asked{Duration::min() / 2};
     Instant answered{Duration::min() / 2};
     Instant doubted_until{Duration::min() / 2};
-    bool is_asked = false;  // a question to the name service is under way
+    bool is_asked = false;  // true while a DNS lookup is in flight
     std::vector<std::pair<std::uint16_t, Resolver::Done>> waiting;
   };
 
@@ -103,7 +105,7 @@ class Names::Book : public std::enable_shared_from_this<Book> {
     }
   }
 
-  /// Calls all callbacks that wait for `host`, with its last known addresses.
+  /// Passes the last known addresses of `host` to all callbacks that are waiting for them.
   void settle(const std::string& host) {
     const auto found = names_.find(host);
     if (found == names_.end()) return;

@@ -10,8 +10,8 @@
 
 namespace coterie {
 
-/// Resolves host names for one event loop and remembers the answers. If the name service is slow or
-/// dead, only names without an earlier answer are delayed.
+/// Resolves host names for one event loop and caches the results. If DNS is slow or down, only
+/// lookups of uncached names are delayed.
 class Names {
  public:
   /// The three arguments must outlive this object.
@@ -20,22 +20,22 @@ class Names {
   Names& operator=(const Names&) = delete;
   ~Names();
 
-  /// Resolves a name for a new connection and calls `done` as Resolver::resolve() does. The name
-  /// service is asked again, unless it has just answered. If it does not answer soon, its last
-  /// answer is used.
+  /// Resolves a name for a new connection and calls `done` as Resolver::resolve() does. Queries DNS
+  /// again unless the cached result is very recent. If DNS is slow to reply, the cached result is
+  /// used.
   void look_up(const Address& name, Resolver::Done done);
 
-  /// Resolves a name without waiting, for sending a packet. Returns nullopt if the name service has
-  /// not answered yet. The answer is normally refreshed once a minute. It is refreshed once a
-  /// second while the name is unresolved, and during the minute after a call of doubt().
+  /// Resolves a packet's destination from the cache, without blocking. Returns nullopt if DNS has
+  /// not answered yet. The cache entry is normally refreshed once a minute, but once a second while
+  /// the name is unresolved and for a minute after doubt().
   [[nodiscard]] std::optional<Address> find(const Address& name);
   /// Call this if the address that find() returns may not lead to the right node any more.
   void doubt(const Address& name);
 
  private:
   class Book;
-  // Holds the remembered answers. It is shared, because a callback may come after this object was
-  // destroyed. Callbacks have only weak pointers to it.
+  // The cache of resolved names. Callbacks hold weak pointers to it, because they may run after
+  // this object has been destroyed.
   std::shared_ptr<Book> book_;
 };
 

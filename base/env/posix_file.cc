@@ -31,7 +31,7 @@ std::unexpected<Error> refuse(int number, const std::string& what, const std::st
               "cannot " + what + " '" + path + "': " + std::generic_category().message(number));
 }
 
-/// Repeats a call as long as a signal interrupts it.
+/// Retries a system call for as long as it fails with EINTR.
 template <class Call>
 auto uninterrupted(Call call) {
   auto result = call();
@@ -88,7 +88,7 @@ class PosixFile final : public File {
     if (errno != EOPNOTSUPP && errno != ENOSYS) return refuse(errno, "reserve space for", path_);
     const auto from = this->size();
     if (!from) return std::unexpected(from.error());
-    // This file system cannot reserve space, so write zeros up to the end.
+    // This file system does not support fallocate(), so reserve the space by appending zeros.
     const Bytes zeros(std::size_t{1} << 20, '\0');
     for (std::uint64_t at = *from; at < size; at += zeros.size()) {
       const auto count = static_cast<std::size_t>(std::min<std::uint64_t>(zeros.size(), size - at));
@@ -108,14 +108,15 @@ class PosixFile final : public File {
   FileDescriptor fd_;
 };
 
-/// Checks that a path does not leave the file system's root. Only our own code makes paths, so a
-/// wrong one is a bug.
+/// Asserts that a path does not escape the root directory. All paths come from our own code, so a
+/// violation is a bug.
 void check_relative(const std::string& path) {
   check(!path.starts_with('/') && ("/" + path + "/").find("/../") == std::string::npos,
         "paths stay below the file system's root");
 }
 
-/// Returns the path for a system call. An empty path stands for the root itself.
+/// Converts a path relative to the root directory for use in a system call: an empty path becomes
+/// ".".
 const char* below_root(const std::string& path) {
   return path.empty() ? "." : path.c_str();
 }
@@ -125,21 +126,21 @@ FileDescriptor open_at(int directory, const char* path, int flags) {
       uninterrupted([&] { return ::openat(directory, path, flags | O_CLOEXEC, 0640); }));
 }
 
-/// Makes btrfs write new files of this directory in place. By default, btrfs writes changed data to
-/// new space each time. Space that was reserved for a file would then not be used.
+/// Turns off btrfs copy-on-write for new files in this directory. With copy-on-write, every
+/// overwrite allocates new disk space instead of using the space reserved for the file.
 void write_in_place(int directory) {
   struct statfs system {};
   int flags = 0;
   if (::fstatfs(directory, &system) != 0 || system.f_type != BTRFS_SUPER_MAGIC) return;
   if (::ioctl(directory, FS_IOC_GETFLAGS, &flags) != 0) return;
   flags |= FS_NOCOW_FL;
-  // If this fails, a write may find no room although its space was reserved. It then returns an
-  // error, so nothing is lost.
+  // Failure is tolerated: a later write may then run out of disk space despite its reservation, but
+  // that write returns an error, so no data is lost.
   [[maybe_unused]] const int set = ::ioctl(directory, FS_IOC_SETFLAGS, &flags);
 }
 
-/// Makes a directory and those above it. A new directory survives a power loss only once the
-/// directory above it is synced.
+/// Creates a directory and any missing parents. Each new directory's parent is synced, so that the
+/// new directory survives a power loss.
 Result<void> make_with_parents(const std::filesystem::path& path) {
   const auto parent = path.has_filename() ? path.parent_path() : path.parent_path().parent_path();
   int made = ::mkdir(path.c_str(), 0750);
@@ -150,8 +151,8 @@ Result<void> make_with_parents(const std::filesystem::path& path) {
   if (made < 0 && errno == EEXIST) return {};
   if (made < 0) return refuse(errno, "create the directory", path);
   const auto fd = open_at(AT_FDCWD, parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY);
-  // A directory can only be synced with permission to read it. Go on without that permission,
-  // because the new directory was made.
+  // Syncing the parent directory requires read permission. Without it, skip the sync and report
+  // success, since the new directory does exist.
   if (!fd.is_open() && errno == EACCES) return {};
   if (!fd.is_open() || uninterrupted([&] { return ::fsync(fd.get()); }) < 0) {
     return refuse(errno, "sync the directory", parent);
@@ -247,7 +248,7 @@ Result<std::uint64_t> PosixFileSystem::free_bytes() const {
 
 namespace {
 
-/// Describes the process that the lock file names, for an error message.
+/// Describes the process whose id is in the lock file, for use in an error message.
 std::string holder(int fd) {
   char text[32] = {};
   const ssize_t got = ::pread(fd, text, sizeof text, 0);
@@ -269,8 +270,8 @@ Result<DirectoryLock> DirectoryLock::take(const std::string& directory) {
                                         holder(file.get()) +
                                         "; stop that process, or use another data directory");
   }
-  // Errors, such as a full disk, do not matter here, because the process id is only for people.
-  // Write first and truncate later, so that the file needs no new space.
+  // Ignore write errors, such as a full disk: the process id in the lock file is only
+  // informational. Write before truncating, so that the file needs no new disk space.
   const std::string pid = std::to_string(::getpid()) + "\n";
   const auto written =
       uninterrupted([&] { return ::pwrite(file.get(), pid.data(), pid.size(), 0); });

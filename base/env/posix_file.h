@@ -7,14 +7,15 @@
 
 namespace coterie {
 
-/// A FileSystem over one directory of this machine. Errors contain the path and the system's
-/// message. Their codes are not_found, read_only (disk or quota full, or file system mounted
-/// read-only) and io. Any thread may call the methods of this class. An open file has the limits
-/// that File describes. New files have mode 0640.
+/// A FileSystem rooted in a local directory. Its methods are thread-safe; see File for the rules on
+/// using an open file. New files have mode 0640.
+///
+/// Errors include the path and the operating system's message. The error codes are not_found,
+/// read_only (disk full, quota exceeded or read-only mount) and io.
 class PosixFileSystem final : public FileSystem {
  public:
-  /// Opens the directory `root`. If it or directories above it do not exist, they are made and
-  /// synced.
+  /// Opens the directory `root`. Creates and syncs it if it is missing, along with any missing
+  /// parent directories.
   [[nodiscard]] static Result<std::unique_ptr<PosixFileSystem>> open(const std::string& root);
 
   [[nodiscard]] Result<std::unique_ptr<File>> open(const std::string& path, Mode mode) override;
@@ -35,11 +36,12 @@ class PosixFileSystem final : public FileSystem {
   FileDescriptor directory_;
 };
 
-/// Reserves a directory for one process while this object lives, with flock on the file LOCK.
+/// Holds an exclusive lock on a directory for the lifetime of this object, using flock on the file
+/// LOCK.
 class DirectoryLock {
  public:
-  /// Errors: refused if another process has reserved the directory; the message names that process
-  /// if possible. Also the errors of PosixFileSystem.
+  /// Locks the directory. Returns `refused` if another process holds the lock; the message names
+  /// that process if possible. May also return any error of PosixFileSystem.
   [[nodiscard]] static Result<DirectoryLock> take(const std::string& directory);
 
  private:

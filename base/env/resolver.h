@@ -14,9 +14,9 @@ class Resolver {
   using Done = std::move_only_function<void(Result<std::vector<Address>>)>;
 
   virtual ~Resolver() = default;
-  /// Resolves `name`. Later calls `done` on the loop with the numeric addresses, at least one, or
-  /// with the error `not_found`. This may take as long as the name service needs. If the resolver
-  /// is destroyed before that, `done` is not called.
+  /// Resolves `name` asynchronously, with no timeout of its own. Calls `done` on the event loop
+  /// with one or more IP addresses, or with the error `not_found`. If the resolver is destroyed
+  /// first, `done` is not called.
   virtual void resolve(const Address& name, Done done) = 0;
 };
 

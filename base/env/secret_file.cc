@@ -17,7 +17,8 @@ std::unexpected<Error> unfit_file(const std::string& path, const std::string& wh
 }
 
 Result<mode_t> mode_of_readable(const std::string& path) {
-  // The user may have given a private key instead of a path, so the error must not quote `path`.
+  // The user may have passed the private key itself instead of a path, so the error must not quote
+  // `path`.
   if (path.contains("-----BEGIN"))
     return fail(ErrorCode::invalid_argument, "give the path of a PEM file, not its content");
   struct stat facts {};

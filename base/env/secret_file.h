@@ -7,13 +7,13 @@
 
 namespace coterie {
 
-/// Checks that a file is fit for a secret: its group may at most read it, and other users may do
-/// nothing with it. Pipes always pass. The error names the file and says what to do.
+/// Checks that a file's permissions are safe for a secret: at most read access for the group, and
+/// no access for others. Pipes always pass. The error names the file and says how to fix it.
 [[nodiscard]] Result<void> check_secret_file(const std::string& path);
-/// Reads a file that passes check_secret_file() and has at most limits::secret_file_bytes.
+/// Reads a file that holds a secret. Fails if check_secret_file() rejects the file, or if the file
+/// is larger than limits::secret_file_bytes.
 [[nodiscard]] Result<Bytes> read_secret_file(const std::string& path);
-/// Checks that `path` is a regular file which this process can read, and which not everybody may
-/// change.
+/// Checks that `path` is a regular file that this process can read and that is not world-writable.
 [[nodiscard]] Result<void> check_trusted_file(const std::string& path);
 
 }  // namespace coterie

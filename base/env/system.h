@@ -14,10 +14,10 @@ class SystemClock final : public Clock {
   [[nodiscard]] WallTime wall_now() const override;
 };
 
-/// Returns 64 unpredictable bits from the kernel, for ids, actors and seeds. Waits only while the
-/// machine boots.
+/// Returns 64 unpredictable bits from the kernel, for ids, actors and seeds. Can block only while
+/// the machine is booting.
 [[nodiscard]] std::uint64_t random_bits();
-/// Returns an id of 128 unpredictable bits, which is never zero.
+/// Returns a random 128-bit id that is unpredictable and never zero.
 template <class Id128>
 [[nodiscard]] Id128 random_id() {
   Id128 id;
@@ -28,11 +28,10 @@ template <class Id128>
   return id;
 }
 
-/// Returns the id of this boot of the machine. It changes each time the machine starts. Empty if
-/// the system does not tell.
+/// Returns the kernel's boot id, which changes with every reboot. Empty if it is unavailable.
 [[nodiscard]] std::string boot_id();
 
-/// Names this thread for the system's tools (top -H, perf). They show the first 15 bytes.
+/// Sets the thread name shown by tools such as `top -H` and perf. Only the first 15 bytes are used.
 void name_thread(const std::string& name);
 /// Lowers the priority of this thread by `by`, as nice(2) does. If there are too few cores for all
 /// threads, those with a higher priority run first.
@@ -40,17 +39,17 @@ void make_thread_nicer(int by);
 
 /// Returns the number of cores that this process may run on, at least 1.
 [[nodiscard]] unsigned usable_cores();
-/// Returns how much memory of this process is in RAM, or 0 if that is unknown.
+/// Returns the resident set size of this process, or 0 if it is unknown.
 [[nodiscard]] std::uint64_t resident_bytes();
 
 /// Returns how often this thread had to wait because a page of a file was not in memory (major page
 /// faults).
 [[nodiscard]] std::uint64_t pages_waited_for();
 
-/// Blocks SIGPIPE on this thread while the object lives. If the other end of a pipe or socket is
-/// gone, a write then only returns an error. Destroy the object on the thread that made it. While a
-/// thread has one such object, further objects cost nothing. So code that calls UvLoop::turn() many
-/// times can keep one object for all calls.
+/// Blocks SIGPIPE on this thread for the lifetime of the object, so that writing to a closed pipe
+/// or socket just returns an error. Destroy the object on the thread that created it. Nested
+/// instances cost nothing, so code that calls UvLoop::turn() repeatedly can save work by holding
+/// one instance across all calls.
 class NoBrokenPipes {
  public:
   NoBrokenPipes();

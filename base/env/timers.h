@@ -14,10 +14,11 @@ using TimerId = Id<struct TimerTag, std::uint64_t>;
 class Timers {
  public:
   virtual ~Timers() = default;
-  /// Calls `callback` once on the loop when `after` has passed, never from within start(). Timers
-  /// that are due at the same instant fire in the order in which they were started.
+  /// Calls `callback` once, on the loop's thread, when the delay `after` has elapsed; never from
+  /// within start(). Timers that are due at the same instant fire in the order in which they were
+  /// started.
   virtual TimerId start(Duration after, std::move_only_function<void()> callback) = 0;
-  /// Prevents the call of the callback. Does nothing if it was already called.
+  /// Cancels a timer. Does nothing if it has already fired.
   virtual void cancel(TimerId id) = 0;
 };
 

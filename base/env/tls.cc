@@ -9,7 +9,8 @@
 namespace coterie {
 namespace {
 
-/// Lets a node connect to itself in memory. Returns why that fails, or an empty text.
+/// Tests the TLS setup with an in-memory handshake between the node and itself. Returns the error
+/// message, or an empty string on success.
 std::string failure_with_itself(const TlsContext& context, const CertificateDemands& demands) {
   TlsSession client(context, demands);
   TlsSession server(context, {.cluster = demands.cluster});

@@ -11,24 +11,26 @@
 
 namespace coterie {
 
-/// The TLS of a node or a client. It makes the sessions of all connections, and records their
-/// failures. Any thread may use it.
+/// The TLS context of a node or a client. It creates a session for each connection, and records
+/// session failures. Thread-safe.
 class Tls : public std::enable_shared_from_this<Tls> {
  public:
   /// Reads the certificate and key files. A node's certificate must also pass the checks that other
   /// nodes will make. `log` may be null; otherwise it must outlive all sessions. Error:
   /// invalid_argument.
   [[nodiscard]] static Result<std::shared_ptr<Tls>> load(TlsSettings settings, Log* log = nullptr);
-  /// Reads the certificate and key files again. Open sessions do not change. After an error, the
-  /// old content of the files stays in use.
+  /// Reloads the certificate and key files. Open sessions are not affected. If reloading fails, the
+  /// old certificates and keys stay in use.
   [[nodiscard]] Result<void> reload();
 
-  /// Makes the session for a connection to a node. Returns null if the mode is `accept`.
+  /// Creates the session for an outgoing connection to a node. Returns null if the TLS mode is
+  /// `accept`.
   [[nodiscard]] std::shared_ptr<TlsSession> dial(const Address& to);
-  /// Makes the session for an accepted connection. At a door for nodes, the other side must show a
-  /// node's certificate. At other doors it may show a user's certificate, or none.
+  /// Creates the session for an accepted connection. If `is_for_nodes` is set, the other side must
+  /// present a node certificate. Otherwise it may present a user certificate, or none.
   [[nodiscard]] std::shared_ptr<TlsSession> accept(const Address& from, bool is_for_nodes);
-  /// Counts a connection that does not begin with TLS. Error: refused, if the mode is `require`.
+  /// Counts an incoming plaintext connection and checks whether it is allowed. Error: refused, if
+  /// the TLS mode is `require`.
   [[nodiscard]] Result<void> admit_plain(const Address& from, bool is_for_nodes);
   [[nodiscard]] bool takes_plain() const { return settings_.mode != TlsMode::require; }
 

@@ -7,8 +7,8 @@ struct x509_st;
 
 namespace coterie {
 
-/// What a certificate says about its holder. A field is empty unless the subject has it exactly
-/// once.
+/// The identity in a certificate's subject. A field is empty if its attribute is missing or appears
+/// more than once.
 struct CertificateHolder {
   std::string cluster;  ///< the subject's O (organization)
   std::string kind;     ///< the subject's OU (organizational unit): "node" or "user"
@@ -16,7 +16,7 @@ struct CertificateHolder {
 };
 [[nodiscard]] CertificateHolder holder_of(const x509_st* certificate);
 
-/// What one side of a session demands of the other side's certificate.
+/// The requirements that the other side's certificate must meet in a TLS handshake.
 struct CertificateDemands {
   std::string cluster{};  ///< the cluster that the certificate must name; empty accepts any
   std::string host{};     ///< the host that this side has dialled, if any
@@ -29,7 +29,8 @@ struct CertificateDemands {
                                                            int verdict,
                                                            const CertificateDemands& demands);
 
-/// Explains OpenSSL's last error of a session on this thread, and clears its list of errors.
+/// Returns a description of the last TLS session error on this thread, and clears OpenSSL's error
+/// queue.
 [[nodiscard]] std::string take_session_error();
 
 }  // namespace coterie

@@ -50,7 +50,8 @@ WallTime first_expiry(const Certificates& certificates) {
 }
 
 bool set_protocol_rules(SSL_CTX* ssl, TlsVersion oldest) {
-  // Sessions are never resumed, so each new connection is checked against the current authorities.
+  // TLS sessions are never resumed, so every new connection is verified against the current
+  // certificate authorities.
   SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(ssl, 0);
   SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
@@ -60,7 +61,8 @@ bool set_protocol_rules(SSL_CTX* ssl, TlsVersion oldest) {
   SSL_CTX_set_security_level(ssl, 2);
   SSL_CTX_set_verify_depth(ssl, limits::tls_chain_depth);
   SSL_CTX_set_default_passwd_cb(ssl, no_pass_phrase);
-  // The cluster's authority may be an intermediate one, whose root is not trusted.
+  // Accept an intermediate certificate authority as the trust anchor, without having to trust its
+  // root.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
   // Offer only elliptic curves for the key exchange. Finite-field Diffie-Hellman is slow, so an
   // attacker could use it to waste our CPU time.
@@ -118,7 +120,8 @@ std::string take_openssl_error() {
 }
 
 Result<TlsContext> TlsContext::read(const TlsSettings& settings) {
-  // A program may keep a Client in a static variable. So OpenSSL must still work during exit().
+  // Disable OpenSSL's cleanup at exit, because a Client in a static variable may still use OpenSSL
+  // during exit().
   OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
   TlsContext out{.ssl = {SSL_CTX_new(TLS_method()), SSL_CTX_free},
                  .user_authorities = {X509_STORE_new(), X509_STORE_free},

@@ -19,27 +19,28 @@ struct TlsSettings {
   std::string certificate{};
   std::string key{};
   std::string client_authority{};
-  /// The cluster that all certificates must name. Clients leave it empty.
+  /// The cluster name that every certificate must contain. Empty for clients.
   std::string cluster{};
-  /// The hosts that a node's own certificate must name. Clients leave it empty.
+  /// The host names and addresses that a node's own certificate must cover. Empty for clients.
   std::vector<std::string> hosts{};
   TlsVersion oldest_version = TlsVersion::v1_3;
   TlsMode mode = TlsMode::require;
 };
 
-/// The content of the TLS files at one moment, as objects of OpenSSL.
+/// A snapshot of the TLS files, loaded into OpenSSL objects.
 struct TlsContext {
-  /// Error: invalid_argument. The message names the file and says what is wrong with it.
+  /// Loads the PEM files. Fails with invalid_argument and a message that names the bad file and
+  /// says what is wrong with it.
   [[nodiscard]] static Result<TlsContext> read(const TlsSettings& settings);
 
   /// Holds this side's certificate and key, and trusts only the cluster's authority.
   std::shared_ptr<ssl_ctx_st> ssl;
-  /// All authorities that may sign the certificates of users.
+  /// The certificate authorities that are trusted to sign user certificates.
   std::shared_ptr<x509_store_st> user_authorities;
   std::vector<TlsStatus::Certificate> certificates;
 };
 
-/// Returns OpenSSL's words for its last error on this thread, and clears its list of errors.
+/// Returns the message of the last OpenSSL error on this thread, and clears OpenSSL's error queue.
 [[nodiscard]] std::string take_openssl_error();
 
 }  // namespace coterie

@@ -60,7 +60,8 @@ struct TlsSession::Callbacks {
     return 1;
   }
 
-  /// Counts each received record as one without data. decrypt() takes that back if it finds data.
+  /// Counts every received TLS record towards the limit on empty records. decrypt() reduces the
+  /// count again when it finds application data.
   static void count_record(int is_sent, int /*version*/, int kind, const void* /*bytes*/,
                            std::size_t /*size*/, SSL* ssl, void* /*argument*/) {
     if (is_sent == 1 || kind != SSL3_RT_HEADER) return;
@@ -84,8 +85,8 @@ struct TlsSession::Callbacks {
     return shared;
   }
 
-  /// OpenSSL calls this for each fault, and for each good certificate of a chain. The holder's own
-  /// certificate comes last, at depth 0.
+  /// OpenSSL calls this for each verification error and for each valid certificate in a certificate
+  /// chain. The other side's own certificate comes last, at depth 0.
   static int verify(int is_good, X509_STORE_CTX* chain) {
     if (is_good == 1 && X509_STORE_CTX_get_error_depth(chain) > 0) return 1;
     const auto* ssl =
@@ -217,8 +218,8 @@ Remote TlsSession::remote(Address from) const {
   Remote out{.from = std::move(from), .is_encrypted = true};
   const X509* certificate = SSL_get0_peer_certificate(ssl_.get());
   if (!is_established_ || certificate == nullptr) return out;
-  // Only a session that demanded a node's certificate treats the other side as a node. Doors for
-  // clients also trust authorities that may sign only for users.
+  // Treat the other side as a node only if this session required a node certificate. Client doors
+  // also trust certificate authorities that are allowed to certify only users.
   out.is_node = demands_.is_node;
   if (auto holder = holder_of(certificate); holder.kind == "user") {
     out.certificate_user = std::move(holder.name);

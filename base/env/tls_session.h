@@ -15,8 +15,8 @@ struct ssl_st;
 
 namespace coterie {
 
-/// Returns true if a connection that begins with this byte uses TLS. No frame, HTTP request or
-/// Redis command begins with it.
+/// Returns true if `first` is the byte that starts a TLS handshake. No frame, HTTP request or Redis
+/// command starts with that byte.
 [[nodiscard]] inline bool begins_tls(char first) {
   return first == 0x16;
 }
@@ -26,8 +26,8 @@ namespace coterie {
 /// socket. Only one thread may use it at a time.
 class TlsSession {
  public:
-  /// Called with an empty text when the handshake is complete, and with the reason if the session
-  /// fails.
+  /// Called with an empty string when the handshake completes, and with an error message if the
+  /// session fails.
   using Observer = std::function<void(const std::string& failure)>;
 
   /// This side is the TLS client if `demands` names a host, and otherwise the server.
@@ -35,18 +35,21 @@ class TlsSession {
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
 
-  /// Takes bytes from the socket, and decrypts as much as fits into `plain`. Returns the number of
-  /// decrypted bytes. If they fill `plain`, call again with empty `received` for the rest.
+  /// Decrypts the bytes `received` from the socket into `plain`, and returns the plaintext size. If
+  /// `plain` is full afterwards, call again with an empty `received` to get the rest.
   [[nodiscard]] std::size_t decrypt(BytesView received, std::span<char> plain);
-  /// Takes bytes from the socket, and returns all data that can be decrypted now.
+  /// Decrypts the bytes `received` from the socket, and returns all plaintext that is available so
+  /// far.
   [[nodiscard]] Bytes decrypt(BytesView received);
-  /// Encrypts data for take_output(). The data is held back until the handshake has succeeded.
+  /// Encrypts `plain`; take_output() returns the result. Data is buffered until the handshake has
+  /// succeeded.
   void encrypt(BytesView plain);
   /// Queues the TLS message close_notify, which says that this side sends no more data.
   void end_output();
   /// Call this when the other side has closed or reset the socket.
   void on_socket_end();
-  /// Returns the bytes that must be sent next. Each of the calls above may add some.
+  /// Returns the bytes to write to the socket next. Any of the functions above may produce such
+  /// bytes.
   [[nodiscard]] Bytes take_output();
   [[nodiscard]] bool has_output() const { return !output_.empty(); }
 
@@ -55,14 +58,15 @@ class TlsSession {
   [[nodiscard]] bool has_input_ended() const { return has_input_ended_; }
   /// Says why the session has failed. Empty if it has not.
   [[nodiscard]] const std::string& failure() const { return failure_; }
-  /// Describes the other side, which has the address `from`.
+  /// Returns what is known about the other end of the connection, whose address is `from`.
   [[nodiscard]] Remote remote(Address from) const;
 
  private:
   struct Callbacks;
 
   void shake_hands();
-  /// Handles an OpenSSL call that gave no data. `result` is the return value of that call.
+  /// Handles an OpenSSL call that did not succeed, for example because it needs more input.
+  /// `result` is the call's return value.
   void note_stop(int result);
   void fail_with(std::string why);
 
@@ -70,12 +74,14 @@ class TlsSession {
   CertificateDemands demands_;
   Observer observer_;
   BytesView input_;   // received bytes that OpenSSL has not read yet
-  Bytes kept_input_;  // holds those bytes between two calls of decrypt()
+  Bytes kept_input_;  // stores the unread part of input_ between calls of decrypt()
   Bytes output_;
   Bytes held_back_;
   std::string failure_;
-  std::size_t read_bytes_ = 0;  // received since the last data
-  std::size_t owed_bytes_ = 0;  // the data that would make up for the received records without data
+  std::size_t read_bytes_ = 0;  // bytes that OpenSSL has read since it last returned plaintext
+  // Detects floods of empty TLS records: grows with each record that has no plaintext, and shrinks
+  // as plaintext arrives.
+  std::size_t owed_bytes_ = 0;
   std::size_t bytes_under_key_ = 0;
   bool is_established_ = false;
   bool has_input_ended_ = false;

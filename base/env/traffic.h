@@ -4,14 +4,13 @@
 
 namespace coterie {
 
-/// The bytes that went over TCP connections, without the headers of TCP and IP.
+/// The bytes sent and received over TCP, excluding TCP and IP headers.
 struct Traffic {
   std::uint64_t received_bytes = 0;
   std::uint64_t sent_bytes = 0;
 };
 
-/// Returns the traffic of the calling thread. Each thread counts for itself, so that threads share
-/// no memory for it.
+/// Returns the calling thread's traffic counters. They are thread-local to avoid contention.
 [[nodiscard]] inline Traffic& thread_traffic() {
   thread_local constinit Traffic traffic;
   return traffic;

@@ -5,9 +5,9 @@
 
 namespace coterie {
 
-/// Tells how long the events of a loop may have waited before the loop handles them. A turn begins
-/// when the loop wakes. Events that arrive during a turn wait in the kernel for the next one. Call
-/// the methods on the loop's thread, while it handles events of connections.
+/// Reports how long events may have waited for an event loop to handle them. A turn begins when the
+/// loop wakes. Events that arrive during a turn wait in the kernel for the next one. Call the
+/// methods on the loop's thread, while it is handling connection events.
 class Turns {
  public:
   virtual ~Turns() = default;
@@ -16,8 +16,8 @@ class Turns {
   /// The earliest time at which the turn's events can have arrived. If the loop was idle before
   /// this turn, that is began(). Otherwise it is the start of the previous turn.
   [[nodiscard]] virtual Instant waits_since() const = 0;
-  /// How long each turn so far has taken, or null if nobody measures that. During a turn the loop
-  /// does not look for new events.
+  /// Returns a histogram of turn durations, or null if they are not measured. During a turn the
+  /// loop does not poll for new events.
   [[nodiscard]] virtual const Histogram* lengths() const { return nullptr; }
 };
 

@@ -29,7 +29,7 @@ std::optional<sockaddr_storage> to_socket_address(const Address& address) {
 Address from_socket_address(const sockaddr* address) {
   std::array<char, INET6_ADDRSTRLEN> text{};
   if (uv_ip_name(address, text.data(), text.size()) != 0) return {};
-  // The prefix with which an IPv6 socket shows IPv4 addresses.
+  // The prefix of IPv4-mapped addresses, which an IPv6 socket reports for IPv4 connections.
   constexpr std::string_view mapped = "::ffff:";
   std::string_view host = text.data();
   if (host.starts_with(mapped) && host.find('.') != std::string_view::npos) {

@@ -14,7 +14,7 @@ namespace coterie::uv {
 /// Returns nullopt if the host is not a numeric address.
 [[nodiscard]] std::optional<sockaddr_storage> to_socket_address(const Address& address);
 [[nodiscard]] Address from_socket_address(const sockaddr* address);
-/// Returns an error with the message "<what>: <libuv's words for `status`>".
+/// Returns an error with the message "<what>: <libuv's description of `status`>".
 [[nodiscard]] Error error(ErrorCode code, int status, const std::string& what);
 
 [[nodiscard]] inline const sockaddr* generic(const sockaddr_storage& address) {
@@ -31,7 +31,7 @@ template <class Handle>
   return reinterpret_cast<uv_stream_t*>(of);
 }
 
-/// Calls uv_close() in a way that the thread sanitizer understands.
+/// Calls uv_close(), with annotations that prevent false race reports from ThreadSanitizer.
 void close(uv_handle_t* of, uv_close_cb on_closed);
 
 /// Closes a handle, then deletes the heap object that holds it. The handle's `data` must point to

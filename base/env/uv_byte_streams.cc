@@ -13,7 +13,7 @@ namespace coterie {
 namespace {
 
 constexpr std::size_t bytes_a_read = 64U << 10;
-/// How long close() waits for the other side to read the rest and to close its end.
+/// How long close() waits for the other side to read the remaining data and close its end.
 constexpr auto close_patience = std::chrono::seconds(10);
 
 Address end_of(int socket, int (*name)(int, sockaddr*, socklen_t*)) {
@@ -55,8 +55,8 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
     if (stream_->start_reading() != 0) abort();
   }
 
-  /// Goes on reading until the other side closes. If bytes were left unread, closing would send a
-  /// reset, and the other side could lose the last answers.
+  /// Closes gracefully: keeps reading until the other side closes too. Closing with unread data
+  /// would send a TCP reset, and the other side could lose the last answers.
   void close() {
     if (std::exchange(is_closing_, true)) return;
     timer_ = owner_.loop_.timers().start(close_patience, [this] { abort(); });
@@ -123,7 +123,7 @@ class UvByteStreams::Socket final : public uv::StreamEvents {
   int descriptor_ = -1;
   std::vector<Bytes> queue_;
   std::size_t queue_bytes_ = 0;
-  std::size_t writing_bytes_ = 0;  // the stream holds these bytes until on_written()
+  std::size_t writing_bytes_ = 0;  // the size of the write in flight, until on_written() is called
   TimerId timer_;
   bool is_reading_ = true;
   bool has_input_ended_ = false;
@@ -194,12 +194,12 @@ void close_with(GreetedSocket socket, BytesView last_words) {
 }
 
 void close_with(FileDescriptor socket, BytesView last_words) {
-  // Little was written to this socket, so its buffer has room for a short text. If the text
-  // cannot be sent all the same, the other side only sees that the connection is closed.
+  // Almost nothing has been written to this socket, so its buffer has room for a short message. If
+  // sending fails anyway, the other side just sees the connection close.
   static_cast<void>(
       ::send(socket.get(), last_words.data(), last_words.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
-  // Read what has arrived. If bytes were left unread, closing would send a reset, and the other
-  // side could lose the text.
+  // Discard any pending input. Closing with unread data would send a TCP reset, and the other side
+  // could lose `last_words`.
   std::array<char, 4096> rest{};
   for (int reads = 0; reads < 1024; ++reads) {
     if (::recv(socket.get(), rest.data(), rest.size(), MSG_DONTWAIT) <= 0) break;

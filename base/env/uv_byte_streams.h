@@ -18,11 +18,11 @@ class UvByteStreams final : public ByteStreams {
   explicit UvByteStreams(UvLoop& loop);
   UvByteStreams(const UvByteStreams&) = delete;
   UvByteStreams& operator=(const UvByteStreams&) = delete;
-  /// Closes all connections, without events.
+  /// Closes all connections without notifying their handlers.
   ~UvByteStreams() override;
 
-  /// Serves an accepted socket. Calls on_open() within this call, unless the socket is broken.
-  /// The bytes that the listener has read follow, also within this call.
+  /// Takes over an accepted socket. Unless the socket is broken, calls on_open() and then passes
+  /// the handler the bytes that the listener has already read, both before returning.
   void adopt(GreetedSocket socket, ByteStreamHandler& handler);
   [[nodiscard]] std::size_t connections() const { return sockets_.size(); }
 
@@ -43,10 +43,10 @@ class UvByteStreams final : public ByteStreams {
   std::vector<char> read_space_;
 };
 
-/// Sends a short text if the socket takes it at once, and closes the socket.
+/// Sends a short final message if that is possible without blocking, then closes the socket.
 void close_with(FileDescriptor socket, BytesView last_words);
-/// Sends a short text if the socket takes it at once, and closes the socket. The text is encrypted
-/// if the socket uses TLS.
+/// Sends a short final message if that is possible without blocking, then closes the socket. The
+/// message is encrypted if the socket uses TLS.
 void close_with(GreetedSocket socket, BytesView last_words);
 /// Returns the address of the other end of a socket, or an empty one if the connection has ended.
 [[nodiscard]] Address remote_address(int socket);

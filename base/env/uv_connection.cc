@@ -11,12 +11,13 @@ namespace coterie::uv {
 
 namespace {
 
-/// If more bytes than this wait to be sent, they are sent at once, and not at the end of the loop's
+/// If more than this many bytes are queued, they are sent immediately instead of at the end of the
 /// turn.
 constexpr std::size_t flush_bytes = std::size_t{64} << 10;
-/// Frames up to this size are copied into a shared buffer.
+/// Frames up to this size are combined into one buffer for sending.
 constexpr std::size_t small_frame_bytes = 4096;
-/// The most bytes in a shared buffer. A connection keeps one such buffer between turns.
+/// The maximum size of a buffer that combines small frames. A connection keeps one such buffer
+/// between turns.
 constexpr std::size_t shared_bytes_most = std::size_t{16} << 10;
 
 }  // namespace
@@ -60,8 +61,8 @@ void Connection::connect_next(const Error& last) {
   later([this, why] { fail(why); });
 }
 
-/// Starts a timer for the current address of a name. If the address does not answer in time, the
-/// next one is tried.
+/// Starts the timeout for the current connection attempt. When it expires, the next IP address of
+/// the host name is tried.
 void Connection::try_next_later() {
   transport_.loop_.timers().cancel(next_timer_);
   if (untried_.empty()) return;
@@ -200,9 +201,9 @@ bool Connection::send(Bytes frame) {
   return true;
 }
 
-/// Adds a frame to those that wait. A single frame is sent from its sender's buffer. Several small
-/// frames are copied into one buffer, because many small buffers would cost more time in malloc and
-/// in the kernel.
+/// Queues a frame for sending. A single frame is sent straight from the caller's buffer. Several
+/// small frames are copied into one buffer, because many small buffers would cost more time in
+/// malloc and in the kernel.
 void Connection::append(Bytes frame) {
   waiting_bytes_ += frame.size();
   ++waiting_frames_;
@@ -254,8 +255,8 @@ void Connection::flush() {
   const int status = stream_->write(waiting_, transport_.counters_.writes);
   if (!stream_->can_write()) leaving_bytes_ = bytes;
   recycle();
-  // Call fail() only in the next turn. It calls the handler, which may be inside send() right now
-  // and does not expect a callback there.
+  // Defer fail() to the next turn. It calls the connection's handler, which may be in the middle of
+  // calling send() and does not expect a callback.
   if (status < 0) {
     later([this, status] {
       fail(error(ErrorCode::closed, status, "lost the connection to " + name_));

@@ -38,8 +38,8 @@ class Connections {
  private:
   friend class Connection;
 
-  /// An id consists of a serial number and, in its low bits, an index in slots_. So send() finds
-  /// the connection without a search.
+  /// A ConnectionId consists of a serial number and, in this many low bits, an index into slots_.
+  /// This lets send() find the connection without a search.
   static constexpr unsigned slot_bits = 24;
 
   std::shared_ptr<Connection> add();
@@ -47,7 +47,8 @@ class Connections {
   std::shared_ptr<Connection> remove(ConnectionId id);
   void flush();
   std::span<char> scratch() {
-    loop_.note_event();  // the caller reads from a socket next, so the turn's work begins here
+    // The caller is about to read from a socket, so the loop counts as busy from here on.
+    loop_.note_event();
     return {scratch_->data(), scratch_->size()};
   }
 
@@ -65,8 +66,8 @@ class Connections {
   std::unique_ptr<Scratch> scratch_ = std::make_unique_for_overwrite<Scratch>();
 };
 
-/// One connection, from dial() or adopt() to its end. Once it is closed it does not touch its
-/// transport any more, because the transport may be destroyed first.
+/// One connection, from dial() or adopt() until it closes. A closed connection never accesses its
+/// transport, because the transport may already have been destroyed.
 class Connection final : public StreamEvents, public std::enable_shared_from_this<Connection> {
  public:
   Connection(Connections& transport, ConnectionId id)
@@ -110,8 +111,8 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
   Stream* stream_ = nullptr;
   FrameReader reader_;
   TimerId timer_;
-  TimerId next_timer_;   // when it fires, the next address of the name is tried
-  Duration patience_{};  // how long to wait for each address of a name
+  TimerId next_timer_;   // triggers an attempt to connect to the host's next address
+  Duration patience_{};  // the connect timeout for each address that a host name resolves to
   bool was_dialled_ = false;
   bool is_paused_ = false;
   bool is_dirty_ = false;
@@ -121,19 +122,20 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
   void append(Bytes frame);
   void recycle();
 
-  /// Frames in the order in which they are sent. Small frames in a row share one buffer.
+  /// The frames waiting to be sent, in order. Consecutive small frames share one buffer.
   std::vector<Bytes> waiting_;
   // True if small frames may still be added to the last buffer of waiting_.
   bool is_last_shared_ = false;
   std::size_t waiting_frames_ = 0;
   std::size_t waiting_bytes_ = 0;
-  std::size_t leaving_bytes_ = 0;  // size of the frames that the stream is still writing
-  Bytes spare_;                    // an empty buffer, kept so that its memory can be used again
-  Bytes hello_;                    // this side's encoded hello, until it is sent
-  std::vector<Address> untried_;   // addresses that dial() has not tried; the last one is next
-  OwnedHello theirs_;              // the other side's hello, if the socket came from a listener
-  Address other_;     // the address that was dialled, or from which the connection came
-  std::string name_;  // describes the other side in error messages
+  // the total size of the frames that are still being written to the socket
+  std::size_t leaving_bytes_ = 0;
+  Bytes spare_;                   // an empty buffer, kept so that its memory can be used again
+  Bytes hello_;                   // this side's encoded hello, until it is sent
+  std::vector<Address> untried_;  // addresses that dial() has not tried; the last one is next
+  OwnedHello theirs_;             // the other side's hello, if the socket came from a listener
+  Address other_;                 // the address that was dialled, or from which the connection came
+  std::string name_;              // describes the other side in error messages
 };
 
 }  // namespace coterie::uv

@@ -101,7 +101,7 @@ class UvDatagrams::Impl {
   DatagramHandler& handler_;
   UvResolver resolver_;
   Names names_;
-  // True for an IPv6 socket that also serves IPv4. It needs IPv4 addresses with the prefix ::ffff:.
+  // True for a dual-stack socket, which needs IPv4 addresses in mapped form (::ffff:a.b.c.d).
   bool is_for_both_ = false;
   std::vector<char> space_ = std::vector<char>(std::size_t{1} << 16);
 };

@@ -14,8 +14,8 @@ struct DatagramCounters {
   std::uint64_t packets_out = 0;
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
-  /// Packets that were not sent, because the socket was full or refused them, or because the
-  /// receiver's host name was not resolved yet.
+  /// The number of packets that could not be sent, because of a full socket buffer, a socket error,
+  /// or a host name that was not resolved yet.
   std::uint64_t sends_failed = 0;
 };
 
@@ -35,7 +35,7 @@ class UvDatagrams final : public Datagrams {
   /// Drops the packet if `to` has a host name that is not resolved yet.
   void send(const Address& to, BytesView packet) override;
   void doubt(const Address& address) override;
-  /// Returns the bound address with its real port.
+  /// Returns the bound address, including the port that the system chose if 0 was requested.
   [[nodiscard]] const Address& address() const;
   [[nodiscard]] const DatagramCounters& counters() const;
 

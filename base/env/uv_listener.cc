@@ -39,8 +39,8 @@ int accept_one(int socket) {
   return ::accept4(socket, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
 }
 
-/// Duplicates a descriptor to the lowest free number. The number shows about how many descriptors
-/// are open.
+/// Duplicates a descriptor to the lowest free number. That number is a rough count of the open
+/// descriptors.
 FileDescriptor lowest(const FileDescriptor& of) {
   return FileDescriptor(::fcntl(of.get(), F_DUPFD_CLOEXEC, 0));
 }
@@ -61,8 +61,8 @@ int bind_and_listen(int socket, const sockaddr_storage& where, int backlog) {
 
 }  // namespace
 
-/// Accepts connections. It calls accept() itself, because libuv behaves badly when there are no
-/// free descriptors: it closes new connections without a message, or even runs in an endless loop.
+/// Accepts connections. Calls accept() directly, because libuv copes badly with running out of file
+/// descriptors: it silently closes new connections, or even loops forever.
 class UvListener::Impl {
  public:
   Impl(UvLoop& loop, OnHello on_hello, const Options& options)
@@ -115,7 +115,8 @@ class UvListener::Impl {
   ListenerCounters counters_;
 
  private:
-  /// While the thread for handshakes works on this object, the loop must not use it.
+  /// A TLS handshake in progress. The event loop must not touch it while the handshake thread is
+  /// working on it.
   struct Handshake {
     std::shared_ptr<TlsSession> session;
     Bytes bytes{};  // received bytes, which the handshake thread replaces with the decrypted data
@@ -128,7 +129,7 @@ class UvListener::Impl {
     TimerId timer;
     FrameReader reader;
     bool has_spoken = false;
-    std::shared_ptr<Handshake> handshake = {};  // null for a plain connection
+    std::shared_ptr<Handshake> handshake = {};  // null if the connection does not use TLS
   };
 
   void attend() {
@@ -151,7 +152,7 @@ class UvListener::Impl {
     }
   }
 
-  /// Stops accepting for a while. New connections wait in the system's queue meanwhile.
+  /// Pauses accepting connections. Meanwhile, new ones wait in the kernel's listen backlog.
   void rest() {
     ++counters_.failed;
     uv_poll_stop(poll_);
@@ -192,9 +193,9 @@ class UvListener::Impl {
     }
   }
 
-  /// Stops waiting for a new connection's hello or handshake, and normally closes the connection.
-  /// In a protocol without a hello, however, a client may stay silent for long. A silent connection
-  /// is then served without TLS, if that is allowed.
+  /// Stops waiting for a new connection's hello or TLS handshake, and closes the connection. The
+  /// exception is a protocol without a hello, such as Redis, where clients may connect and stay
+  /// idle. If such a client has sent nothing and TLS is optional, it is served without TLS.
   void give_up(Guest* guest, std::uint64_t& counter) {
     if (options_.foreign_refusal && !guest->has_spoken && options_.tls->takes_plain()) {
       return receive(guest, {});
@@ -251,8 +252,8 @@ class UvListener::Impl {
     if (guest->handshake == nullptr) return hear(guest, bytes);
     uv_read_stop(uv::stream(&guest->tcp));
     guest->handshake->bytes = bytes;
-    // The job has only a weak pointer, so that the handshake thread skips a connection that was
-    // closed meanwhile.
+    // Capture a weak pointer, so that the handshake thread skips the connection if it has been
+    // closed in the meantime.
     handshakes_->submit(
         [weak = std::weak_ptr(guest->handshake)] {
           if (const auto step = weak.lock()) step->bytes = step->session->decrypt(step->bytes);
@@ -270,7 +271,8 @@ class UvListener::Impl {
       ++counters_.gone;
       return close_with(release(guest, {}), {});
     }
-    // Sending need not wait: the send buffer of a new socket has room for a whole TLS handshake.
+    // Sending cannot block here, because a new socket's send buffer has room for a whole TLS
+    // handshake.
     const Bytes answer = session.take_output();
     const auto sent =
         ::send(descriptor_of(guest), answer.data(), answer.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -307,7 +309,7 @@ class UvListener::Impl {
     greeted.theirs = std::move(theirs);
     if (!hello) {
       ++counters_.malformed;
-      // The hello may come from a newer program, so tell it what is wrong.
+      // The sender may run a newer version, so tell it why its hello was rejected.
       refuse(std::move(greeted), hello.error());
       return;
     }
@@ -329,9 +331,9 @@ class UvListener::Impl {
     return out;
   }
 
-  /// Moves `socket` to a lower descriptor if its number is Options::descriptors or above. Those
-  /// numbers are reserved for files and other listeners. A socket can get one when release()
-  /// duplicates its descriptor.
+  /// Tries to move `socket` out of the descriptor range reserved for files and other listeners
+  /// (Options::descriptors and above). A socket can end up in that range when release() duplicates
+  /// its descriptor.
   void leave_reserve(FileDescriptor& socket) const {
     if (socket.get() < options_.descriptors) return;
     FileDescriptor low = lowest(socket);
@@ -356,7 +358,7 @@ class UvListener::Impl {
   FileDescriptor door_;
   uv_poll_t* poll_ = nullptr;  // deleted by its close callback
   std::optional<TimerId> pause_;
-  // Sockets without a hello, oldest first; deleted by close callbacks.
+  // Connections that have not sent a hello yet, oldest first. Each is freed by its close callback.
   std::map<std::uint64_t, Guest*> half_open_;
   std::uint64_t last_number_ = 0;
   std::array<char, 8192> scratch_;

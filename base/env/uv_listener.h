@@ -19,8 +19,8 @@ namespace coterie {
 class Tls;
 class TlsSession;
 
-/// An accepted socket whose other side has said hello. It belongs to no loop and may be passed
-/// between threads. UvTransport::adopt() gives it to the loop that serves it.
+/// An accepted socket whose hello has been received. It is not attached to an event loop, so it may
+/// be passed between threads. UvTransport::adopt() attaches it to the loop that will serve it.
 struct GreetedSocket {
   FileDescriptor socket;
   OwnedHello theirs;
@@ -30,7 +30,7 @@ struct GreetedSocket {
   std::shared_ptr<TlsSession> tls = {};  ///< null for a plain connection
 };
 
-/// Tells the other side why it is not served, with an error frame if that can be sent at once, and
+/// Refuses a connection: sends `why` in an error frame, if that is possible without blocking, and
 /// closes the socket.
 void refuse(GreetedSocket socket, const Error& why);
 
@@ -39,7 +39,7 @@ struct ListenerCounters {
   std::uint64_t greeted = 0;
   /// Connections whose first frame was not a readable hello.
   std::uint64_t malformed = 0;
-  /// Connections that said no hello in time.
+  /// Connections that timed out before sending a hello.
   std::uint64_t silent = 0;
   /// Connections that were closed before their hello, to make room for newer ones.
   std::uint64_t crowded_out = 0;
@@ -53,35 +53,36 @@ struct ListenerCounters {
   int last_failure = 0;  // errno of the last accept() that failed
 };
 
-/// Listens on one TCP address: accepts connections, reads their hello and hands the sockets on. It
-/// checks that the hello can be read, but not what it says. All methods are called on the loop's
+/// Listens on one TCP address. It accepts connections, reads each one's hello and passes the socket
+/// to a callback. It checks only that the hello is well-formed. Call all methods on the loop's
 /// thread.
 class UvListener final {
  public:
   struct Options {
     Duration hello_timeout = std::chrono::seconds(5);
-    /// The most connections that have not said hello yet. If there are more, the oldest of them is
-    /// closed.
+    /// The maximum number of connections that have not sent a hello yet. Above this limit, the
+    /// oldest one is closed.
     std::size_t half_open = 1024;
     /// The largest hello frame that is accepted.
     std::size_t hello_bytes = 4096;
     int backlog = 512;
-    /// Once the process has this many descriptors open, a new connection replaces one that has not
-    /// said hello yet. If there is none, the new one is refused. The descriptors beyond this number
-    /// are for files and other listeners.
+    /// Once the process has this many file descriptors open, a new connection evicts one that has
+    /// not sent its hello yet. If there is no such connection, the new one is refused. This
+    /// reserves the remaining descriptors for files and other listeners.
     int descriptors = std::numeric_limits<int>::max();
     /// The pause after an accept() that failed.
     Duration accept_pause = std::chrono::milliseconds(100);
     /// For tests: called in place of accept() on the listening socket. Returns -1 and sets errno if
     /// it fails.
     int (*accept)(int socket) = nullptr;
-    /// Encodes the reason why a connection is refused. Set it only for a protocol without a hello:
-    /// the listener then hands sockets on as soon as it knows whether they use TLS.
+    /// Encodes the error sent to a refused connection. Set this only for a protocol without a
+    /// hello, such as Redis. If it is set, the listener hands over each socket as soon as it knows
+    /// whether the socket uses TLS.
     std::function<Bytes(const Error&)> foreign_refusal = {};
     /// Null without TLS. Otherwise the listener has one thread for handshakes, so that they do not
     /// delay the loop or other listeners. A handshake counts towards `hello_timeout`.
     std::shared_ptr<Tls> tls = {};
-    /// True if TLS connections must show the certificate of a node.
+    /// True if the other side of a TLS connection must present a node certificate.
     bool is_for_nodes = false;
   };
   using OnHello = std::move_only_function<void(GreetedSocket)>;
@@ -103,7 +104,7 @@ class UvListener final {
   /// Stops listening and closes the connections that have not said hello.
   ~UvListener();
 
-  /// The address it listens on, with the port that was chosen.
+  /// Returns the listening address. If port 0 was requested, the result has the actual port.
   [[nodiscard]] const Address& address() const;
   [[nodiscard]] const ListenerCounters& counters() const;
 

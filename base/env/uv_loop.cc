@@ -22,11 +22,11 @@ std::int64_t whole_milliseconds(Duration duration) {
   return std::chrono::ceil<std::chrono::milliseconds>(duration).count();
 }
 
-/// Keeps all timers in a heap. A single libuv timer waits for the earliest one. That timer is set
-/// once a turn, not at each start().
+/// Keeps all timers in a heap. A single libuv timer waits for the earliest one, and is rearmed once
+/// per turn rather than on every start().
 ///
 /// A timer's id consists of a serial number and, in its low bits, the slot that holds the callback.
-/// Slots are used again.
+/// Slots are reused.
 class LoopTimers final : public Timers {
  public:
   explicit LoopTimers(const Clock& clock) : clock_(clock) {}
@@ -49,10 +49,11 @@ class LoopTimers final : public Timers {
 
   void cancel(TimerId id) override {
     if (!is_waiting(id.value)) return;
-    // Destroy the callback only at the end of this function, because objects that it captured may
-    // then cancel other timers.
+    // Keep the callback alive until the end of this function, because the destructors of its
+    // captures may cancel other timers.
     const auto dropped = take(id.value);
-    // Cancelled entries are removed when they are due, or here if they are most of the heap.
+    // Cancelled timers normally stay in the heap until they are due. Remove them now if they make
+    // up most of it.
     if (heap_.size() > 64 && heap_.size() > 2 * (slots_.size() - free_.size())) {
       std::erase_if(heap_, [this](const Entry& entry) { return !is_waiting(entry.id); });
       std::ranges::make_heap(heap_, later);
@@ -122,8 +123,8 @@ class LoopTimers final : public Timers {
   std::vector<std::size_t> free_;
 };
 
-/// Measures the loop's turns. It relies on the time that libuv notes when the loop wakes, which has
-/// only whole milliseconds.
+/// Times the loop's turns. It uses the timestamp that libuv takes when the loop wakes up, which has
+/// a resolution of one millisecond.
 class LoopTurns final : public Turns {
  public:
   LoopTurns(const Clock& clock, const uv_loop_t& loop) : clock_(clock), loop_(loop) {}
@@ -187,7 +188,7 @@ class LoopMailbox final : public Mailbox {
     waker_->wake();
   }
 
-  /// Runs the waiting tasks. Returns true if stop() had been called before.
+  /// Runs the queued tasks. Returns true if stop() had already been called.
   bool drain() {
     bool is_stopping = false;
     {
@@ -354,8 +355,8 @@ class UvLoop::Impl {
     armed_ = next;
     uv_timer_stop(&timer_);
     if (!next) return;
-    // libuv counts in whole milliseconds. Without the check of is_due, a timer that is due already
-    // could wait for the next millisecond.
+    // libuv counts in whole milliseconds. Without the is_due check, an overdue timer might not fire
+    // until the next millisecond.
     uv_update_time(&loop_);
     const bool is_due = *next <= clock_.now();
     const auto due = static_cast<std::uint64_t>(whole_milliseconds(next->time_since_epoch()));

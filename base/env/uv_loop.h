@@ -26,7 +26,7 @@ namespace coterie {
 class UvLoop final {
  public:
   struct Options {
-    /// The most tasks that may wait in the mailbox.
+    /// The maximum number of tasks queued in the loop's mailbox.
     std::size_t mailbox_capacity = 65536;
   };
   /// Says when a hook runs at the end of a turn. All `gather` hooks run before all `flush` hooks.
@@ -44,8 +44,8 @@ class UvLoop final {
   [[nodiscard]] Timers& timers();
   /// Tells when the loop's turns began and how long they took, accurate to a millisecond.
   [[nodiscard]] const Turns& turns() const;
-  /// Runs tasks of other threads on this loop. After stop() it still accepts tasks until run()
-  /// returns.
+  /// Returns the mailbox through which other threads post tasks to this loop. After stop(), it
+  /// still accepts tasks until run() returns.
   [[nodiscard]] Mailbox& mailbox();
 
   /// Returns a mailbox for threads that may outlive the loop. It passes tasks on to mailbox(), and
@@ -54,8 +54,8 @@ class UvLoop final {
 
   /// Serves events until stop(). May be called only once.
   void run();
-  /// Makes run() return after the turn in which it notices this call. Tasks that were posted before
-  /// still run. Any thread may call this, also before run().
+  /// Makes run() return at the end of the turn in which the loop notices this call. Tasks that were
+  /// already posted still run. Any thread may call this, even before run().
   void stop();
   /// Runs one turn: waits at most `at_most` for events, and serves them. For tests, and for loops
   /// that are driven from outside.

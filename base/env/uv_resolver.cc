@@ -12,7 +12,8 @@
 namespace coterie {
 namespace {
 
-constexpr std::size_t questions_at_once = 16;  // each name look-up runs on a thread of its own
+// The maximum number of concurrent host name lookups. Each one needs its own thread.
+constexpr std::size_t questions_at_once = 16;
 constexpr auto question_patience = std::chrono::seconds(15);
 
 }  // namespace

@@ -7,9 +7,9 @@
 
 namespace coterie {
 
-/// A Resolver that asks the system. Each look-up runs on a thread of its own, and only a limited
-/// number run at once. Nothing waits for these threads. All methods are called on the loop's
-/// thread. The loop must outlive this object.
+/// A Resolver that uses the operating system's name lookup. Each lookup runs on its own thread, and
+/// only a limited number run at once. These threads are never joined. All methods are called on the
+/// loop's thread. The loop must outlive this object.
 class UvResolver final : public Resolver {
  public:
   explicit UvResolver(UvLoop& loop);
@@ -22,7 +22,7 @@ class UvResolver final : public Resolver {
  private:
   class Impl;
   UvLoop& loop_;
-  std::shared_ptr<Impl> impl_;  // made when the first name is resolved
+  std::shared_ptr<Impl> impl_;  // created on the first lookup
 };
 
 }  // namespace coterie

@@ -14,21 +14,21 @@ namespace coterie::uv {
 namespace {
 
 constexpr unsigned keep_alive_seconds = 30;
-/// The most buffers that Linux accepts in one writev().
+/// The maximum number of buffers that Linux accepts in one writev() call.
 constexpr std::size_t buffers_a_call = 1024;
 
 Stream& self(void* data) {
   return *static_cast<Stream*>(data);
 }
 
-/// Returns this thread's 48 KiB buffer for reading encrypted bytes. A TLS session may hold 16 KiB
-/// more from earlier reads, so one read decrypts to at most 64 KiB.
+/// Returns this thread's 48 KiB buffer for reading encrypted bytes. A TLS session may have another
+/// 16 KiB buffered from earlier reads, so one read yields at most 64 KiB of plaintext.
 std::span<char> encrypted_space() {
   thread_local std::vector<char> space(std::size_t{48} << 10);
   return space;
 }
 
-/// The frames that have not been sent yet, as libuv's buffers.
+/// Presents the frames that have not been sent yet as an array of libuv buffers.
 class Unsent {
  public:
   explicit Unsent(const std::vector<Bytes>& frames) : buffers_(kept()) {
@@ -54,8 +54,8 @@ class Unsent {
   [[nodiscard]] std::span<uv_buf_t> all() { return std::span(buffers_).subspan(begin_); }
 
  private:
-  /// Returns a list that the thread uses again for each write. One list is enough, because libuv
-  /// copies the entries that it still needs after the call.
+  /// Returns a thread-local list of buffers that is reused for every write. One list is enough,
+  /// because libuv copies any entries that it still needs after the write call returns.
   static std::vector<uv_buf_t>& kept() {
     thread_local std::vector<uv_buf_t> buffers;
     return buffers;

@@ -16,16 +16,16 @@
 // Only the implementations of UvTransport and UvByteStreams use this header.
 namespace coterie::uv {
 
-/// Receives the events of a Stream. All calls come from libuv's callbacks. A status is 0 or a
-/// negative error code of libuv.
+/// Receives the events of a Stream. All calls come from libuv's callbacks. Each `status` argument
+/// is 0 or a negative libuv error code.
 class StreamEvents {
  public:
   virtual ~StreamEvents() = default;
   virtual void on_connected(int status) = 0;
-  /// Returns the memory for the next read.
+  /// Returns the buffer for the next read.
   virtual std::span<char> read_space() = 0;
-  /// `size` bytes were read into read_space(). A negative size is an error code of libuv, and
-  /// nothing more will be read.
+  /// Called after `size` bytes have been read into read_space(). A negative `size` is a libuv error
+  /// code, and means that nothing more will be read.
   virtual void on_read(std::ptrdiff_t size) = 0;
   /// Called when the frames that write() could not send at once have been sent, or when that has
   /// failed.
@@ -42,7 +42,7 @@ class Stream {
   Stream(const Stream&) = delete;
   Stream& operator=(const Stream&) = delete;
 
-  /// connect(), open() and start_reading() return 0 or a negative error code of libuv.
+  /// connect(), open() and start_reading() return 0 or a negative libuv error code.
   [[nodiscard]] int connect(const sockaddr* to);
   [[nodiscard]] int open(FileDescriptor socket);
   [[nodiscard]] int start_reading();
@@ -51,19 +51,19 @@ class Stream {
   /// has at least 64 KiB.
   void stop_reading();
 
-  /// From now on the stream encrypts and decrypts with this session, unless it is null. If the
-  /// session fails, the stream reports an error, and tls() has the reason.
+  /// Makes the stream encrypt and decrypt all further data with `session`; null means no TLS. If
+  /// the session fails, the stream reports an error, and the reason is available through tls().
   void use_tls(std::shared_ptr<TlsSession> session) { tls_ = std::move(session); }
   [[nodiscard]] const TlsSession* tls() const { return tls_.get(); }
-  /// Sends the last message of the TLS session, if there is one and the socket takes it at once.
+  /// Sends the TLS closing message, if the stream uses TLS and the socket accepts it immediately.
   void end_tls();
 
   /// True if no write is under way.
   [[nodiscard]] bool can_write() const { return in_flight_.empty(); }
   /// Sends frames in order. Call it only if can_write() is true. If the socket accepts all bytes at
-  /// once, `frames` is unchanged. Otherwise the stream may take `frames`. It sends the rest later
-  /// and then calls on_written(). Returns 0 or a negative error code of libuv. Adds the number of
-  /// system calls to `calls`.
+  /// once, `frames` is unchanged. Otherwise the stream may move from `frames`, sends the remaining
+  /// bytes later, and then calls on_written(). Returns 0 or a negative libuv error code. Adds the
+  /// number of system calls made to `calls`.
   [[nodiscard]] int write(std::vector<Bytes>& frames, std::uint64_t& calls);
   /// Bytes given to write() that have not been sent.
   [[nodiscard]] std::size_t unsent_bytes() const {

@@ -6,9 +6,9 @@ struct uv_loop_s;
 
 namespace coterie {
 
-/// Wakes an event loop from any thread. libuv's own uv_async_t is not used, because its loop spins
-/// until the sender's call has ended. If loop and sender run on the same core, the spinning loop
-/// keeps the sender from ending its call.
+/// Wakes an event loop from any thread. This replaces libuv's uv_async_t, which makes the loop spin
+/// until the sender's call has returned. If both threads share a core, that spinning keeps the
+/// sender from running.
 class UvWaker {
  public:
   /// `on_wake` runs on the loop. If wake() is called several times in a row, `on_wake` may run only
@@ -16,8 +16,8 @@ class UvWaker {
   UvWaker(uv_loop_s* loop, std::function<void()> on_wake);
   UvWaker(const UvWaker&) = delete;
   UvWaker& operator=(const UvWaker&) = delete;
-  /// Destroy the object on the loop's thread, when no thread calls wake() any more. `on_wake` may
-  /// destroy it, too.
+  /// Must run on the loop's thread, after all threads have stopped calling wake(). It is safe to
+  /// destroy the waker from inside `on_wake`.
   ~UvWaker();
 
   void wake() const;

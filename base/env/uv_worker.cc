@@ -72,7 +72,7 @@ class UvWorker::Impl {
 
   void call_done() {
     loop_.note_event();
-    // A local copy, because a call may destroy this worker.
+    // Move the callbacks to a local variable, because one of them may destroy this worker.
     std::vector<std::move_only_function<void()>> done;
     {
       const std::scoped_lock lock(mutex_);

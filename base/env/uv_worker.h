@@ -8,13 +8,12 @@
 
 namespace coterie {
 
-/// A Worker with one or more threads. If there are several, the order in which they run the work is
-/// not fixed. `done` does not need room in the loop's mailbox, so it is called even if the mailbox
-/// is full.
+/// A Worker with one or more threads. With several threads, tasks may run in any order. Completion
+/// callbacks take no space in the loop's mailbox, so they run even if the mailbox is full.
 class UvWorker final : public Worker {
  public:
-  /// The system's tools show the first 15 bytes of `name` as the name of the threads. `niceness`
-  /// lowers the priority of the threads below that of the thread that makes them.
+  /// The first 15 bytes of `name` become the thread name that tools such as top show. `niceness`
+  /// lowers the threads' priority relative to the calling thread.
   UvWorker(UvLoop& loop, const std::string& name, unsigned threads = 1, int niceness = 0);
   UvWorker(const UvWorker&) = delete;
   UvWorker& operator=(const UvWorker&) = delete;

@@ -9,14 +9,15 @@
 #include "base/ids.h"
 #include "base/wire/messages.h"
 
-/// The requests of backups and restores. A backup is a sorted list of items, and each item has a
-/// key and a value. docs/backup.md describes their bytes. Decoded structs point into their bytes,
-/// and the error of all decoders is `corrupt`.
+/// Messages for backup and restore. A backup is a sorted list of items, each with a key and a
+/// value. docs/backup.md describes the encoding. Decoded structs point into the input buffer. All
+/// decoders fail with `corrupt` on invalid input.
 namespace coterie::wire {
 
-/// The first byte of an item's value. The numbers are part of the format of backups.
+/// The kind of an item, stored in the first byte of its value. The numbers are part of the backup
+/// format.
 enum class ItemKind : std::uint8_t {
-  siblings = 1,        ///< the values of a key in an eventual bucket
+  siblings = 1,        ///< the values of a key in an eventually consistent bucket
   small_register = 2,  ///< a patch that adds all records of a register
   register_head = 3,   ///< a RegisterHead; the register's records follow as separate items
   register_record = 4,
@@ -28,7 +29,7 @@ enum class ItemKind : std::uint8_t {
 [[nodiscard]] Bytes encode_siblings(const SiblingViews& siblings);
 [[nodiscard]] Result<SiblingViews> decode_siblings(BytesView value);
 
-/// Names one state of a register.
+/// Identifies the state of a register at one point in time.
 struct RegisterHead {
   std::uint64_t revision = 0;
   std::uint64_t page_version = 0;  ///< pages that change later get higher versions
@@ -49,7 +50,8 @@ struct RegisterRecord {
 /// A patch is a series of steps that makes a new list of items from an old one. Old items that no
 /// step keeps are deleted.
 struct PatchStep {
-  /// If 0, the step adds an item. Otherwise it keeps this many old items, from `key` on.
+  /// The number of old items that this step keeps, starting at `key`. If 0, the step adds an item
+  /// instead.
   std::uint64_t kept = 0;
   BytesView key;
   BytesView value;
@@ -67,7 +69,7 @@ struct BackupScan {
   BytesView from;               ///< the stored key to begin at; empty for the partition's beginning
   BytesView to;                 ///< the range ends before this key; empty for the partition's end
   std::vector<Bucket> buckets;  ///< the buckets to read, sorted by id
-  std::vector<std::uint64_t> known;  ///< the item_hash() of each item that the asker has
+  std::vector<std::uint64_t> known;  ///< the item_hash() of each item that the caller has
 };
 [[nodiscard]] Bytes encode(const BackupScan& scan);
 [[nodiscard]] Result<BackupScan> decode_backup_scan(BytesView bytes);
@@ -76,7 +78,7 @@ struct BackupPage {
   BytesView next;                ///< the `from` of the next page; empty if the range has ended
   std::uint64_t generation = 0;  ///< the highest purge generation among the owners that answered
   std::uint64_t bytes_read = 0;  ///< the size of the records that one owner has read for this page
-  /// One byte for each of BackupScan::known: 1 if the item is on this page, otherwise 0.
+  /// One byte per entry in BackupScan::known: 1 if that item is on this page, otherwise 0.
   BytesView confirmed;
   /// A patch that adds the items that are not in BackupScan::known. If an item's value is empty,
   /// the item is a register whose copies differ.
@@ -87,22 +89,24 @@ struct BackupPage {
 
 /// The arguments of the function `backup`, which reads the changed pages of a register.
 struct ChangesRead {
-  std::uint64_t page_version = 0;  ///< the asker has the records of all pages up to this version
-  BytesView from;                  ///< the first sort key
-  std::uint64_t bytes = 0;         ///< the answer ends once it has this size
+  /// The caller already has the records of all pages up to this version.
+  std::uint64_t page_version = 0;
+  BytesView from;           ///< the first sort key
+  std::uint64_t bytes = 0;  ///< no more is added once the reply reaches this size
 };
 [[nodiscard]] Bytes encode(const ChangesRead& read);
 [[nodiscard]] Result<ChangesRead> decode_changes_read(BytesView bytes);
 
 struct ChangesReply {
   RegisterHead head;
-  BytesView next;   ///< the sort key at which to go on; empty if the register has ended
+  BytesView next;   ///< the sort key at which to resume; empty at the end of the register
   BytesView patch;  ///< a patch with the changed records, keyed by their sort keys
 };
 [[nodiscard]] Bytes encode(const ChangesReply& reply);
 [[nodiscard]] Result<ChangesReply> decode_changes_reply(BytesView bytes);
 
-/// A put into a staging bucket carries this in place of a context.
+/// The metadata of a value that is restored from a backup. A put into a staging bucket carries it
+/// instead of a context.
 struct RestoredSibling {
   std::uint32_t index = 0;  ///< the value's index among the siblings of its key
   Timestamp timestamp;

@@ -10,8 +10,8 @@
 /// records that share a partition key (docs/protocol.md, Linearizable buckets).
 namespace coterie::wire {
 
-/// A condition for a record. It is checked before the batch changes anything. The numbers are part
-/// of the protocol.
+/// A condition on a record, checked before the batch changes anything. The numeric values are part
+/// of the wire protocol.
 enum class Condition : std::uint8_t {
   none = 0,
   absent = 1,
@@ -20,16 +20,16 @@ enum class Condition : std::uint8_t {
   value = 4,     ///< the record has the value Step::expected
 };
 
-/// What a step does with its record. The numbers are part of the protocol.
+/// What a batch step does to its record. The numeric values are part of the wire protocol.
 enum class Action : std::uint8_t {
   read = 0,
   put = 1,
   remove = 2,
-  /// Adds Step::amount to the value, which must be a number in decimal digits. An absent record
-  /// counts as 0. The time of expiry stays.
+  /// Adds Step::amount to the value, which must be a decimal integer. An absent record counts as 0.
+  /// The expiry time does not change.
   add = 3,
-  append = 4,  ///< appends Step::value to the value. The time of expiry stays.
-  expire = 5,  ///< changes only the time of expiry
+  append = 4,  ///< appends Step::value to the value; the expiry time does not change
+  expire = 5,  ///< changes only the expiry time
   clear = 6,   ///< removes all records of the partition key
 };
 
@@ -59,9 +59,11 @@ struct Batch {
 /// The state of a record after its step. If the batch was not applied, the state before the batch.
 struct StepResult {
   bool is_present = false;
-  std::uint64_t revision = 0;    ///< the revision at which the record was last written
-  std::uint64_t expires_ms = 0;  ///< wall-clock milliseconds since 1970; 0 if it never expires
-  BytesView value;               ///< empty after a `put`, because the client knows it
+  std::uint64_t revision = 0;  ///< the revision at which the record was last written
+  /// The expiry time in milliseconds since 1970, or 0 if the record never expires.
+  std::uint64_t expires_ms = 0;
+  /// The record's value. Empty after a `put`, because the client already knows the value.
+  BytesView value;
 
   bool operator==(const StepResult&) const = default;
 };
@@ -75,9 +77,9 @@ struct BatchReply {
 /// The arguments of the function `range`, which reads the records of one partition key in the order
 /// of their sort keys.
 struct RangeRead {
-  BytesView from;             ///< the first sort key
+  BytesView from;             ///< the range starts at this sort key
   BytesView to;               ///< the range ends before this sort key; empty if there is no end
-  std::uint32_t records = 0;  ///< the most records to return; 0 means as many as fit
+  std::uint32_t records = 0;  ///< the maximum number of records; 0 means as many as fit
 };
 
 struct RangeRecord {
@@ -94,7 +96,8 @@ struct RangeReply {
 [[nodiscard]] Bytes encode(const RangeRead& range);
 [[nodiscard]] Bytes encode(const RangeReply& reply);
 [[nodiscard]] Bytes encode(const BatchReply& reply);
-/// The results point into `bytes`. Errors: corrupt; too_large (too many steps, or a long key).
+/// The decoded values point into `bytes`. Errors: corrupt; too_large (too many steps, or a key that
+/// is too long).
 [[nodiscard]] Result<Batch> decode_batch(BytesView bytes);
 [[nodiscard]] Result<BatchReply> decode_batch_reply(BytesView bytes);
 [[nodiscard]] Result<RangeRead> decode_range(BytesView bytes);

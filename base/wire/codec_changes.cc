@@ -1,5 +1,5 @@
-// Encodes and decodes the messages with which nodes tell what they have made durable for a change
-// of owners. They go to the gossip door over TCP.
+// Encodes and decodes the messages in which nodes report their durable progress in a change of
+// owners. These messages go to the gossip door over TCP.
 
 #include <cstdint>
 #include <vector>

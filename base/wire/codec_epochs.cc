@@ -18,7 +18,7 @@ EpochBallot to_ballot(const fb::EpochBallot* ballot) {
   return {.round = ballot->round(), .proposer = to_id<NodeId>(&ballot->proposer())};
 }
 
-/// Reads the ballot of a request for a vote. Such a request must have one.
+/// Reads the ballot of an EpochPrepare or EpochAccept message, where it is a required field.
 EpochBallot asked_ballot(const fb::EpochBallot* given, Fields& fields) {
   const EpochBallot ballot = to_ballot(given);
   fields.require(ballot.round != 0 && !ballot.proposer.is_zero(), "the ballot is missing");

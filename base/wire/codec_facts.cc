@@ -1,5 +1,5 @@
-// Encodes and decodes facts about nodes, which a plan for a change of the ring needs. These
-// messages go to the gossip door over TCP.
+// Encodes and decodes the node facts, such as free disk space, that are needed to plan a ring
+// change. These messages go to the gossip door over TCP.
 
 #include <algorithm>
 #include <functional>

@@ -1,5 +1,5 @@
-// Encodes and decodes messages about the cluster's first epoch, later epochs, and gossip's whole
-// state. They go to the gossip door over TCP.
+// Encodes and decodes the messages that create the first epoch, fetch later epochs and exchange
+// gossip member tables. They are sent to the gossip door over TCP.
 
 #include "base/check.h"
 #include "base/wire/codec.h"

@@ -1,5 +1,5 @@
-// Encodes and decodes messages with which nodes remember each other's progress. They go to the
-// gossip door over TCP.
+// Encodes and decodes the messages in which nodes exchange their marks. These messages are sent to
+// the gossip door over TCP.
 
 #include <cstdint>
 #include <vector>

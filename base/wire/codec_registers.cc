@@ -1,4 +1,4 @@
-// Encodes and decodes messages about linearizable partition keys.
+// Encodes and decodes the messages for linearizable buckets.
 
 #include "base/wire/codec.h"
 #include "base/wire/fields.h"

@@ -8,8 +8,8 @@ namespace coterie::wire {
 
 namespace {
 
-// The only limit for a record is the size of a frame. Merged siblings may take more space than a
-// single put may store.
+// A record is limited only by the frame size, because merging siblings can make it larger than a
+// put would allow.
 constexpr std::size_t record_bytes_most = limits::frame_bytes;
 
 BytesView read_record(BytesField field, Fields& fields) {

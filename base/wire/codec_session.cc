@@ -31,7 +31,8 @@ bool check_versions(const Hello& hello, Fields& fields) {
 
 Hello read_hello(const fb::Hello& table, Fields& fields) {
   Hello hello{.version = table.version(), .version_oldest = table.version_oldest()};
-  // If the two sides share no protocol version, the other fields may mean something else.
+  // Stop if the two sides share no protocol version, because the remaining fields cannot be
+  // interpreted reliably.
   if (!check_versions(hello, fields)) return hello;
   hello.role = static_cast<Role>(table.role());
   fields.require(hello.role >= Role::client && hello.role <= Role::control, "the role is unknown");
@@ -52,8 +53,8 @@ Hello read_hello(const fb::Hello& table, Fields& fields) {
 
 ErrorReply read_error(const fb::ErrorReply& table, Fields& fields) {
   fields.require(table.code() != 0, "the error code is missing");
-  // An unknown code from a newer build is read as `internal`, because this build cannot conclude
-  // anything from it.
+  // Treat an unknown error code from a newer build as `internal`, because this build cannot tell
+  // what it means.
   const bool is_known = table.code() <= static_cast<std::uint8_t>(last_error_code);
   return {
       .code = is_known ? static_cast<ErrorCode>(table.code()) : ErrorCode::internal,

@@ -1,5 +1,4 @@
-// Encodes and decodes messages with which a new owner of a partition copies the records of earlier
-// owners.
+// Encodes and decodes the messages that stream a partition from its old owners to a new owner.
 
 #include <vector>
 

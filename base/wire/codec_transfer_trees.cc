@@ -1,5 +1,5 @@
-// Encodes and decodes messages with which owners compare their copies of a partition. They go to
-// the peer door.
+// Encodes and decodes the messages that owners use to compare their copies of a partition. These
+// messages are sent to the peer door.
 
 #include <algorithm>
 
@@ -22,7 +22,7 @@ std::vector<T> read_numbers(const flatbuffers::Vector<T>* list, std::size_t most
   return {list->begin(), list->end()};
 }
 
-/// Adds a list to the message. Writes nothing if the list is empty.
+/// Writes `list` to the frame as a FlatBuffers vector. Writes nothing if the list is empty.
 template <class T>
 flatbuffers::Offset<flatbuffers::Vector<T>> numbers(const std::vector<T>& list,
                                                     FrameBuilder& frame) {

@@ -6,19 +6,20 @@
 /// understands beyond its protocol version.
 namespace coterie::wire {
 
-/// The program reads epochs that have linearizable buckets. Older programs refuse such an epoch.
+/// The program can read epochs that contain linearizable buckets. Older versions reject them.
 inline constexpr std::uint64_t linearizable_buckets_feature = 1;
 
-/// The program reads epochs with deleted buckets and with staging buckets.
+/// The program can read epochs that contain deleted buckets or staging buckets.
 inline constexpr std::uint64_t bucket_deletion_feature = 32;
 
 /// The node can take part in a resize, which changes the number of copies.
 inline constexpr std::uint64_t resize_feature = 128;
 
-/// The program knows log-ins and their errors. A node also reads epochs with the system bucket.
+/// The program supports logins and the related error codes. If it is a node, it can also read
+/// epochs that contain the system bucket.
 inline constexpr std::uint64_t accounts_feature = 256;
 
-/// What this build understands.
+/// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature;
 

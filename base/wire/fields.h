@@ -25,9 +25,9 @@ class Fields {
   Fields(std::string_view message, std::size_t body_bytes)
       : message_(message), untaken_bytes_(body_bytes) {}
 
-  /// Reads a field of bytes. If the field is absent, the result is empty. All fields together may
-  /// not have more bytes than the body. Otherwise many fields of a small frame could point to the
-  /// same bytes, and copying them would take much memory.
+  /// Reads a byte field, which is empty if absent. The total size of all fields must not exceed the
+  /// size of the frame body. Otherwise many fields of a small frame could point to the same bytes,
+  /// and copying them would use a lot of memory.
   BytesView bytes(BytesField field, std::size_t most, std::string_view name) {
     const BytesView bytes = take(field);
     within(bytes.size(), most, name, " bytes");
@@ -39,8 +39,8 @@ class Fields {
     require(key.size() > limits::stored_key_bytes - limits::key_bytes, "the key is too short");
     return key;
   }
-  /// Reads one end of a range of stored keys. It may be one byte longer than a key, because a range
-  /// that continues after a key begins with that key and a zero byte.
+  /// Reads one bound of a range of stored keys. A bound may be one byte longer than the longest
+  /// key, because "just after key K" is written as K followed by a zero byte.
   BytesView bound(BytesField field, std::string_view name) {
     return bytes(field, limits::stored_key_bytes + 1, name);
   }
@@ -101,14 +101,14 @@ class Fields {
       refuse(what, code);
     return holds;
   }
-  /// Returns the length of the list, or 0 and an error if it exceeds `most`.
+  /// Returns the length of the list. If it exceeds `most`, records an error and returns 0.
   template <class Vector>
   std::uint32_t count(const Vector* list, std::size_t most, std::string_view name) {
     const std::uint32_t size = list == nullptr ? 0 : list->size();
     return within(size, most, name, " entries") ? size : 0;
   }
-  /// Returns the result of `read` for each entry, or an empty list and an error if there are more
-  /// than `most`.
+  /// Calls `read` for each entry of a list and returns the results. If there are more than `most`
+  /// entries, records an error and returns an empty list.
   template <class Vector, class Read>
   auto list(const Vector* list, std::size_t most, std::string_view name, const Read& read) {
     std::vector<decltype(read(*list->Get(0)))> out;
@@ -153,8 +153,8 @@ template <class Id>
   return id == nullptr ? Id{} : Id{.high = id->high(), .low = id->low()};
 }
 
-/// Limits the number of records that a request asks for to one page. 0 stays 0 and also means a
-/// full page.
+/// Caps a requested record count at the size of one scan page. 0, which means "a full page", is
+/// returned unchanged.
 [[nodiscard]] inline std::uint32_t page_records(std::uint32_t asked) {
   return std::min(asked, static_cast<std::uint32_t>(limits::scan_page_records));
 }
@@ -166,7 +166,7 @@ template <class Table>
   check(reinterpret_cast<std::uintptr_t>(body.data()) % 8 == 0, "a frame's body is 8-byte aligned");
   const auto* start = reinterpret_cast<const std::uint8_t*>(body.data());
   if (body.size() > limits::frame_bytes) return nullptr;
-    // A bug planted on purpose leaves this check out. The fuzzer must find that.
+    // Defining this macro skips the verifier: a deliberate bug that the fuzzer must find.
 #ifndef COTERIE_PLANT_NO_LENGTH_CHECK
   flatbuffers::Verifier::Options options;
   // Tables are nested three deep: message, entry, sibling. The limit allows one spare level.
@@ -178,7 +178,7 @@ template <class Table>
   return flatbuffers::GetRoot<Table>(start);
 }
 
-/// Verifies `body` and lets `read` turn its table into a message.
+/// Verifies `body` as a FlatBuffers table, and calls `read` to convert that table to a message.
 template <class T, class Table>
 [[nodiscard]] Result<T> decode_as(BytesView body, std::string_view name,
                                   T (*read)(const Table&, Fields&)) {

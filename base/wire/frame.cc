@@ -14,7 +14,7 @@ namespace {
 static_assert(std::endian::native == std::endian::little,
               "frames are copied as they lie in memory");
 
-// A bug planted on purpose leaves this check out. The fuzzer must find that.
+// A bug planted on purpose, which the fuzzer must find: the frame's length is not checked.
 #ifdef COTERIE_PLANT_NO_LENGTH_CHECK
 constexpr bool checks_length = false;
 #else

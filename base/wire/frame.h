@@ -8,7 +8,8 @@
 
 namespace coterie::wire {
 
-/// Says which message a frame's body is. The numbers are part of the protocol and are never reused.
+/// The type of the message in a frame's body. The numbers are part of the protocol and are never
+/// reused.
 enum class Kind : std::uint16_t {
   hello = 1,
   error = 2,
@@ -91,11 +92,11 @@ enum class Kind : std::uint16_t {
 /// A body of `body_bytes` bytes follows: one FlatBuffers table, padded to a multiple of 8 bytes.
 struct FrameHeader {
   Kind kind = Kind::error;
-  /// The side that asks chooses this id, and the reply repeats it. It must differ from the ids of
-  /// all requests on the connection that have no answer yet.
+  /// The requester chooses this id, and the reply echoes it. It must be unique among the requests
+  /// in flight on the connection.
   std::uint64_t request_id = 0;
-  /// The time left when the frame was sent; 0 means no deadline. Nodes drop expired requests before
-  /// they execute them.
+  /// The time remaining until the deadline when the frame was sent; 0 means no deadline. Nodes drop
+  /// expired requests without executing them.
   std::uint32_t deadline_ms = 0;
   std::uint32_t body_bytes = 0;
 };

@@ -9,7 +9,7 @@ namespace coterie::wire {
 
 namespace {
 
-// A thread's builder keeps a buffer up to this size between frames. It frees larger ones.
+// The largest buffer that a thread's builder keeps for the next frame. Larger ones are freed.
 constexpr std::size_t kept_bytes = 64U << 10;
 
 flatbuffers::FlatBufferBuilder& cleared_builder() {

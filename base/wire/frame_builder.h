@@ -15,13 +15,13 @@ using BytesOffset = flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>>;
 [[nodiscard]] Bytes seal_frame(Kind kind, const Envelope& envelope, BytesView built,
                                BytesView bulk);
 
-/// Builds one frame around a FlatBuffers table. Only the codecs use it. All FrameBuilders of a
-/// thread share one FlatBufferBuilder, so a thread may have only one at a time.
+/// Builds a frame that contains a FlatBuffers table. Only the codecs use this class. A thread may
+/// have only one FrameBuilder at a time, because they share a thread-local FlatBufferBuilder.
 class FrameBuilder {
  public:
   FrameBuilder();
-  /// `bulk` is the message's large value. To save a copy, the builder writes only its length, at
-  /// the end of the FlatBuffers data. seal_frame() appends the bytes themselves.
+  /// `bulk` is the message's large value. To avoid copying it, the builder writes only its length,
+  /// at the end of the FlatBuffers data. seal_frame() appends the actual bytes.
   explicit FrameBuilder(BytesView bulk);
 
   flatbuffers::FlatBufferBuilder& operator*() { return builder_; }
@@ -29,7 +29,7 @@ class FrameBuilder {
   [[nodiscard]] BytesOffset bulk() const { return bulk_offset_; }
   /// Adds a vector of bytes. Writes nothing if `bytes` is empty.
   BytesOffset bytes(BytesView bytes);
-  /// Like bytes(), but also writes an empty vector, for a field that must be present.
+  /// Like bytes(), but writes the vector even if it is empty. Use this for required fields.
   BytesOffset required(BytesView bytes);
 
   template <class Table>

@@ -10,14 +10,14 @@
 #include "base/ids.h"
 #include "base/small_vector.h"
 
-/// The content of the frames, as plain structs. A decoded message borrows from its frame: its
-/// BytesViews are valid as long as the body.
+/// The protocol's messages, as plain structs. A decoded message points into its frame, so its
+/// BytesViews are valid only while the frame's body exists.
 namespace coterie::wire {
 
 inline constexpr std::uint16_t protocol_version = 1;
 inline constexpr std::uint16_t protocol_version_oldest = 1;
 
-/// The kind of program that dials the connection. It decides which frames may follow.
+/// The kind of program that opened the connection. This determines which frames are allowed.
 enum class Role : std::uint8_t { client = 1, peer = 2, control = 3 };
 
 /// The first frame that each side sends.
@@ -29,7 +29,7 @@ struct Hello {
   ClusterId cluster;
   NodeId node;  // zero if the sender is a client
   RunId run;
-  /// The shard that the dialling side wants to talk to.
+  /// The shard that the connecting side wants to talk to.
   ShardIndex shard;
   std::uint16_t shards = 0;
   std::uint64_t features = 0;
@@ -37,7 +37,7 @@ struct Hello {
   BytesView build;
 };
 
-/// Answers any request that failed.
+/// The reply to any request that failed.
 struct ErrorReply {
   ErrorCode code = ErrorCode::internal;
   std::uint32_t retry_after_ms = 0;
@@ -47,14 +47,14 @@ struct ErrorReply {
   EpochNumber epoch = {};
 };
 
-/// Says that the sender will soon close this connection. It still answers earlier requests. New
-/// requests should go to another node. There is no reply.
+/// Announces that the sender will soon close this connection. Requests in flight are still
+/// answered, but new ones should go to another node. This message has no reply.
 struct GoAway {
-  /// How long to wait before dialling this node again.
+  /// How long the receiver should wait before reconnecting.
   std::uint32_t retry_after_ms = 0;
 };
 
-/// How many owners must answer: 1 to N, or one of the three named values.
+/// How many owners must answer: a number from 1 to N, or one of the constants below.
 struct Quorum {
   static constexpr std::uint8_t bucket_default = 0;
   static constexpr std::uint8_t quorum = 254;
@@ -66,8 +66,8 @@ struct Quorum {
 
 enum class Durability : std::uint8_t { bucket_default = 0, commit = 1, interval = 2 };
 
-/// Says if fallbacks may stand in for owners that cannot be reached. A strict bucket refuses `yes`.
-/// Its purges do not check the fallbacks, so a record held there could undo a delete.
+/// Whether fallbacks may stand in for unreachable owners. A strict bucket refuses `yes`: its purges
+/// ignore fallbacks, so a record left on a fallback could reappear after it was deleted.
 enum class Sloppy : std::uint8_t { bucket_default = 0, yes = 1, no = 2 };
 
 /// The name of a record, as users see it.
@@ -81,7 +81,7 @@ struct Get {
   Key key;
   Quorum r;
   bool want_evidence = false;
-  /// True if another node has passed the request on. It is then not passed on again.
+  /// True if another node forwarded this request. A request is forwarded at most once.
   bool forwarded = false;
   Sloppy sloppy = Sloppy::bucket_default;
 };
@@ -93,7 +93,7 @@ struct SiblingView {
 };
 using SiblingViews = SmallVector<SiblingView, 1>;
 
-/// Tells how the owners answered a request. Sent only if the request asked for it.
+/// Describes how the owners answered a request. Sent only if the request set `want_evidence`.
 struct Evidence {
   std::vector<NodeId> answered;
   bool agreed = true;
@@ -109,12 +109,12 @@ struct GetReply {
   /// True if the read asked fewer owners than the bucket's R.
   bool weak = false;
   Evidence evidence;
-  /// How many fallbacks answered. If not 0, writes that only absent owners hold may be missing.
+  /// How many fallbacks answered. If any did, writes held only by absent owners may be missing.
   std::uint16_t stand_ins = 0;
 };
 
 struct Put {
-  /// Every try of one put has the same id.
+  /// The id stays the same when the put is retried.
   RequestId id;
   Key key;
   BytesView context;
@@ -148,13 +148,13 @@ struct Scan {
   /// allowed with a partition key.
   BytesView sort_key_from;
   BytesView sort_key_to;
-  BytesView cursor;  ///< the cursor that came with the page before, or empty for the first page
-  /// 0, or more than limits::scan_page_records, means as many as fit in one page.
+  BytesView cursor;  ///< the cursor returned with the previous page, or empty for the first page
+  /// The maximum number of records. 0, or more than limits::scan_page_records, means a full page.
   std::uint32_t limit_records = 0;
   Quorum r;
   bool forwarded = false;
   Sloppy sloppy = Sloppy::bucket_default;
-  BytesView backup;  ///< an encoded BackupScan (backup.h), or empty for a usual scan
+  BytesView backup;  ///< an encoded BackupScan (backup.h), or empty for an ordinary scan
 };
 
 struct ScanEntry {
@@ -187,10 +187,10 @@ struct RingMember {
 
 struct RingReply {
   EpochNumber number;
-  /// The encoded epoch (ring/epoch_codec.h), or empty if the asker has this epoch already.
+  /// The encoded epoch (ring/epoch_codec.h), or empty if the requester already has it.
   BytesView epoch;
   NodeId self;
-  /// The state of the epoch's members, at most limits::nodes.
+  /// The state of each member of the epoch. There are at most limits::nodes entries.
   std::vector<RingMember> members;
 };
 
@@ -206,14 +206,14 @@ struct ReplicaWrite {
   ReplicaScope scope;
   /// The key as nodes store it (storage/key.h): token | bucket | length, partition key | sort key.
   BytesView key;
-  /// The record as nodes store it (storage/record.h). The receiver keeps these bytes.
+  /// The record in the storage format (storage/record.h), so the receiver need not re-encode it.
   BytesView record;
   Durability durability = Durability::commit;
-  /// True if the record is the merged answer of a quorum. It may then replace a damaged record.
+  /// True if `record` is the merged result of a quorum read, so it may replace a damaged record.
   bool is_repair = false;
-  /// The absent owner for which a fallback keeps the record as a hint. Zero in a write to an owner.
+  /// In a write to a fallback, this is the owner that the hint is for. Otherwise it is zero.
   NodeId intended;
-  /// Only with `intended`: how many owners must hold the record before the hint may be erased.
+  /// How many owners must hold the record before the hint may be erased. Used only with `intended`.
   std::uint8_t owners = 0;
 };
 
@@ -228,7 +228,7 @@ struct ReplicaRead {
   ReplicaScope scope;
   BytesView key;
   bool digest_only = false;
-  /// True if the receiver is a fallback. It then answers with the record in its hints.
+  /// True if the receiver is a fallback, which looks the record up in its hints.
   bool stands_in = false;
 };
 
@@ -245,13 +245,13 @@ struct ReplicaReadReply {
 
 struct ReplicaScan {
   ReplicaScope scope;
-  /// The range [from, to) of keys, as nodes store them.
+  /// The key range [from, to) to scan. Both keys are in the storage format (storage/key.h).
   BytesView from;
   BytesView to;
-  std::uint32_t limit_records = 0;  // 0 means as many as fit in one page
+  std::uint32_t limit_records = 0;  // 0 means as many records as fit in one page
   bool stands_in = false;           // asks a fallback for the records in its hints
   BucketId bucket;                  // send only this bucket's records; 0 means all
-  std::uint64_t known_hash = 0;     // hash of the entries that the asker has in this range, or 0
+  std::uint64_t known_hash = 0;     // hash of the sender's own entries in this range, or 0
 };
 
 struct ReplicaScanEntry {
@@ -261,14 +261,14 @@ struct ReplicaScanEntry {
 
 struct ReplicaScanReply {
   std::vector<ReplicaScanEntry> entries;
-  /// True if the page reached a limit. There may be more records after the last entry then.
+  /// True if the page was cut short by a limit, so more records may follow the last entry.
   bool truncated = false;
   Generation generation;
   Generation purged;      // generation of the last purge that this copy applied
-  bool is_known = false;  // true if `entries` is left out because it matches `known_hash`
+  bool is_known = false;  // true if the entries were omitted because they match `known_hash`
 };
 
-/// Asks what this copy holds of one record, for the `explain` command.
+/// Asks a copy for its version of one record. Used by the `explain` command.
 struct ReplicaInspect {
   ReplicaScope scope;
   BytesView key;
@@ -284,18 +284,18 @@ struct ReplicaInspectReply {
   Generation generation;
 };
 
-/// The next messages compare two copies of partitions (docs/architecture.md, Anti-entropy). Hashes
-/// below the root are shortened to 32 bits, which can hide a difference. Each comparison shortens
-/// them with a new `salt`, so the next one finds such a difference (node/transfer/folded.h).
+/// The messages below compare two copies of a partition (docs/architecture.md, Anti-entropy).
+/// Hashes below the root are shortened to 32 bits, so a collision can hide a difference. The next
+/// comparison uses a new `salt`, and so finds that difference (node/transfer/folded.h).
 struct TreeRoot {
   PartitionId partition;
   ConfigurationNumber configuration;
   std::uint64_t hash = 0;
 };
 
-/// Asks which of these Merkle trees differ at the receiver. One of its shards must hold them all.
+/// Asks which Merkle roots differ from the receiver's. One of its shards must hold all the trees.
 struct TreeRoots {
-  /// The scope of the partition in the first of `roots`.
+  /// The sender's configuration and generation for the first partition in `roots`.
   ReplicaScope scope;
   std::uint64_t salt = 0;
   std::vector<TreeRoot> roots;
@@ -307,12 +307,12 @@ enum class TreeState : std::uint8_t {
   /// Like `equal` and `differing`, but the answering node's copy may lack data.
   equal_unsure = 2,
   differing_unsure = 3,
-  /// The node has no copy of the partition that belongs to the configuration in the request.
+  /// The node has no copy of the partition under the requested configuration.
   refused = 4,
 };
 
 struct TreeDifference {
-  /// The index of the tree's root in the request.
+  /// The tree's index in TreeRoots::roots.
   std::uint16_t place = 0;
   std::uint8_t depth = 0;
   /// The 16 cells of level 1, shortened to 32 bits each. Empty if the depth is 0.
@@ -338,15 +338,15 @@ struct TreeCellsReply {
   std::vector<std::uint32_t> cells;
 };
 
-/// Asks which records in the key range [from, to) differ from the asker's.
+/// Asks which of the receiver's records in the key range [from, to) differ from the sender's.
 struct RangeDigests {
   ReplicaScope scope;
   std::uint64_t salt = 0;
   BytesView from;
   BytesView to;
-  /// The hash of each record that the asker has in the range, shortened to 32 bits, in key order.
+  /// The hash of each of the sender's records in the range, shortened to 32 bits, in key order.
   std::vector<std::uint32_t> hashes;
-  /// The hashes shortened to 16 bits. Either this list or `hashes` is sent, not both.
+  /// Like `hashes`, but shortened to 16 bits. Only one of the two lists is sent.
   std::vector<std::uint16_t> short_hashes;
 };
 
@@ -356,9 +356,9 @@ struct RangeDigest {
 };
 
 struct RangeDigestsReply {
-  /// Records of the answering node that the asker seems to lack, or to have in another version.
+  /// The responder's records that appear to be missing or different on the requester.
   std::vector<RangeDigest> unknown;
-  /// Indexes of hashes in the request whose records the answering node seems to lack.
+  /// Indexes into the request's hashes, for the records that the responder appears to lack.
   std::vector<std::uint16_t> missing;
   /// The answer covers only keys below this one. Empty means the whole range.
   BytesView covered_to;
@@ -366,7 +366,7 @@ struct RangeDigestsReply {
   std::uint64_t rest = 0;
 };
 
-/// Asks to split the key range [from, to) into at most limits::range_pieces pieces, and hash each.
+/// Asks a copy to split the range [from, to) into up to limits::range_pieces pieces and hash each.
 struct RangePieces {
   ReplicaScope scope;
   BytesView from;
@@ -388,11 +388,11 @@ struct RangePiecesReply {
 
 struct RecordWanted {
   BytesView key;
-  /// The digest of the asker's version, or 0 if it has no such record.
+  /// The digest of the sender's version of the record, or 0 if the sender has none.
   std::uint64_t digest = 0;
 };
 
-/// Asks for the records in `wanted`, but only for those that differ from the asker's.
+/// Asks for those records in `wanted` whose version differs from the sender's.
 struct ReplicaRecords {
   ReplicaScope scope;
   std::vector<RecordWanted> wanted;
@@ -406,7 +406,7 @@ struct RecordAnswer {
 };
 
 struct ReplicaRecordsReply {
-  /// In the order of `wanted`. Answers that did not fit are missing at the end: ask for them again.
+  /// In the same order as ReplicaRecords::wanted. If not all answers fit, request the rest again.
   std::vector<RecordAnswer> answers;
   Generation generation;
   /// True if the copy may lack data.
@@ -415,8 +415,8 @@ struct ReplicaRecordsReply {
 
 /// The action that a purge would take on a record in its current state.
 enum class Purging : std::uint8_t {
-  erase = 1,  ///< erase the record, which was deleted or expired long enough ago
-  trim = 2,   ///< remove the actors without a live value from the record's context
+  erase = 1,  ///< erase the record; enough time has passed since it was deleted or expired
+  trim = 2,   ///< remove actors that have no live value from the record's context
 };
 
 struct PurgeEntry {
@@ -425,7 +425,7 @@ struct PurgeEntry {
   Purging what = Purging::erase;
 };
 
-/// Asks which records of this copy could be purged. The answer is one page.
+/// Asks a copy which of its records could be purged. The reply holds one page of that list.
 struct PurgeList {
   ReplicaScope scope;
   BytesView from;  // the stored key to begin at; empty means the first one
@@ -433,7 +433,7 @@ struct PurgeList {
 
 struct PurgeListReply {
   std::vector<PurgeEntry> entries;  // in key order
-  /// The page covers all records below this key. Empty means all records.
+  /// The key at which this page ends (exclusive). Empty if this is the last page.
   BytesView reach;
   Generation generation;  // the copy's generation when the records were listed
   Generation purged;      // generation of the last purge that this copy applied
@@ -443,9 +443,9 @@ struct PurgeListReply {
 /// Sent after PurgeList. Asks a copy to raise its generation durably to the one in `scope`.
 struct PurgeRaise {
   ReplicaScope scope;
-  /// The generation of any owner's latest purge. Only a restored copy has a lower generation.
+  /// The generation of the latest purge on any owner. Only a restored copy can be behind it.
   Generation purged;
-  /// The copy's actor when it answered PurgeList. A restarted copy has a new actor, and refuses.
+  /// The actor from the copy's PurgeListReply. A restarted copy has a new actor, and so refuses.
   ActorId actor;
 };
 
@@ -465,12 +465,12 @@ struct PurgeApplyReply {
   std::uint32_t trimmed = 0;
 };
 
-/// A node's table of members, in gossip's own format. Two nodes send each other their tables.
+/// Carries a node's gossip member table. Two nodes use this message to exchange their tables.
 struct PushPull {
   BytesView state;
 };
 
-/// Asks each initial member, before epoch 1, for its state and configuration.
+/// Asks an initial member for its state and settings before the first epoch is created.
 struct BirthInfo {
   std::uint64_t configuration_hash = 0;  // hash of members, replicas, partitions and buckets
 };
@@ -494,7 +494,7 @@ struct EpochFetch {
 };
 
 struct EpochReply {
-  BytesView epoch;  ///< empty if the node knows no newer epoch than the asker
+  BytesView epoch;  ///< empty if the node has no epoch newer than EpochFetch::have
 };
 
 }  // namespace coterie::wire

@@ -5,7 +5,8 @@
 
 namespace coterie::wire {
 
-/// A client sends this after the hello, if the node has accounts_feature, and waits for the answer.
+/// If the node's hello announces accounts_feature, a client sends this message next and waits for
+/// the reply.
 struct LogIn {
   BytesView user;
   BytesView password;

@@ -7,12 +7,13 @@
 #include "base/ids.h"
 #include "base/wire/messages.h"
 
-/// Messages for changes of owners. Streams use the peer door. Questions about the next stage use
-/// the gossip door. Decoded messages borrow from their frame, as messages.h says.
+/// Messages for changes of owners. Streams use the peer door. Queries that check whether a change
+/// can enter its next stage use the gossip door. Decoded messages point into their frame (see
+/// messages.h).
 namespace coterie::wire {
 
-/// A new owner asks an earlier owner of the partition for all its records, beginning at a key. The
-/// scope's configuration is the one that opened the change.
+/// Sent by a new owner to ask an earlier owner for all records of a partition, starting at a given
+/// key. The configuration in `scope` is the one that opened the change of owners.
 struct StreamOpen {
   ReplicaScope scope;
   NodeId receiver;  // the new owner; not zero
@@ -44,7 +45,7 @@ struct StreamBatchReply {
   Generation purged;
 };
 
-/// Asks what a node has made durable for the partitions of a change.
+/// Asks a node for its durable progress on each partition in a change of owners.
 struct ChangeEvidence {
   std::uint64_t change = 0;  // the change's id; not 0
 };
@@ -52,11 +53,11 @@ struct ChangeEvidence {
 struct PartitionEvidence {
   PartitionId partition;
   ConfigurationNumber fenced;
-  /// The earlier owners whose records this node has copied completely. That means all records that
-  /// such an owner had when it made its fence for the configuration `covered_at`.
+  /// The earlier owners from which this node has copied every record that they held when they set
+  /// their fence for the configuration `covered_at`.
   std::vector<NodeId> covered;
-  /// The first configuration of the change of owners in which this node copied from the nodes in
-  /// `covered`. 0 if there is none.
+  /// The configuration that opened the change of owners during which this node copied the records
+  /// of the nodes in `covered`. 0 if there was no such change.
   ConfigurationNumber covered_at;
 };
 
@@ -68,7 +69,7 @@ struct ChangeEvidenceReply {
   bool holds_nothing_for_others = false;
 };
 
-/// Asks a member, or a node that will become one, who it is and what it holds.
+/// Asks a current or future member for its identity and what data it holds.
 struct NodeFacts {
   bool with_partitions = false;
   // Asks for the node's activity report instead of the sizes of its data.
@@ -77,7 +78,7 @@ struct NodeFacts {
 
 /// The relation of a node to a cluster.
 enum class NodeStanding : std::uint8_t {
-  waiting = 1,  ///< the node holds no data, belongs to no cluster, and waits until it may join one
+  waiting = 1,  ///< the node has no data and no cluster, and is waiting to join one
   forming = 2,  ///< like `waiting`, but it is configured to form a cluster with others
   damaged = 3,  ///< the node holds data, but no epoch that says where the data belongs
   member = 4,
@@ -91,16 +92,16 @@ struct NodeFactsReply {
   ClusterId cluster;       // zero if the node belongs to no cluster
   EpochNumber epoch;       // the newest epoch that the node knows; 0 if none
   BytesView gossip_address;
-  BytesView zone;  // `zone` and `weight` are those in the node's configuration
+  BytesView zone;  // `zone` and `weight` come from the node's configuration file
   std::uint32_t weight = 1;
   std::uint16_t shards = 0;
   BytesView build;
-  std::uint64_t free_bytes = 0;             // free space on its disk
-  std::uint64_t data_bytes = 0;             // the size of all its data
+  std::uint64_t free_bytes = 0;             // the node's free disk space
+  std::uint64_t data_bytes = 0;             // the total size of the node's data
   std::uint64_t stream_bytes_a_second = 0;  // measured speed of streams to the node; 0 if unknown
   // The partitions that the node holds, sorted. Only sent if asked for.
   std::vector<std::uint32_t> partitions;
-  std::vector<std::uint64_t> partition_bytes;  // the size of each entry in `partitions`
+  std::vector<std::uint64_t> partition_bytes;  // the data size of each partition listed above
   BytesView activity = {};  // the activity report as JSON (docs/metrics.md); empty from older nodes
 };
 

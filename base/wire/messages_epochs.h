@@ -5,8 +5,8 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 
-/// Messages that decide the next epoch, for the gossip door. Decoded messages borrow from their
-/// frame, as messages.h says.
+/// The messages that nodes send to each other's gossip doors to agree on the next epoch. Decoded
+/// messages point into their frame; see messages.h.
 namespace coterie::wire {
 
 /// Names one attempt to decide an epoch (ring/paxos/ballot.h). Round 0 means no ballot.
@@ -22,7 +22,7 @@ struct EpochBallot {
 struct EpochPrepare {
   EpochNumber slot;
   std::uint64_t base_hash = 0;  // hash of the epoch before `slot`
-  EpochBallot ballot;           // its round is not 0
+  EpochBallot ballot;           // the round is never 0
 };
 
 /// Asks a voter to accept this epoch for `slot`, unless it has promised a higher ballot.
@@ -41,7 +41,7 @@ struct EpochVote {
   EpochVerdict verdict = EpochVerdict::granted;
   EpochBallot promised;
   EpochBallot accepted;
-  BytesView epoch;  // the epoch that was accepted before, or that is decided; else empty
+  BytesView epoch;  // the previously accepted or the decided epoch; otherwise empty
 };
 
 }  // namespace coterie::wire

@@ -7,9 +7,9 @@
 #include "base/ids.h"
 #include "base/wire/messages_epochs.h"
 
-/// With these messages, nodes tell each other what they have stored durably, and remember it. If a
-/// node is restored from an old copy of its data, the others notice that. The messages go to the
-/// gossip door.
+/// Messages with which nodes tell each other how far their logs and votes are stored on disk. The
+/// receivers remember this, so they can detect a node that was restored from an old copy of its
+/// data. The messages are sent to the gossip door.
 namespace coterie::wire {
 
 /// How far one shard's log is synced.
@@ -20,30 +20,30 @@ struct LogMark {
   bool operator==(const LogMark&) const = default;
 };
 
-/// Tells other nodes what the sender has made durable, so that they remember it. No value in it
-/// ever goes down while the node keeps its data directory.
+/// Tells other nodes how far the sender's logs and votes are stored on disk. They remember this to
+/// detect a restored disk: a node's mark never goes backwards while its data directory is intact.
 struct LifeMark {
   NodeId node;                    // the sender; not zero
-  std::uint64_t life = 0;         // grows each time the node begins anew (`--recover-as`)
-  std::uint64_t incarnation = 0;  // raised at each start
+  std::uint64_t life = 0;         // increases each time the node is recovered (`--recover-as`)
+  std::uint64_t incarnation = 0;  // increases each time the node starts
   RunId run;
-  EpochNumber vote_slot;  // the epoch that the last vote was about; 0 if none or unknown
+  EpochNumber vote_slot;  // the epoch that the node last voted on; 0 if none or unknown
   EpochBallot promised;
   EpochBallot accepted;
   std::vector<LogMark> logs;  // one for each shard; empty until the shards are open
-  /// True if the node has lost all its data, and asks what others remember of it.
+  /// True if the sender has lost all its data and is asking which mark other nodes remember for it.
   bool is_recovering = false;
 
   bool operator==(const LifeMark&) const = default;
 };
 
 struct LifeMarkReply {
-  // The highest mark of the asking node that the answering node knows.
+  // The highest mark that the answering node remembers for the node that asked.
   std::optional<LifeMark> known;
   EpochNumber epoch;  // the newest epoch that the answering node knows; 0 if none
-  // The answering node accepted a proposal for the epoch after `epoch`.
+  // True if the answering node has accepted a proposal for the epoch that follows `epoch`.
   bool has_accepted = false;
-  bool may_vote = false;  // the answering node has not forgotten any of its votes
+  bool may_vote = false;  // true if the answering node has lost none of its votes
 };
 
 }  // namespace coterie::wire

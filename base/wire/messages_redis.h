@@ -9,8 +9,8 @@
 /// Messages between nodes that serve the Redis protocol.
 namespace coterie::wire {
 
-/// A command or question about channels or scripts, for all shards of a node. Older nodes do not
-/// know this message, so send it only to a node that announces a Redis address.
+/// A request about Redis channels or scripts that goes to all shards of a node. Older versions do
+/// not understand this message, so send it only to nodes that announce a Redis address.
 struct Broadcast {
   enum class Topic : std::uint8_t {
     publish = 1,        ///< `words` holds a channel and a message
@@ -18,9 +18,9 @@ struct Broadcast {
     subscribers = 3,    ///< asks how many subscribers each channel in `words` has
     patterns = 4,       ///< asks for the patterns with subscribers
     keep_script = 5,    ///< `words` holds a script
-    forget_scripts = 6  ///< `words` is empty
+    forget_scripts = 6  ///< clears the script cache; `words` is empty
   };
-  /// The most entries in `words`, and the most counts in a BroadcastReply.
+  /// The maximum size of `words`, and of BroadcastReply::counts.
   static constexpr std::size_t entries_most = 65536;
 
   /// If the receiver does not know the topic, its BroadcastReply has no counts.

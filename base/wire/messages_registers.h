@@ -10,18 +10,18 @@ namespace coterie::wire {
 /// Asks a node to run a function on the records of one partition key, atomically. docs/protocol.md
 /// lists the functions.
 struct Apply {
-  /// Every try of one call has the same id. `high` names the client, `low` is the number that it
-  /// gave to the call. Zero if the call only reads.
+  /// Identifies the call, and stays the same across retries. `high` identifies the client, and
+  /// `low` is the client's sequence number for the call. Zero for read-only calls.
   RequestId id;
   Key key;  ///< the sort key is empty: the arguments name the records
   BytesView function;
   BytesView arguments;
-  /// The client has received the answers of all its calls up to this number.
+  /// The client has received the answers to all its calls up to and including this sequence number.
   std::uint64_t answered_through = 0;
-  /// The time since the first try, or 0 if this is the first one.
+  /// The time since the first attempt, or 0 if this is the first attempt.
   std::uint32_t age_ms = 0;
-  /// If not 0, the answer waits until the partition key has this revision or a later one, or until
-  /// shortly before the deadline. Only allowed for calls that change nothing.
+  /// If not 0, the reply is delayed until the register has reached at least this revision, or until
+  /// shortly before the deadline. Only allowed for read-only calls.
   std::uint64_t until_revision = 0;
   bool forwarded = false;
 };

@@ -10,14 +10,15 @@
 
 namespace coterie::wire {
 
-/// A fast FrameBuilder for the messages of every get and put. It writes the same bytes as
-/// FlatBufferBuilder, but only into a small buffer on the stack. Callers must check fits() first,
-/// and must add a table's fields in the order of the generated Create functions. Only the codecs
-/// use it. Their functions are marked gnu::flatten, so that the compiler computes most offsets.
+/// A faster alternative to FrameBuilder for get and put messages. It produces the same bytes as
+/// FlatBufferBuilder, but in a small buffer on the stack. Callers must check fits() first, and must
+/// add a table's fields in the same order as the generated Create functions do. Only the codecs use
+/// this class. Their functions are marked gnu::flatten, so that most offsets are computed at
+/// compile time.
 class SlimFrame {
  public:
-  /// A place in the frame: its distance from the end of the built bytes, as in FlatBufferBuilder. 0
-  /// means absent.
+  /// A position in the frame, measured from the end of the buffer as in FlatBufferBuilder. 0 means
+  /// that the item is absent.
   using Place = std::uint32_t;
   using Field = flatbuffers::voffset_t;
 
@@ -44,7 +45,7 @@ class SlimFrame {
     push(static_cast<std::uint32_t>(bytes.size()));
     return size();
   }
-  /// Adds a list with this table as its only entry.
+  /// Adds a list whose only entry is `table`.
   Place list_of(Place table) {
     pad(4, 4);
     push(refer_to(table));
@@ -89,7 +90,7 @@ class SlimFrame {
       write(vtable + noted_[i].field, static_cast<std::uint16_t>(table - noted_[i].place));
     }
     Place use = size();
-    // If the table before this one has the same layout, both share its vtable.
+    // Reuse the previous table's vtable if the two FlatBuffers tables have the same layout.
     if (last_vtable_ != 0) {
       const char* last = end() - last_vtable_;
       std::uint16_t last_bytes = 0;
@@ -112,7 +113,7 @@ class SlimFrame {
 
  private:
   static constexpr std::size_t room = 1024;
-  /// An upper bound for the fields, vtables and padding of these messages.
+  /// An upper bound on the size of the fixed fields, vtables and padding in a get or put message.
   static constexpr std::size_t tables_bytes = 384;
   static constexpr std::size_t fields_most = 16;
 
@@ -140,8 +141,8 @@ class SlimFrame {
     at_ -= sizeof value;
     write(at_, value);
   }
-  /// Returns the 4-byte offset that refers to `place`. The offset is relative to its own position,
-  /// so the caller must push it next.
+  /// Returns a 4-byte relative offset that points to `place`. The offset is only valid at the
+  /// current write position, so the caller must push() it before anything else.
   [[nodiscard]] std::uint32_t refer_to(Place place) {
     pad(4, 0);
     return size() - place + 4;

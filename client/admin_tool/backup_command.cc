@@ -27,14 +27,15 @@ struct BackupOptions {
   int rate = 32;
 };
 
-/// Names each living member that may still hold a write that it took as a fallback before
-/// `began_ms`. Returns an empty text if there is none.
+/// Lists the live members that may still hold an undelivered write which they accepted as a
+/// fallback before `began_ms`. Returns an empty string if there are none.
 std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
   const std::int64_t age_s = (wall_clock_ms() - began_ms) / 1000;
   const auto is_older = [age_s](const Json& target) {
     return target.at("kind") == "record" && target.at("oldest_s") >= age_s;
   };
-  // A member's loopback address may lead to another node, so the id is taken from the answer.
+  // Take each node id from the answer. If a member advertises a loopback address, a request from
+  // this machine may reach a different node.
   std::map<std::string, bool> holds_writes;
   for (const auto& answer : fetch_all(members.access, members.doors, "/v1/handoff")) {
     if (!answer || answer->status != 200) continue;
@@ -58,8 +59,8 @@ std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
   return out;
 }
 
-/// Waits until the owners have the acknowledged writes of sloppy buckets, because a backup reads
-/// only from owners. Returns a warning if that takes too long, and otherwise an empty text.
+/// Waits until fallbacks have handed off the acknowledged writes of sloppy buckets, because a
+/// backup reads only from owners. Returns a warning on timeout, and otherwise an empty string.
 std::expected<std::string, int> wait_for_fallbacks(const Options& options,
                                                    const Json& description) {
   const auto is_sloppy = [](const Json& bucket) { return bucket.at("sloppy") == true; };

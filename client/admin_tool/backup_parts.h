@@ -18,7 +18,7 @@ namespace coterie::admin_tool {
 /// The URL path of a short document with the cluster's id, number of replicas and buckets.
 inline constexpr const char* buckets_path = "/v1/ring?partition=0";
 
-/// Prints the error, and returns the exit code that fits it.
+/// Prints the error and returns the corresponding exit code.
 int backup_error(const Options& options, Error error, const std::string& more = {});
 /// Returns a function that prints progress on standard error, at most every two seconds.
 [[nodiscard]] backup::Progress progress_of(std::string work);
@@ -26,7 +26,7 @@ int backup_error(const Options& options, Error error, const std::string& more = 
 void add_rate_option(OptionList& list, int& megabytes);
 [[nodiscard]] std::expected<backup::Pace, int> pace_of(const Options& options, int megabytes);
 
-/// Connects to the client doors of the members.
+/// Creates a client that is connected to the cluster. On failure, returns the exit code.
 [[nodiscard]] std::expected<client::Client, int> connect_client(const Options& options);
 
 /// A directory that has at least one backup.
@@ -40,7 +40,7 @@ struct Backups {
 [[nodiscard]] Result<void> verify_files(const backup::Chain& chain);
 
 [[nodiscard]] std::int64_t wall_clock_ms();
-/// Returns a text like "2026-03-01 14:30:00 UTC".
+/// Formats a wall-clock time, for example as "2026-03-01 14:30:00 UTC".
 [[nodiscard]] std::string utc_text(std::int64_t wall_ms);
 
 }  // namespace coterie::admin_tool

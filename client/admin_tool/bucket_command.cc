@@ -121,7 +121,7 @@ int tell_buckets(const Options& options, const Json& order, const std::string& d
   return exit_well;
 }
 
-/// Makes a bucket or changes its settings.
+/// Creates a bucket or changes its settings.
 int write_bucket(const Options& options, const BucketOptions& own) {
   Json order = {{"action", own.action + "_bucket"}, {"name", own.name}};
   const auto add = [&order](const char* name, const std::string& value) {

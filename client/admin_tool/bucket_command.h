@@ -8,12 +8,12 @@
 /// Functions that read a node's JSON documents for the command `bucket`.
 namespace coterie::admin_tool {
 
-/// Formats the list of buckets in a /v1/ring document. Error: `corrupt` if `document` has another
-/// form.
+/// Formats the list of buckets in a /v1/ring document. Fails with `corrupt` if `document` is
+/// malformed.
 [[nodiscard]] Result<Rendered> buckets_view(const std::string& document, bool use_color);
 
-/// Returns the live members that have an older epoch than the node that sent `document`, separated
-/// by commas. Error: `corrupt` if `document` is not a /v1/members document.
+/// Returns a comma-separated list of the live members whose epoch is older than that of the node
+/// that sent `document`. Fails with `corrupt` if `document` is not a /v1/members document.
 [[nodiscard]] Result<std::string> nodes_behind(const std::string& document);
 
 /// Waits until all live nodes have the new epoch. Otherwise the user's next request may reach a

@@ -33,7 +33,8 @@ std::unexpected<Error> openssl_failure(const std::string& what) {
   return fail(ErrorCode::invalid_argument, reason == nullptr ? what : what + " (" + reason + ")");
 }
 
-/// Returns nullptr if `read` fails. OpenSSL gets no pass phrase, and does not ask for one.
+/// Parses PEM text with the OpenSSL function `read`. Returns nullptr on failure. Never prompts for
+/// a passphrase, so encrypted keys fail.
 template <class T>
 OpenSsl<T> from_pem(const std::string& text, T* (*read)(BIO*, T**, pem_password_cb*, void*)) {
   const OpenSsl<BIO> in(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
@@ -55,8 +56,8 @@ std::string asn1_text(const ASN1_STRING* text) {
   return {begin, begin + ASN1_STRING_length(text)};
 }
 
-/// The content of a certificate that is not signed yet. Each pair holds OpenSSL's number of a field
-/// and the field's value.
+/// The contents of a certificate before it is signed. Each pair holds a field's OpenSSL id (NID)
+/// and its value.
 struct CertificateDraft {
   std::vector<std::pair<int, std::string>> subject;
   std::vector<std::pair<int, std::string>> extensions;

@@ -7,9 +7,8 @@
 
 #include "base/error.h"
 
-/// Makes the keys and certificates of a cluster with OpenSSL. All of them are texts in PEM format.
-/// A certificate names the cluster in the field O, the kind of its holder in OU, and the holder
-/// in CN.
+/// Creates a cluster's keys and certificates with OpenSSL, all in PEM format. In a certificate, the
+/// O field names the cluster, OU the kind of holder, and CN the holder.
 namespace coterie::admin_tool {
 
 struct Authority {
@@ -17,7 +16,7 @@ struct Authority {
   std::string key;
 };
 
-/// The time in which a certificate is valid.
+/// The period during which a certificate is valid.
 struct Validity {
   std::time_t from = 0;
   std::time_t until = 0;
@@ -39,10 +38,10 @@ struct CertificateFacts {
   std::time_t until = 0;
 };
 
-/// Returns a new private key on the curve P-256, which all TLS clients know.
+/// Returns a new private key on the P-256 curve, which all TLS clients support.
 [[nodiscard]] Result<std::string> make_private_key();
 [[nodiscard]] Result<Authority> make_authority(const std::string& cluster, Validity validity);
-/// Returns a certificate for `holder`, which expires no later than the authority.
+/// Issues a certificate to `holder`. The certificate expires no later than the authority's own.
 [[nodiscard]] Result<std::string> issue_certificate(const Authority& authority,
                                                     const Holder& holder, Validity validity);
 [[nodiscard]] Result<CertificateFacts> read_certificate(const std::string& certificate);

@@ -20,7 +20,7 @@ namespace {
 constexpr int authority_days = 3650;
 constexpr int certificate_days = 730;
 constexpr int certificate_days_most = 36500;
-constexpr std::size_t certificate_name_bytes = 64;  // X.509 allows no longer names
+constexpr std::size_t certificate_name_bytes = 64;  // the maximum that X.509 allows
 
 struct CertificatesOptions {
   std::string action;
@@ -43,7 +43,7 @@ struct CertificatesOptions {
   }
 };
 
-/// Says what is wrong with the command line, or returns an empty text.
+/// Returns an error message if the command line is invalid, otherwise an empty string.
 std::string mistake_in(const CertificatesOptions& own) {
   const auto is_name = [](const std::string& text, auto is_allowed) {
     return !text.empty() && text.size() <= certificate_name_bytes &&
@@ -67,8 +67,8 @@ std::string mistake_in(const CertificatesOptions& own) {
   return "`" + own.action + "` needs a NAME of 1 to 64 letters, digits and the signs . - _ @";
 }
 
-/// Returns the period in which a new certificate is valid. The period begins a day ago, so that
-/// machines whose clock is behind accept the certificate.
+/// Returns the validity period of a new certificate. Its start is backdated by one day, so that
+/// machines whose clocks are behind accept the certificate.
 Validity validity_of(const CertificatesOptions& own) {
   constexpr std::time_t day = 86400;
   const std::time_t now = std::time(nullptr);
@@ -170,7 +170,7 @@ std::string path_for_shell(const std::filesystem::path& path) {
   return out + "'";
 }
 
-/// Says what the user shall do with the new files.
+/// Returns instructions that tell the user what to do with the new files.
 std::string next_steps(const CertificatesOptions& own) {
   if (own.is_for_authority()) {
     return "Whoever has authority.key can enter the cluster. No node needs it: keep it elsewhere.\n"

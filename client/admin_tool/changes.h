@@ -10,8 +10,7 @@
 /// do) to the node that --node names. That node keeps the staged changes.
 namespace coterie::admin_tool {
 
-/// The path of a document that has the staged changes, their plan, and the changes that are under
-/// way.
+/// The admin endpoint that returns the staged changes, their plan, and the changes in progress.
 inline constexpr const char* changes_path = "/v1/changes";
 
 /// Sends an order, which is a JSON object, to the node that --node names. Returns the node's

@@ -7,8 +7,7 @@
 
 #include "client/admin_tool/talk.h"
 
-// CLI11 is slow to compile. This header only declares its classes, so that it need not include the
-// library.
+// CLI11 is slow to compile, so its classes are forward-declared here instead of included.
 namespace CLI {
 class App;
 class Option;
@@ -22,13 +21,13 @@ namespace coterie::admin_tool {
 struct OptionRule {
   bool is_required = false;
   std::vector<std::string> choices{};  ///< the allowed values, or empty if any text is allowed
-  /// If this is not empty, the user may type the option without a value. It then has this value.
+  /// The value to use if the user gives the option without one. If empty, a value is required.
   std::string value_if_missing{};
   bool may_be_empty = true;
 };
 
-/// Declares the options and arguments of one command. Names of options begin with a dash. The
-/// variables get their values when the command line is read.
+/// Declares the options and positional arguments of one command. A name that starts with a dash
+/// declares an option. The variables passed in are set when the command line is parsed.
 class OptionList {
  public:
   explicit OptionList(CLI::App& command) : command_(command) {}
@@ -63,7 +62,7 @@ struct Command {
   std::function<int(const Options&)> run;  ///< returns the exit code
 };
 
-/// Help texts of options that several commands have.
+/// Help texts for options that several commands share.
 inline constexpr const char* node_help =
     "the node: its id, the first digits of its id, or one of its addresses";
 inline constexpr const char* force_help = "do it even if the cluster refuses it as unsafe";

@@ -13,8 +13,8 @@ namespace coterie::admin_tool {
 namespace {
 
 constexpr auto drain_look_again = std::chrono::milliseconds(200);
-/// How long to wait until a node has stopped. The limit is high, because the node first writes a
-/// checkpoint, which may take long after many writes.
+/// The timeout for a node to stop. It is generous because the node first writes a checkpoint, which
+/// can be slow after many writes.
 constexpr auto patience = std::chrono::minutes(2);
 
 /// Waits until the node's admin door no longer answers, and returns true. Returns false if the door

@@ -21,8 +21,8 @@ constexpr auto connect_patience = std::chrono::seconds(2);
 // How long to wait for an answer. An admin door answers within this time, even if it has to wait
 // for its node's event loops.
 constexpr auto answer_patience = std::chrono::seconds(5);
-// How long to wait for an answer if many nodes are asked. This time is shorter, so that a node that
-// hangs does not delay the answers of the others for long.
+// The timeout when many nodes are asked at once. It is shorter than answer_patience, so that one
+// hung node does not hold up the other nodes' results for long.
 constexpr auto answer_patience_of_many = std::chrono::seconds(2);
 // How long to wait for the answer to an order. A node answers within limits::admin_order_patience,
 // which is shorter.
@@ -33,8 +33,8 @@ WallTime wall_now() {
   return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
 }
 
-/// Returns an error that says why there is no answer. If no connection was made, nothing was
-/// executed.
+/// Converts an httplib error into an Error that explains why no answer came. If the connection was
+/// never established, the Error also says that the request was not executed.
 Error failure_of(httplib::Error error, bool is_in_time) {
   switch (error) {
     case httplib::Error::Connection:
@@ -67,7 +67,7 @@ class DoorClient final : public httplib::ClientImpl {
     if (!access.account.user.empty()) set_basic_auth(access.account.user, access.account.password);
   }
 
-  /// Returns why TLS has failed for the last request, or nullopt if it has not.
+  /// Returns the TLS error of the last request, or nullopt if there was none.
   [[nodiscard]] std::optional<Error> tls_error() const {
     if (session_ == nullptr || session_->failure().empty()) return std::nullopt;
     return Error{
@@ -105,9 +105,9 @@ Result<Fetched> fetch_within(const tool::Access& access, std::chrono::seconds pa
     };
     const WallTime before = wall_now();
     auto answer = send({});
-    // An admin door refuses host names that it does not know. This protects it against harmful web
-    // pages, which can make a browser send requests to it. Here a person typed the name, so it is
-    // safe to ask again as "localhost".
+    // An admin door refuses requests with an unknown Host header, so that malicious web pages
+    // cannot reach it through a browser (DNS rebinding). Here the user supplied the host name, so
+    // it is safe to retry with "Host: localhost".
     if (answer && answer->status == 403 && !answer->body.contains("\"forbidden\"")) {
       answer = send({{"Host", "localhost"}});
     }

@@ -11,7 +11,7 @@
 
 namespace coterie::admin_tool {
 
-/// The answer of an admin door.
+/// An HTTP response from an admin door.
 struct Fetched {
   int status = 0;  // the HTTP status
   std::string body;
@@ -19,9 +19,9 @@ struct Fetched {
   WallTime at;
 };
 
-/// Sends GET `path` to an admin door. The path may contain a query. Waits a few seconds at most.
-/// Errors: `unavailable` if the node could not be asked (the message says why); `unknown_outcome`
-/// if there was no answer.
+/// Sends GET `path` to an admin door, with a timeout of a few seconds. The path may include a query
+/// string. Errors: `unavailable` if the request could not be sent (the message says why);
+/// `unknown_outcome` if there was no response.
 [[nodiscard]] Result<Fetched> fetch(const tool::Access& access, const Address& door,
                                     const std::string& path);
 
@@ -31,19 +31,19 @@ struct Fetched {
                                                      const std::vector<Address>& doors,
                                                      const std::string& path);
 
-/// Sends a JSON document by POST to many doors, several at a time. Returns the answers in the order
-/// of the doors.
+/// POSTs a JSON document to the given admin doors, several in parallel. Returns the responses in
+/// the same order as the doors.
 [[nodiscard]] std::vector<Result<Fetched>> post_all(const tool::Access& access,
                                                     const std::vector<Address>& doors,
                                                     const std::string& path,
                                                     const std::string& document);
 
-/// Sends an order to a node, as a JSON document by POST. Waits longer than fetch(), because a node
-/// may need much time for an order.
+/// POSTs an order to a node as JSON. Uses a longer timeout than fetch(), because orders can take a
+/// while to carry out.
 [[nodiscard]] Result<Fetched> post_patiently(const tool::Access& access, const Address& door,
                                              const std::string& path, const std::string& document);
 
-/// Encodes a text for use as a value in the query of a URL.
+/// Percent-encodes text for use as a URL query parameter value.
 [[nodiscard]] std::string percent_encoded(std::string_view text);
 
 }  // namespace coterie::admin_tool

@@ -15,7 +15,8 @@ struct ForceLineageOptions {
   bool is_sure = false;
 };
 
-/// Begins a new lineage. If own.is_sure is false, it only prints which data may be lost.
+/// Starts a new lineage. Without the operator's confirmation (own.is_sure), only prints which data
+/// may be lost.
 int run_force_lineage(const Options& options, const ForceLineageOptions& own) {
   const auto members = members_of(options);
   if (!members) return members.error();

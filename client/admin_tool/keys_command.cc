@@ -12,8 +12,8 @@
 namespace coterie::admin_tool {
 namespace {
 
-/// A key rotation keeps the old gossip keys valid for this long, because packets that were sealed
-/// with them may still be on their way.
+/// During a key rotation, the old gossip keys stay valid for this long, because packets sealed with
+/// them may still be in flight.
 constexpr auto old_keys_grace = std::chrono::milliseconds(500);
 
 struct KeysOptions {

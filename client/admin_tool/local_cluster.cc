@@ -12,7 +12,8 @@
 namespace coterie::admin_tool {
 namespace {
 
-/// This file marks a directory as a local cluster. A command locks it while it uses the cluster.
+/// This file marks a directory as holding a local cluster. Each command holds a lock on the file
+/// while working on the cluster.
 constexpr const char* local_mark_file = "local-cluster";
 constexpr auto local_stop_patience = std::chrono::seconds(60);
 
@@ -44,7 +45,8 @@ Result<LocalCluster> LocalCluster::open(const std::filesystem::path& directory, 
   if (!cluster.lock_.is_open() || ::flock(cluster.lock_.get(), LOCK_EX) < 0) {
     return directory_failure(mark, {errno, std::generic_category()});
   }
-  // Search down from the highest node number, because a folder that the user deleted leaves a gap.
+  // Find the highest node number that has a folder. Search downwards, because the user may have
+  // deleted a folder in the middle.
   std::size_t count = local_nodes_most;
   while (count > 0 && !std::filesystem::exists(cluster.folder_of(count), error)) --count;
   while (cluster.nodes_.size() < count) cluster.read_next_node();
@@ -88,8 +90,8 @@ Result<void> LocalCluster::erase() {
     std::filesystem::remove_all(nodes_.back().directory, error);
     if (error) return directory_failure(nodes_.back().directory, error);
   }
-  // Remove the directory only if the file `local-cluster` is all that is left. If the user has
-  // other files here, keep that file, because a new cluster would otherwise refuse the directory.
+  // Remove the directory only if nothing but the marker file is left. If the user has other files
+  // here, keep the marker too: a new cluster refuses a non-empty directory without one.
   if (std::distance(std::filesystem::directory_iterator(directory_, error), {}) == 1) {
     std::filesystem::remove(directory_ / local_mark_file, error);
     std::filesystem::remove(directory_, error);

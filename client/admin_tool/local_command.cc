@@ -25,7 +25,7 @@ struct LocalOptions {
   bool wants_free_ports = false;
 };
 
-/// Returns 0 if the text is not a number from 1 to local_nodes_most.
+/// Parses a number from 1 to local_nodes_most. Returns 0 for any other text.
 std::size_t local_number(const std::string& text) {
   std::size_t value = 0;
   const char* end = text.data() + text.size();
@@ -141,7 +141,7 @@ Result<void> act_on_local_nodes(const Options& options, const LocalOptions& own,
 }
 
 int report_missing_cluster(const Options& options, const LocalOptions& own, Error error) {
-  // The clean-up of a test should succeed even if the test never started its cluster.
+  // `stop` and `delete` succeed even if there is no cluster, so that a test can always clean up.
   if (own.action != "stop" && own.action != "delete") {
     error.message += ". To make one: cluster-admin local start --nodes 3";
     return complain(options, exit_degraded, error);

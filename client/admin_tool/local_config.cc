@@ -24,8 +24,8 @@ namespace {
 constexpr std::size_t usual_client_port = 7400;
 constexpr std::size_t usual_redis_port = 6379;
 constexpr std::size_t ports_between_nodes = 10;
-// The range from which free ports are chosen. Linux gives higher ports to outgoing connections, so
-// such a connection could take a node's port while the node is down.
+// Free ports are chosen from this range, which is below Linux's ephemeral ports. Otherwise an
+// outgoing connection could take a node's port while the node is down.
 constexpr std::size_t free_port_least = 10'000;
 constexpr std::size_t free_port_most = 32'767;
 constexpr int free_port_tries = 1000;
@@ -44,13 +44,14 @@ std::vector<Address> listening_addresses(const LocalConfig& config) {
   return out;
 }
 
-/// Returns true if a program uses this IPv4 address for TCP or UDP.
+/// Returns true if this IPv4 address and port are already in use for TCP or UDP.
 bool is_port_taken(const Address& address) {
   sockaddr_in place{.sin_family = AF_INET, .sin_port = htons(address.port)};
   if (::inet_pton(AF_INET, address.host.c_str(), &place.sin_addr) != 1) return false;
   return std::ranges::any_of(std::array{SOCK_STREAM, SOCK_DGRAM}, [&place](int type) {
     const FileDescriptor probe(::socket(AF_INET, type, 0));
-    // Without SO_REUSEADDR, the closed connections of a killed node would make its port seem taken.
+    // Without SO_REUSEADDR, a killed node's connections in TIME_WAIT would make its port appear to
+    // be in use.
     const int reuse = type == SOCK_STREAM ? 1 : 0;
     ::setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
     return ::bind(probe.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place) < 0 &&
@@ -58,7 +59,7 @@ bool is_port_taken(const Address& address) {
   });
 }
 
-/// Returns a free address that is not in `chosen`, and adds it there.
+/// Picks a free address that is not yet in `chosen`, adds it to that set, and returns it.
 Result<Address> draw_free_address(std::set<Address>& chosen) {
   std::random_device random;
   std::uniform_int_distribution ports(free_port_least, free_port_most);
@@ -88,7 +89,8 @@ Result<LocalConfig> with_usual_ports(std::size_t index, std::set<Address>& chose
     return fail(ErrorCode::refused, checked.error().message + ", or add --free-ports");
   }
   config.redis = on_loopback(usual_redis_port + index);
-  // A Redis server on this machine may already use the port. The cluster must start anyway.
+  // A Redis server on this machine may already use the default port. If so, pick a free port
+  // instead of failing.
   if (is_port_taken(*config.redis)) {
     const auto drawn = draw_free_address(chosen);
     if (!drawn) return std::unexpected(drawn.error());
@@ -109,7 +111,8 @@ Result<void> plan_local_nodes(std::vector<LocalConfig>& nodes, std::size_t count
   for (const auto& node : nodes) {
     for (const auto& address : listening_addresses(node)) chosen.insert(address);
   }
-  // A new cluster gets a random name, so that it ignores nodes of earlier clusters on these ports.
+  // Give a new cluster a random name, so that it ignores leftover nodes from earlier clusters that
+  // used the same ports.
   const std::string name =
       is_new ? "local-" + std::to_string(std::random_device()() % 1'000'000) : nodes[0].cluster;
   while (nodes.size() < count) {

@@ -24,11 +24,11 @@ struct LocalConfig {
   bool has_tls = false;  ///< true if the user has added a certificate
 };
 
-/// Adds settings to `nodes` until it has `count` entries. If `nodes` was empty, the new nodes form
-/// a new cluster. Otherwise they wait until the user lets them join.
+/// Appends node configurations to `nodes` until it has `count` entries. If `nodes` was empty, the
+/// new nodes form a new cluster. Otherwise they wait until the user joins them to the existing one.
 [[nodiscard]] Result<void> plan_local_nodes(std::vector<LocalConfig>& nodes, std::size_t count,
                                             bool wants_free_ports);
-/// Fails if a program listens at one of the node's addresses.
+/// Fails if one of the node's addresses is already in use.
 [[nodiscard]] Result<void> check_local_ports(const LocalConfig& config);
 
 [[nodiscard]] Result<void> write_local_config(const std::filesystem::path& directory,

@@ -22,8 +22,8 @@ std::vector<std::string> node_command_line() {
   return {node_program_name, "--config", local_config_file};
 }
 
-/// Prefers the coterie-node beside this program to one on the PATH, because it has the same
-/// version.
+/// Returns the path of coterie-node. A binary in this program's directory is preferred to one on
+/// the PATH, because its version matches this program's.
 std::string node_program() {
   std::error_code ignored;
   const auto beside =
@@ -31,7 +31,7 @@ std::string node_program() {
   return ::access(beside.c_str(), X_OK) == 0 ? beside.string() : node_program_name;
 }
 
-/// Returns the id of the new process.
+/// Starts a node in `directory` and returns its pid.
 Result<int> spawn_node(const std::filesystem::path& directory) {
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
@@ -40,8 +40,8 @@ Result<int> spawn_node(const std::filesystem::path& directory) {
   posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, local_log_file,
                                    O_WRONLY | O_CREAT | O_APPEND, 0640);
   posix_spawn_file_actions_adddup2(&files, STDOUT_FILENO, STDERR_FILENO);
-  // The node must not inherit other descriptors. If it kept a pipe open, the caller of
-  // cluster-admin could wait for ever for end-of-file on that pipe.
+  // The node must not inherit any descriptors beyond the standard three. If it kept a pipe open,
+  // the caller of cluster-admin could wait forever for end-of-file on that pipe.
   posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
@@ -93,7 +93,7 @@ std::optional<LocalProcess> LocalProcess::find(const std::filesystem::path& dire
   int id = 0;
   std::ifstream(directory / local_process_file) >> id;
   LocalProcess process(id);
-  // The pid file stays after the node has ended, so another process may have this id by now.
+  // The pid file outlives the node, so its pid may have been reused by another process.
   if (!process.handle_.is_open() || !is_node_in(id, directory)) return std::nullopt;
   return process;
 }

@@ -9,7 +9,7 @@
 
 namespace coterie::admin_tool {
 
-/// The files in the directory of a node of a local cluster.
+/// The names of the files in each node's directory in a local cluster.
 inline constexpr const char* local_config_file = "node.toml";
 inline constexpr const char* local_log_file = "node.log";
 inline constexpr const char* local_process_file = "node.pid";
@@ -25,7 +25,8 @@ class LocalProcess {
 
   [[nodiscard]] int id() const { return id_; }
   void send(int signal_number) const;
-  /// Waits until the process has ended. Returns false if it still runs after `patience`.
+  /// Waits for the process to exit. Returns false if it is still running after the timeout
+  /// `patience`.
   [[nodiscard]] bool ends_within(std::chrono::milliseconds patience) const;
 
  private:

@@ -32,7 +32,7 @@ bool runs_with_gossip_door(std::span<const LocalNode> nodes, const std::string& 
   });
 }
 
-/// Returns what is not ready according to a /v1/status document, or an empty string.
+/// Given a /v1/status document, returns why the cluster is not ready, or an empty string if it is.
 std::string unready_in(const nlohmann::ordered_json& status, std::span<const LocalNode> nodes) {
   bool do_all_run = true;
   for (const auto& other : status.at("nodes")) {
@@ -54,16 +54,16 @@ std::string why_unready(const Options& options, const LocalConfig& config,
   const auto asked = fetch(options.access, config.admin, "/v1/status");
   if (!asked) return asked.error().message;
   std::string unhealthy = health->status == 200 ? "" : error_text(health->body);
-  // A cluster with accounts refuses /v1/status without a log-in. Then only the health check is
-  // left.
+  // With accounts enabled, /v1/status requires a login, so fall back to the health check.
   if (asked->status != 200) return config.initial_members.empty() ? "" : unhealthy;
   const auto status = nlohmann::ordered_json::parse(asked->body);
   if (status.at("verdict").at("level") == "forming") {
-    // A node added to an existing cluster reports "forming" until it joins, so it counts as ready.
+    // A node added to an existing cluster (no initial members) reports "forming" until it joins.
+    // That is expected, so treat the node as ready.
     return config.initial_members.empty() ? "" : status.at("verdict").at("text").get<std::string>();
   }
   for (const auto& node : status.at("nodes")) {
-    // A node that has left the cluster serves no requests any more.
+    // A node that has left the cluster no longer serves requests.
     if (node.at("self").get<bool>() && !node.at("member").get<bool>()) return "";
   }
   return unhealthy.empty() ? unready_in(status, nodes) : unhealthy;

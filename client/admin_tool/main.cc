@@ -80,10 +80,9 @@ int main(int argc, char** argv) {
   app.require_subcommand(1);
   app.set_version_flag("--version", std::string("cluster-admin ") + COTERIE_VERSION);
   Options options;
-  // If the user did not type --node, COTERIE_ADMIN says which node to ask. CLI11 must not read this
-  // variable: every command has an option --node, and all of them store their value in
-  // options.node. The options of the other commands would then overwrite the node that the user
-  // typed.
+  // COTERIE_ADMIN is the default for --node. Read it here rather than through CLI11: every
+  // subcommand has its own --node option, and all of them write to options.node. CLI11 would apply
+  // the variable to the unused subcommands too, overwriting what the user typed.
   if (const char* door = std::getenv("COTERIE_ADMIN"); door != nullptr && *door != '\0') {
     options.node = door;
   }

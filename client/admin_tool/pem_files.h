@@ -5,14 +5,14 @@
 
 #include "base/error.h"
 
-/// Reads and writes the files of keys and certificates. A new file appears whole or not at all.
+/// Reads and writes key and certificate files. New files are created atomically.
 namespace coterie::admin_tool {
 
 [[nodiscard]] Result<std::string> read_pem_file(const std::filesystem::path& path);
 /// Writes a file that only its owner may read. Fails if the file exists.
 [[nodiscard]] Result<void> write_key_file(const std::filesystem::path& path,
                                           const std::string& text);
-/// Writes or replaces a file that everybody may read.
+/// Creates or replaces a world-readable file.
 [[nodiscard]] Result<void> write_certificate_file(const std::filesystem::path& path,
                                                   const std::string& text);
 

@@ -89,7 +89,7 @@ std::string nodes_table(const Json& plan, bool use_color) {
   return table.text(use_color);
 }
 
-/// Explains the column "needs disk": how much of this space is for data, for logs, and kept free.
+/// Returns a note that breaks the "needs disk" column down into data, logs and reserved free space.
 std::string disk_needed(const Json& plan) {
   std::uint64_t all = 0;
   std::uint64_t log = 0;
@@ -154,7 +154,8 @@ std::string summary(const Json& plan) {
   return out + "\n";
 }
 
-/// Returns a line that says how many copies can move only after the changes under way have ended.
+/// Returns a line that says how many copies cannot move until the changes in progress have
+/// finished.
 std::string left_for_later(const Json& plan) {
   const auto copies = number(plan, "left_for_later");
   if (copies == 0) return "";
@@ -205,8 +206,8 @@ std::string may_fail_text(std::uint64_t nodes) {
   return nodes == 0 ? "no node" : "any " + counted(nodes, "node");
 }
 
-/// Says whether quorums hold at each step of the plan, and how many nodes may fail. If the answer
-/// is the same for all steps, this is a short text, and otherwise a table.
+/// Reports whether quorums hold at each step of the plan, and how many node failures each step
+/// tolerates. Returns a short summary if all steps are alike, and a table otherwise.
 std::string quorums(const Json& plan, bool use_color) {
   const auto& steps = plan.at("steps");
   std::string names;
@@ -253,7 +254,7 @@ std::string copies_line(const Json& plan, bool use_color) {
   return words.empty() ? "" : painted(words, Color::warning, use_color) + "\n";
 }
 
-/// Returns a line for each thing that the plan makes worse. These lines are printed first, so that
+/// Returns a warning line for each drawback of the plan. The warnings are printed first, so that
 /// nobody overlooks them.
 std::string warning_lines(const Json& plan, bool use_color) {
   std::string out;
@@ -293,8 +294,8 @@ std::string under_way(const Json& document) {
   return out;
 }
 
-/// Returns a line for each change that is already in progress. The plan assumes that these changes
-/// succeed.
+/// Returns a line for each change of owners that is already in progress. The plan assumes that
+/// these changes will succeed.
 std::string beside(const Json& document) {
   std::string out;
   for (const auto& change : document.at("changes")) {
@@ -336,8 +337,8 @@ std::string leave_command(const std::string& name, const std::string& again) {
   return "cluster-admin leave " + name + again;
 }
 
-/// Returns a line for each member that has no data yet and would get some by this plan. The line
-/// has the command that takes the member out of the cluster instead.
+/// Returns a line for each member that has no data yet but would receive some under this plan. The
+/// line shows how to remove the member from the cluster instead.
 std::string without_data(const Json& plan, const std::string& again) {
   std::string out;
   for (const auto& node : plan.at("nodes")) {
@@ -405,7 +406,7 @@ bool is_staged_of(const Json& staged, const std::string& node) {
 
 std::string with_short_ids(const std::string& text) {
   std::string out;
-  std::size_t run = 0;  // the number of hexadecimal digits just before `c`
+  std::size_t run = 0;  // the number of consecutive hexadecimal digits at the end of `out`
   const auto flush = [&] {
     if (run == id_digits) out.resize(out.size() - (id_digits - name_digits));
     run = 0;

@@ -4,14 +4,13 @@
 
 #include "client/admin_tool/views.h"
 
-/// The functions in this header format staged changes and their plan for people. Error: `corrupt`
-/// if a document does not have the expected form.
+/// Functions that format staged changes and their plan as human-readable text. They fail with
+/// `corrupt` if a JSON document is malformed.
 namespace coterie::admin_tool {
 
 struct PlanLook {
   bool use_color = false;
-  /// True if the text lists every pair of nodes that exchange data, and not only the pairs with the
-  /// most data.
+  /// True to list every pair of nodes that exchange data; false to list only the largest transfers.
   bool with_all = false;
   /// The option to append to suggested commands, so that they reach the same node: " --node
   /// HOST:PORT", or an empty string.
@@ -22,8 +21,8 @@ struct PlanLook {
   std::string removed;  ///< the id of the dead node, if the running command is `remove`
 };
 
-/// Formats a /v1/changes document: the staged changes, which node sends data to which, shares,
-/// disks, quorums, problems, and the next command to type.
+/// Formats a /v1/changes document: the staged changes, the data transfers between nodes, each
+/// node's share of the data, disk usage, quorums, problems, and the next command to run.
 ///
 /// Rendered::is_well is false in three cases: the plan has problems, it can never be committed, or
 /// changes are staged without a plan.
@@ -33,13 +32,13 @@ struct PlanLook {
 /// the next command to type.
 [[nodiscard]] Result<Rendered> staged_view(const std::string& document, const PlanLook& look);
 
-/// Returns a line for each thing that a plan makes worse. `document` is a /v1/changes document. If
-/// its plan does not have this hash, returns an empty string.
+/// Returns the warnings about the plan in `document`, a /v1/changes document, one per line. Returns
+/// an empty string if the plan's hash differs from `hash`.
 [[nodiscard]] std::string warnings_of(const std::string& document, const std::string& hash);
 
-/// Returns the id of a new node that is staged to become a member. `document` is a /v1/changes
-/// document, and `target` is the node's address or the beginning of its id. Returns an empty string
-/// if no node or several nodes fit.
+/// Returns the id of the staged new member that matches `target`, which is an address or an id
+/// prefix. `document` is a /v1/changes document. Returns an empty string unless exactly one node
+/// matches.
 [[nodiscard]] std::string staged_newcomer(const std::string& document, const std::string& target);
 
 /// Returns a line for each member that owns no partition and is not getting one, as can happen
@@ -47,7 +46,7 @@ struct PlanLook {
 /// document.
 [[nodiscard]] std::string without_data_text(const std::string& ring, const std::string& again);
 
-/// Shortens all node ids in a text, as in all output for people.
+/// Abbreviates all node ids in `text`, to match the rest of the human-readable output.
 [[nodiscard]] std::string with_short_ids(const std::string& text);
 
 }  // namespace coterie::admin_tool

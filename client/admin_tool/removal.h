@@ -7,8 +7,8 @@
 /// Functions that tell the user what is lost if a dead node is removed from the cluster.
 namespace coterie::admin_tool {
 
-/// Describes what is lost if `node` is removed. `status` is a /v1/status document and `ring` a
-/// /v1/ring document. Error: `corrupt` if one of them has another form.
+/// Describes what would be lost if `node` were removed. `status` is a /v1/status document and
+/// `ring` a /v1/ring document. Error: `corrupt` if either is malformed.
 [[nodiscard]] Result<std::string> removal_text(const std::string& status, const std::string& ring,
                                                const std::string& node);
 

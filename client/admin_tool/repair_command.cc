@@ -13,7 +13,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// The options of the command `verify`. The command `repair` has them, too.
+/// The options shared by the `verify` and `repair` commands.
 struct CompareOptions {
   std::string member;
   std::string partition;

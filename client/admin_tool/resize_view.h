@@ -9,7 +9,7 @@ namespace coterie::admin_tool {
 
 /// Describes how a plan changes the number of copies, and each bucket's R and W. Returns an empty
 /// string if the plan is not a resize. `Json` is a template parameter, so that this header need not
-/// include the library.
+/// include the JSON library.
 template <class Json>
 std::string resize_lines(const Json& plan) {
   const Json resize = plan.value("resize", Json());

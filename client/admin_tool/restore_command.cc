@@ -31,9 +31,9 @@ struct RestoreOptions {
 
 constexpr const char* restore_again = "No bucket was replaced. You can run the command again.";
 
-/// Returns a revision above all that the cluster of this backup has given to clients.
-/// The cluster went on after the backup. So this allows for a further hour, and for one purge
-/// generation in each second since the backup began.
+/// Returns a revision higher than any that the backed-up cluster has given to clients. That cluster
+/// may have kept running after the backup. So the estimate adds one purge generation per second,
+/// from the start of the backup until an hour from now.
 std::uint64_t revisions_used(const Json& description) {
   const std::int64_t age_ms = wall_clock_ms() - description.at("began_ms").get<std::int64_t>();
   const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(age_ms, 0) / 1000 + 3600);
@@ -54,7 +54,7 @@ std::uint64_t newest_revisions_used(const Backups& backups) {
   return 0;
 }
 
-/// Says which backup is restored, so that the user can stop the restore of a wrong one.
+/// Prints which backup is about to be restored, so that the user can cancel if it is the wrong one.
 void announce_restore(const Options& options, const Backups& backups,
                       const backup::Summary& chosen) {
   const Json description = Json::parse(chosen.description);
@@ -71,7 +71,8 @@ void announce_restore(const Options& options, const Backups& backups,
   complain(options, exit_well, words);
 }
 
-/// Deletes the staging buckets whose names go on with `run`. Returns the exit code.
+/// Deletes the staging buckets whose names start with `staging_prefix` followed by `run`. Returns
+/// the exit code.
 int delete_staging_buckets(const Options& options, const std::string& run) {
   const auto asked = ask(options, buckets_path);
   if (!asked) return asked.error();
@@ -85,7 +86,7 @@ int delete_staging_buckets(const Options& options, const std::string& run) {
   return exit_well;
 }
 
-/// Returns the names of the cluster's users, or the exit code.
+/// Returns the names of the cluster's users, or an exit code on failure.
 std::expected<std::set<std::string>, int> present_users(const Options& options) {
   const auto asked = ask(options, "/v1/users");
   if (!asked) return std::unexpected(asked.error());
@@ -115,7 +116,8 @@ class RestoreSteps {
          {&Self::choose_buckets, &Self::check_accounts, &Self::verify, &Self::check_empty}) {
       if (const int code = (this->*step)(); code != exit_well) return code;
     }
-    // The second check finds data that clients wrote while the staging buckets were filled.
+    // check_empty runs again here, in case clients wrote data while the staging buckets were being
+    // filled.
     for (const auto step : {&Self::stage, &Self::warn_of_high_revisions, &Self::fill,
                             &Self::check_empty, &Self::add_accounts, &Self::finish}) {
       if (const int code = (this->*step)(); code != exit_well) {
@@ -129,7 +131,8 @@ class RestoreSteps {
  private:
   void clean_up() const {
     Options plain = options_;
-    plain.json = false;  // The step that failed has already printed a JSON document.
+    // The failed step has already printed a JSON document, so do not print a second one.
+    plain.json = false;
     if (delete_staging_buckets(plain, run_) == exit_well) return;
     complain(plain, exit_well,
              "staging buckets may be left. The next restore deletes them, and so does "
@@ -157,7 +160,8 @@ class RestoreSteps {
     return exit_well;
   }
 
-  /// Finds out before the long steps whether the cluster will take the accounts.
+  /// Checks whether the backup's user accounts can be restored to this cluster, before the slow
+  /// steps begin.
   int check_accounts() {
     if (!adds_accounts_) return exit_well;
     const auto asked = ask(options_, "/v1/whoami");
@@ -261,14 +265,16 @@ class RestoreSteps {
     return exit_well;
   }
 
-  /// Adds the missing users, and names them. An operator may have deleted them on purpose.
+  /// Adds the backup's users that the cluster does not have. Prints their names, because an
+  /// operator may have deleted them on purpose.
   int add_accounts() {
     if (!adds_accounts_) return exit_well;
     const auto before = present_users(options_);
     if (!before) return before.error();
     const int code = import_accounts();
     Options listing = options_;
-    if (code != exit_well) listing.json = false;  // The import has already printed a JSON document.
+    // The failed import has already printed a JSON document, so do not print a second one.
+    if (code != exit_well) listing.json = false;
     const auto after = present_users(listing);
     if (!after) return after.error();
     std::string names;
@@ -321,7 +327,8 @@ class RestoreSteps {
   Json description_;
   std::uint64_t revision_base_;
   bool adds_accounts_;
-  // This part of the staging buckets' names keeps two restores from writing to the same bucket.
+  // A random string included in the names of the staging buckets, so that two restores never write
+  // to the same bucket.
   std::string run_ = to_hex(random_bits()) + "-";
   std::vector<Json> buckets_;
   std::vector<std::string> names_;  // the final name of each bucket in buckets_

@@ -96,7 +96,7 @@ std::expected<Members, int> asked_members(const Options& options, const std::str
   return members;
 }
 
-/// Makes nodes read all their records to find damaged ones, and waits for the end.
+/// Makes nodes read all their records to find damaged ones, and waits until they finish.
 int run_scrub(const Options& options, const ScrubOptions& own) {
   if (own.is_status && own.is_cancel) {
     return usage_error(options, "give --status or --cancel, not both");

@@ -8,8 +8,8 @@
 
 namespace coterie::admin_tool {
 
-/// Returns the progress of the scrubs on the nodes in `ids`. `merged` contains the /v1/scrub
-/// documents of several nodes. Error: `corrupt` if it has another form.
+/// Returns the scrub progress of the nodes in `ids`. `merged` contains the /v1/scrub documents of
+/// several nodes. Error: `corrupt` if `merged` is malformed.
 [[nodiscard]] Result<Progress> scrub_progress(const std::string& merged,
                                               const std::vector<std::string>& ids);
 /// Formats the /v1/scrub documents of several nodes. Rendered::is_well is true if all nodes

@@ -1,5 +1,5 @@
-// The commands that stage a change of the ring. The node that --node names keeps the change until
-// the user commits it.
+// The commands that stage a change of the ring. The node given by --node stores the staged change
+// until the user commits it.
 
 #include <cstdio>
 
@@ -59,7 +59,7 @@ int commit_staged(const Options& options, const std::string& document, bool is_f
 }
 
 struct Next {
-  bool is_committed = false;  ///< true if the change is committed at once
+  bool is_committed = false;  ///< true to commit the change right after staging it
   bool is_forced = false;
 };
 
@@ -113,7 +113,7 @@ int run_replace(const Options& options, const ReplaceOptions& own) {
   return stage(options, *std::move(order), {});
 }
 
-/// The options of the commands `weight` and `zone`, which give a node a new value.
+/// The options of the `weight` and `zone` commands, which set a node's weight or zone.
 struct ValueOptions {
   std::string node;
   std::string value;

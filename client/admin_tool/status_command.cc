@@ -15,7 +15,8 @@ std::expected<std::string, int> status_of_all(const Options& options) {
   const auto asked = ask(options, path);
   if (!asked) return std::unexpected(asked.error());
   const auto doors = other_doors(asked->body);
-  // The answer is not a /v1/status document. The caller finds the same error and prints it.
+  // The answer is not a valid /v1/status document. Return it anyway: the caller will fail to parse
+  // it too, and report the error.
   if (!doors) return asked->body;
   std::vector<Address> addresses;
   for (const auto& other : *doors) addresses.push_back(other.door);

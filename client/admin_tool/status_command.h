@@ -7,8 +7,8 @@
 
 namespace coterie::admin_tool {
 
-/// Asks all nodes, and returns the document of `cluster-admin status --json`. If the node that
-/// --node names does not answer, prints the error and returns the exit code.
+/// Queries all nodes and returns the JSON that `cluster-admin status --json` prints. If the node
+/// given with --node does not answer, prints the error and returns an exit code instead.
 [[nodiscard]] std::expected<std::string, int> status_of_all(const Options& options);
 
 }  // namespace coterie::admin_tool

@@ -110,9 +110,9 @@ void add_answer(Json& merged, const std::string& id, const Fetched& fetched,
   if (is_member) add_views(merged, theirs, id);
 }
 
-/// Finds nodes that hold clearly fewer records than others, because they have missed writes. The
-/// numbers can be compared only if every node owns every partition. Small differences do not count,
-/// because the nodes have answered at different moments.
+/// Finds nodes that hold significantly fewer records than others, a sign of missed writes. Record
+/// counts are comparable only if every node owns every partition. Small differences are ignored,
+/// because the nodes reported their counts at different times.
 void find_lagging(Json& merged) {
   const auto& partitions = merged.at("partitions");
   if (partitions.is_null()) return;
@@ -134,8 +134,8 @@ void find_lagging(Json& merged) {
   }
 }
 
-/// Drops a warning that two clocks differ if one of the two nodes reports that its own clock is
-/// wrong.
+/// Removes redundant warnings of clock skew between two nodes. A warning is redundant if either
+/// node already reports that its own clock is wrong.
 void drop_known_skews(Json& merged, const Json& asked) {
   auto& problems = merged["problems"];
   const auto is_outvoted = [&problems](const Json& node) {

@@ -16,8 +16,8 @@ struct OtherDoor {
   bool is_member = true;  // false if the node has left or is not a member yet
 };
 
-/// Returns the admin doors of the other nodes that a node sees as alive or suspect. `status` is the
-/// /v1/status document of this node. Error: `corrupt` if it has another form.
+/// Parses one node's /v1/status document, and returns the admin doors of the peers that it lists as
+/// alive or suspect. Error: `corrupt` if the document is malformed.
 [[nodiscard]] Result<std::vector<OtherDoor>> other_doors(const std::string& status);
 
 /// The answer of another node to /v1/status.
@@ -26,10 +26,9 @@ struct OtherAnswer {
   Result<Fetched> answer;
 };
 
-/// Completes the /v1/status document of one node (`asked`) with the answers of the other nodes:
-/// what they report about themselves, their problems, how they see each other, and how far their
-/// clocks differ. Then judges the state of the cluster again, from all answers. Error: `corrupt` if
-/// a document does not have the expected form.
+/// Merges the other nodes' replies into the /v1/status document of one node (`asked`): their own
+/// state, their problems, how they see each other, and their clock offsets. Then recomputes the
+/// verdict from all replies. Error: `corrupt` if a document is malformed.
 [[nodiscard]] Result<std::string> merge_status(const Fetched& asked,
                                                const std::vector<OtherAnswer>& others);
 

@@ -32,8 +32,8 @@ std::string any_of(const Json& number, const char* thing) {
 std::string headline(const Json& status, bool use_color) {
   const auto& verdict = status.at("verdict");
   const auto level = verdict.at("level").get<std::string>();
-  // The level "forming" is not printed, because it can mean two things: the cluster is just being
-  // formed, or a node waits to join it. The text says which one is meant.
+  // The level "forming" is not printed because it is ambiguous: either the cluster is being formed,
+  // or a node is waiting to join. The verdict's text says which.
   const bool is_named = level != "ok" && level != "forming";
   const std::string words = (is_named ? level + ": " : "") + verdict.at("text").get<std::string>();
   std::string out = painted(words, color_of_level(level), use_color) + "\n";
@@ -60,8 +60,8 @@ std::string listed(const std::vector<std::string>& names) {
   return out;
 }
 
-/// Returns which partitions would stop working first if more nodes fail, and which of their owners
-/// are missing. Returns an empty string if no node is missing.
+/// Returns lines that list the partitions most at risk if more nodes fail, and which of their
+/// owners are unavailable. Returns an empty string if all nodes are available.
 std::string thin_lines(const Json& partitions) {
   const auto thin = partitions.value("thin", Json());  // Older builds do not send this field.
   if (thin.is_null()) return "";
@@ -131,7 +131,7 @@ std::string background_lines(const Json& status) {
     std::uint64_t records = 0;
     std::uint64_t longest_s = 0;
   };
-  // The key is the id of the node that the tombstones wait for.
+  // Tombstones that cannot be purged yet, keyed by the id of the node that is holding them up.
   std::map<std::string, Waiting> tombstones;
   std::size_t walks = 0;
   std::uint64_t partitions = 0;
@@ -165,7 +165,8 @@ std::string background_lines(const Json& status) {
   return out;
 }
 
-/// Returns a line about contention in linearizable buckets, or an empty string if none was used.
+/// Returns a line about contention in linearizable buckets, or an empty string if those buckets
+/// have had no requests.
 std::string contention_line(const Json& status) {
   std::uint64_t applies = 0;
   std::uint64_t lost = 0;

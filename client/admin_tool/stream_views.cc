@@ -28,7 +28,7 @@ EpochNumbers epoch_of(const Json& node) {
   return {number(epoch, "lineage"), number(epoch, "number")};
 }
 
-/// The changes that are under way, by their numbers.
+/// The changes of owners in progress, keyed by change number.
 using Changes = std::map<std::uint64_t, Json>;
 
 /// Collects the changes that the nodes report. If several nodes report the same change, the report
@@ -48,15 +48,16 @@ Changes changes_of(const Json& merged) {
   return out;
 }
 
-/// Formats how many bytes a stream has moved in the last full second. In its first second, a stream
-/// has no such number yet.
+/// Formats a stream's transfer rate over the last full second. No rate is available during the
+/// stream's first second.
 std::string rate_text(std::uint64_t bytes, bool is_moving) {
   if (bytes > 0) return bytes_text(bytes) + "/s";
   return is_moving ? "measuring" : "";
 }
 
-/// Returns the phase to show for a stream. Nodes report "held" if the source does not send yet. If
-/// the source has just not learned of the change yet, this function returns "starting" instead.
+/// Returns the phase to display for a stream. Nodes report "held" while the source is not sending.
+/// That is shown as "starting" if the source merely has yet to learn of the change or store its
+/// fence.
 std::string phase_of(const Json& stream) {
   const auto phase = stream.at("phase").get<std::string>();
   const auto why = stream.at("why").get<std::string>();
@@ -65,8 +66,8 @@ std::string phase_of(const Json& stream) {
   return phase == "held" && is_early ? "starting" : phase;
 }
 
-/// Returns true if the change of owners is not blocked: some of its streams move data or are
-/// starting, or it has no streams yet.
+/// Returns true if the change of owners is not blocked: at least one of its streams is starting or
+/// transferring data, or it has no streams yet.
 bool is_going_on(const Json& merged, std::uint64_t change) {
   bool is_any = false;
   for (const auto& node : merged.at("nodes")) {
@@ -80,7 +81,7 @@ bool is_going_on(const Json& merged, std::uint64_t change) {
   return !is_any;
 }
 
-/// Adds up the streams that bring data to one node in one change.
+/// The totals of all streams to one node in one change of owners.
 struct Filling {
   std::uint64_t partitions = 0;
   std::uint64_t covered = 0;
@@ -102,7 +103,7 @@ struct Filling {
     is_paused = is_paused || phase == "paused";
     const auto why = stream.at("why").get<std::string>();
     if (phase == "held") ++blockers[why];
-    // If a stream is done, its total size is what it has moved.
+    // The total size of a finished stream is the number of bytes that it transferred.
     if (phase == "covered") {
       told_bytes += number(stream, "bytes");
       ++told;
@@ -186,8 +187,8 @@ std::string moved_text(const Json& stream) {
   return bytes_text(bytes) + " (" + std::to_string(percent) + " %)";
 }
 
-/// Returns the rank of a stream in the output. Active streams come first and blocked ("held")
-/// streams next, because people look for these.
+/// Returns a stream's sort rank in the output. Active streams come first and blocked ("held")
+/// streams next, because operators care most about these.
 int order_of(const Json& stream) {
   const auto phase = phase_of(stream);
   if (phase == "streaming" || phase == "starting") return 0;

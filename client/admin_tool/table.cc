@@ -26,7 +26,8 @@ const char* escape_of(Color color) {
   return "";
 }
 
-/// Returns about how many columns a text takes on a terminal. It counts characters and not bytes.
+/// Returns the approximate width of `text` in terminal columns, counting characters rather than
+/// bytes.
 std::size_t width_of(std::string_view text) {
   return static_cast<std::size_t>(std::ranges::count_if(
       text, [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }));
@@ -62,7 +63,8 @@ std::string Table::text(bool use_color) const {
   std::string out;
   const auto write = [&](const std::vector<Cell>& row) {
     std::string line;
-    std::size_t owed = 0;  // the number of blanks to write before the next text in this line
+    // the number of padding spaces to write before the next text on this line
+    std::size_t owed = 0;
     for (std::size_t i = 0; i < row.size(); ++i) {
       if (widths[i] == 0) continue;
       const std::size_t width = std::max(widths[i], width_of(columns_[i].heading));

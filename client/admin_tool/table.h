@@ -8,7 +8,7 @@ namespace coterie::admin_tool {
 
 enum class Color : std::uint8_t { none, good, warning, bad, faint };
 
-/// Returns the text in a color, or unchanged if `use_color` is false.
+/// Returns `text` wrapped in terminal color codes, or unchanged if `use_color` is false.
 [[nodiscard]] std::string painted(const std::string& text, Color color, bool use_color);
 
 struct Cell {
@@ -38,13 +38,13 @@ class Table {
 
 /// Formats a number like "117,659".
 [[nodiscard]] std::string with_commas(std::uint64_t number);
-/// Returns a text like "1 partition" or "1,024 partitions".
+/// Formats a count, for example as "1 partition" or "1,024 partitions".
 [[nodiscard]] std::string partitions_text(std::uint64_t count);
-/// Returns a text like "33.6 MB", with at most three digits before the point.
+/// Formats a size, for example as "33.6 MB", with at most three digits before the decimal point.
 [[nodiscard]] std::string bytes_text(std::uint64_t bytes);
-/// Returns a text like "0.42 ms", "13 ms" or "2.1 s".
+/// Formats a duration, for example as "0.42 ms", "13 ms" or "2.1 s".
 [[nodiscard]] std::string milliseconds_text(double ms);
-/// Returns a text like "12 s", "5 min", "3 h" or "12 d".
+/// Formats a duration, for example as "12 s", "5 min", "3 h" or "12 d".
 [[nodiscard]] std::string seconds_text(std::uint64_t seconds);
 
 }  // namespace coterie::admin_tool

@@ -51,7 +51,7 @@ std::string no_admin_door(const Fetched& answer) {
          std::to_string(answer.status) + ")";
 }
 
-/// Returns true if the answer is a document of a node, and not a page of some web server.
+/// Returns true if the response is JSON from a Coterie node, not a page from an unrelated server.
 bool is_document(const Fetched& answer) {
   const Json document = Json::parse(answer.body, nullptr, false);
   return answer.status == 200 && document.is_object() && document.contains("format");
@@ -227,8 +227,8 @@ std::expected<std::string, std::string> node_named(const std::string& status,
     if (!text.empty() && node.at("id").get<std::string>().starts_with(text))
       begin_so.push_back(node);
   }
-  // Several nodes may be listed with this address, because a node that has left may have had it
-  // before. Prefer members, and then live nodes.
+  // Several nodes may be listed with this address, because a new node can reuse the address of one
+  // that has left. Prefer members, and then live nodes.
   keep_if_any(at_address, [](const Json& node) { return node.at("member").get<bool>(); });
   keep_if_any(at_address, [](const Json& node) { return node.at("state") == "alive"; });
   const auto& found = at_address.empty() ? begin_so : at_address;
@@ -265,7 +265,7 @@ Told tell(const Options& options, const Members& members, const std::string& pat
     out.code = answer && is_usage(*answer) ? exit_usage : exit_degraded;
     wrong.code = said ? said->code : ErrorCode::internal;
     const auto why = said ? said->message : no_admin_door(*answer);
-    // The order itself is wrong, so the other nodes refuse it, too.
+    // The order itself is invalid, so the other nodes would refuse it too.
     if (out.code == exit_usage) {
       wrong.message = why;
       break;

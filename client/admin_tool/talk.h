@@ -19,7 +19,7 @@ inline constexpr int exit_unreachable = 5;
 /// The options that all commands share. Other options are declared beside the command that uses
 /// them.
 struct Options {
-  std::string command;  ///< the name of the command that runs
+  std::string command;  ///< the name of the command being run
   std::string node = "127.0.0.1:7403";
   /// The node that is asked if the user did not type --node: the value of COTERIE_ADMIN, or the
   /// initial value of `node` if that variable is not set.
@@ -39,7 +39,8 @@ int complain(const Options& options, int code, const std::string& text);
 /// Prints what is wrong with the command line, and which --help explains it. Returns exit_usage.
 int usage_error(const Options& options, const std::string& text);
 
-/// Prints that this program cannot read the answer of the node, and why. Returns exit_unreachable.
+/// Prints an error saying that the node's answer could not be parsed, and why. Returns
+/// exit_unreachable.
 int not_understood(const Options& options, const std::string& why);
 
 /// Returns true if standard output is a terminal and NO_COLOR is not set.
@@ -48,16 +49,16 @@ int not_understood(const Options& options, const std::string& why);
 /// Sends GET `path` to the node that --node names, and returns its answer. If that fails, prints
 /// the error and returns the exit code.
 [[nodiscard]] std::expected<Fetched, int> ask(const Options& options, const std::string& path);
-/// Returns the option that a suggested command needs to ask the same node: " --node HOST:PORT", or
-/// an empty string if that node is the default.
+/// Returns " --node HOST:PORT" for the current node, or an empty string if it is the default node.
+/// Append this to commands suggested to the user, so that they go to the same node.
 [[nodiscard]] std::string again(const Options& options);
-/// Sends one node an order that may take long, and returns its answer. If that fails, prints the
-/// error and returns the exit code.
+/// Sends one node an order that may take a long time, and returns the answer. On failure, prints
+/// the error and returns the exit code.
 [[nodiscard]] std::expected<std::string, int> tell_one(const Options& options, const Address& door,
                                                        const std::string& path,
                                                        const std::string& order);
-/// What a command has done. With --json, show_done() prints it as
-/// {"format": 1, "action": <action>, <what>: <count>}. Without --json, it prints `words` instead.
+/// The result of a command. With --json, show_done() prints it as
+/// {"format": 1, "action": <action>, <what>: <count>}. Otherwise it prints its `words` argument.
 struct Done {
   std::string action;
   std::string what;
@@ -69,9 +70,9 @@ int show_done(const Options& options, const Done& done, const std::string& words
 int show(const Options& options, const std::string& document, View view);
 int show(const Options& options, const std::string& document, const Result<Rendered>& rendered);
 
-/// The nodes that a command asks: first the node that --node names, then the other members that it
-/// sees as alive or suspect. Nodes that have left or wait to join hold no data, so members_of()
-/// includes them only if `with_others` is true.
+/// The nodes that a command queries: first the node given by --node, then the other members that
+/// this node sees as alive or suspect. Nodes that have left or are waiting to join hold no data, so
+/// members_of() includes them only if `with_others` is true.
 struct Members {
   std::string status;  // the /v1/status document of the node that --node names
   std::vector<std::string> ids;
@@ -83,9 +84,9 @@ struct Members {
 /// Sends GET `path` to all members. Returns their answers, merged into one document by
 /// merge_answers().
 [[nodiscard]] std::string answers_of(const Members& members, const std::string& path);
-/// The result of tell(). That function sends an order (a JSON object) to every member, and prints
-/// which members did not carry it out. From each answer it reads the number in the field that
-/// `what` names.
+/// The result of tell(), which sends an order (a JSON object) to every member and prints the
+/// members that did not carry it out. tell() reads one number from each answer, from the JSON field
+/// named by `what`.
 struct Told {
   std::vector<std::string> ids;  // the members that answered with a number other than 0
   std::uint64_t sum = 0;         // the sum of the numbers in all answers

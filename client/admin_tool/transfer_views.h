@@ -6,8 +6,8 @@
 #include "client/admin_tool/fetch.h"
 #include "client/admin_tool/views.h"
 
-/// Functions that merge the answers of several nodes, and show the writes that owners have missed
-/// and still have to get.
+/// Functions that merge the answers of several nodes, and display pending handoffs: the writes that
+/// owners have missed and not yet received.
 namespace coterie::admin_tool {
 
 /// The answer of one node.

@@ -8,7 +8,7 @@ namespace coterie::admin_tool {
 
 /// Formats the list of users, and of hosts that still connect without logging in.
 [[nodiscard]] Result<Rendered> users_view(const std::string& document, bool use_color);
-/// Formats the answer to a change of one user.
+/// Formats a node's reply to an order that changed one user.
 [[nodiscard]] Result<Rendered> changed_user_view(const std::string& document, bool use_color);
 
 }  // namespace coterie::admin_tool

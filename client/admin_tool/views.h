@@ -4,8 +4,8 @@
 
 #include "base/error.h"
 
-/// Each function in this header formats a JSON document of an admin door for people. Error:
-/// `corrupt` if the document does not have the expected form.
+/// Each function in this header formats a JSON document from the admin door as human-readable text.
+/// Error: `corrupt` if the document does not have the expected form.
 namespace coterie::admin_tool {
 
 struct Rendered {

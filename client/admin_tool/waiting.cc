@@ -10,11 +10,12 @@ namespace coterie::admin_tool {
 namespace {
 
 constexpr auto look_again = std::chrono::milliseconds(300);
-/// The command gives up if more than this many polls in a row lack the answer of some node.
+/// The command gives up after more than this many consecutive polls in which some node did not
+/// answer.
 constexpr int silences_most = 20;
 
-/// A line on the terminal that shows the progress. Each new text replaces the one before it.
-/// Without a terminal, nothing is printed.
+/// A progress line on the terminal, which each update overwrites. Nothing is printed if the output
+/// is not a terminal.
 class ProgressLine {
  public:
   explicit ProgressLine(bool is_wanted) : is_wanted_(is_wanted && isatty(STDERR_FILENO) == 1) {}

@@ -17,9 +17,9 @@ struct Progress {
 };
 using ReadProgress = std::function<Result<Progress>(const std::string& merged)>;
 
-/// Waits until the work is over on all members: sends GET `path` to them again and again, and shows
-/// the progress on a terminal. Gives up if some members do not answer for a long time. Returns the
-/// last answers. If they cannot be read, prints the error and returns the exit code.
+/// Polls all members with GET `path` until `read` reports that they have finished, and shows the
+/// progress on a terminal. Gives up if members stay unresponsive for too long. Returns the last
+/// responses. If they cannot be parsed, prints the error and returns an exit code.
 [[nodiscard]] std::expected<std::string, int> wait_for_end(const Options& options,
                                                            const Members& members,
                                                            const std::string& path,

@@ -33,10 +33,12 @@ class KnownItems final : public Items {
   struct Next {
     std::vector<Bytes> keys;
     std::vector<std::uint64_t> hashes;
-    Bytes end;  // the key before which these items end; empty if they go up to the token `last`
+    // the exclusive end of the key range; empty if the range extends to the token `last`
+    Bytes end;
   };
-  /// Returns the keys and hashes of the items from the key `from` to the token `last`, at most one
-  /// page. Records of large registers are left out, because a scan returns only a register's head.
+  /// Returns the keys and hashes of up to one page of items, from the key `from` to the token
+  /// `last`. The records of large registers are skipped, because a scan returns only a register's
+  /// head.
   Next look_ahead(BytesView from, Token last) {
     for (seek(from); is_register_record(current());) advance();
     Next out;
@@ -104,7 +106,8 @@ class Copier {
       asked.buckets.push_back({.id = bucket.id, .is_lww = bucket.resolver == Resolver::lww});
     }
     copy_.pace.wait();
-    // A scan must name a bucket, but the node decides by itself how many owners it asks.
+    // The request must name a bucket. Any bucket will do, because the node does not use it to
+    // decide how many owners to ask.
     return ask({.bucket = copy_.buckets.front().name,
                 .partition = partition,
                 .arguments = wire::encode(asked)},

@@ -29,7 +29,8 @@ Result<void> check_head(const Blocks& blocks) {
                                                   ", which needs a newer cluster-admin");
 }
 
-/// Completes a backup file whose patch is written: adds header, summary and trailer, then syncs.
+/// Completes a backup file after its patch has been written: adds the header, summary and trailer,
+/// then syncs the file.
 Result<void> complete_file(Blocks& blocks, const Summary& summary) {
   Bytes head(file_magic);
   ByteWriter(head).u16(file_format);

@@ -20,7 +20,7 @@ struct Summary {
   std::uint64_t file_bytes = 0;
 };
 
-/// A backup with all patches that make up its items, the oldest first.
+/// A backup as the list of patches needed to rebuild its items, oldest patch first.
 struct Chain {
   Summary summary;
   std::vector<Blocks> patches;
@@ -36,7 +36,8 @@ class Directory {
 
   /// Returns the numbers of all backups, ascending.
   [[nodiscard]] Result<std::vector<std::uint64_t>> numbers() const;
-  /// Errors: not_found, corrupt, unsupported_version, io.
+  /// Opens a backup together with the backups that it builds on. Errors: not_found, corrupt,
+  /// unsupported_version, io.
   [[nodiscard]] Result<Chain> open(std::uint64_t number) const;
 
   /// A function that passes all items of a new backup to `sink`, and returns the backup's

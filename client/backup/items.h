@@ -38,13 +38,13 @@ struct Tally {
   bool operator==(const Tally&) const = default;
 };
 
-/// Goes through items in the order of their keys. An error ends the list early.
+/// An iterator over items in key order. It stops early if an error occurs.
 class Items {
  public:
   virtual ~Items() = default;
-  /// Returns nullopt at the end. The item is valid until advance().
+  /// Returns the current item, or nullopt at the end. The item is valid until advance().
   [[nodiscard]] virtual std::optional<Item> current() = 0;
-  /// Call this only after current() has returned an item.
+  /// Moves to the next item. Call this only after current() has returned an item.
   virtual void advance() = 0;
   [[nodiscard]] virtual Result<void> status() const = 0;
 
@@ -54,15 +54,16 @@ class Items {
   [[nodiscard]] Result<void> drain(const ItemSink& sink);
 };
 
-/// Returns the items that result if the patches are applied one after the other. The first patch
-/// applies to `base`, or to an empty list if `base` is null. One block of each patch is in memory.
+/// Returns the items that result from applying the patches in order. The first patch applies to
+/// `base`, or to an empty list if `base` is null. Only one block of each patch is in memory at a
+/// time.
 [[nodiscard]] std::unique_ptr<Items> patched(std::vector<Blocks> patches, Items* base = nullptr);
 
 /// Takes a new list of items, and writes the patch that turns the list `base` into the new list.
 class Differ {
  public:
   Differ(Items& base, Blocks& out) : base_(base), patch_(out) {}
-  /// The keys must ascend.
+  /// Adds the next item of the new list. Items must be added in ascending key order.
   [[nodiscard]] Result<void> add(const Item& item);
   [[nodiscard]] Result<Tally> finish();
 
@@ -73,8 +74,8 @@ class Differ {
   PatchWriter patch_;
   Tally tally_;
   Bytes last_key_;
-  // The first key and the number of the latest consecutive items that are unchanged from `base`. A
-  // single step of the patch will cover them all.
+  // The first key and the length of the current sequence of items that are the same as in `base_`.
+  // A single step of the patch will cover the whole sequence.
   Bytes kept_from_;
   std::uint64_t kept_ = 0;
 };

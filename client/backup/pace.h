@@ -19,7 +19,8 @@ class Pace {
     if (bytes_a_second_ != 0)
       ready_ += std::chrono::microseconds(bytes * 1'000'000 / bytes_a_second_);
   }
-  /// Sleeps until the bytes passed to count() fit the rate limit. Idle time allows no later burst.
+  /// Sleeps long enough to keep the bytes passed to count() within the rate limit. Idle time does
+  /// not earn credit for a later burst.
   void wait() {
     std::this_thread::sleep_until(ready_);
     ready_ = std::chrono::steady_clock::now();
@@ -30,7 +31,7 @@ class Pace {
   std::chrono::steady_clock::time_point ready_ = std::chrono::steady_clock::now();
 };
 
-/// Calls `attempt` until it succeeds, has a permanent error, or limits::backup_patience has passed.
+/// Retries `attempt` until it succeeds or fails permanently, for at most limits::backup_patience.
 template <class Attempt>
 [[nodiscard]] auto patiently(const Attempt& attempt) {
   const auto until = std::chrono::steady_clock::now() + limits::backup_patience;

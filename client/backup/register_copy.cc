@@ -8,7 +8,8 @@
 namespace coterie::backup {
 namespace {
 
-/// A register's head at the first and at the last request of one read through the whole register.
+/// One complete read of a register, which may take several requests. Holds the register's head as
+/// the first and the last request saw it.
 struct Pass {
   wire::RegisterHead first;
   wire::RegisterHead last;
@@ -69,8 +70,9 @@ Result<void> copy_register(const RegisterCopy& copy, const ItemSink& sink) {
   std::vector<Blocks> patches;
   for (Blocks patch = copy.scratch; patches.size() < limits::backup_passes;
        patch.begin = patch.end) {
-    // Only the first read of the register waits for the rate limit, because repeated reads must
-    // catch up with the writers. Their bytes still count, so the backup pauses longer afterwards.
+    // Only the first pass over the register is rate-limited, because later passes must catch up
+    // with concurrent writes. Later passes are still charged against the limit, so the backup
+    // pauses longer afterwards.
     const auto pass = read_pass(copy, read, patches.empty(), patch);
     if (!pass) return std::unexpected(pass.error());
     patches.push_back(patch);

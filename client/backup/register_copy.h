@@ -17,11 +17,11 @@ struct RegisterCopy {
   Pace& pace;
 };
 
-/// Passes the head and the records of a register to `sink`, as they were at one moment.
+/// Passes a consistent snapshot of a register's head and records to `sink`.
 ///
 /// Reading a large register takes many requests, and the register may change between them. If it
-/// does, this function reads the changed pages again. It repeats this until the register stays
-/// unchanged during one whole read. A read that fits in one request is atomic, so it is the last.
+/// does, this function rereads the changed pages, until the register stays unchanged for a whole
+/// pass. A pass that needs only one request is atomic, so no further pass is needed.
 [[nodiscard]] Result<void> copy_register(const RegisterCopy& copy, const ItemSink& sink);
 
 }  // namespace coterie::backup

@@ -17,7 +17,7 @@ std::size_t first_half_bytes(BytesView patch) {
   return starts.empty() ? 0 : starts[starts.size() / 2];
 }
 
-/// Collects the writes for items, and sends many at once. Every write may safely be repeated.
+/// Turns backup items into writes and sends them in batches. Every write is safe to retry.
 class Restorer {
  public:
   explicit Restorer(Restore& restore) : restore_(restore) {}
@@ -52,7 +52,8 @@ class Restorer {
     for (;;) {
       auto sent = patiently([this] { return send(); });
       if (!sent || halves_.empty()) return sent;
-      // Each half may make the owners rewrite many megabytes, so only one is sent at a time.
+      // Each half of a split change may make the owners rewrite many megabytes, so send only one at
+      // a time.
       changes_.push_back(std::move(halves_.back()));
       halves_.pop_back();
     }
@@ -94,7 +95,8 @@ class Restorer {
     return true;
   }
 
-  /// Tries each write once. A write that fails stays in its list, unless it is split.
+  /// Tries each collected write once. Failed writes stay queued for a retry, except that a change
+  /// that is too large is split in two.
   Result<void> send() {
     Result<void> outcome;
     const auto keep_if_failed = [&outcome](auto& list, const auto& write) {
@@ -113,7 +115,8 @@ class Restorer {
     }
     for (const auto& change : changes) {
       change.send(restore_.client, [this, &change, &keep_if_failed](const Result<Bytes>& result) {
-        // A node also counts the pages that a change touches, and these may hold large records.
+        // Even a small change may be refused as too large: the node's size limit also counts the
+        // pages that the change touches, which may hold large records.
         if (!result && result.error().code == ErrorCode::too_large && split(change)) return;
         keep_if_failed(changes_, change)(result);
       });
@@ -131,7 +134,8 @@ class Restorer {
 };
 
 /// Returns true for a record whose expiry also deletes other records, such as the head of a Redis
-/// hash. It must be restored after them: if it expired first, they would stay for ever.
+/// hash. It must be restored last: if it expired before the others were written, they would never
+/// be deleted.
 bool must_come_last(const Item& item) {
   if (!wire::has_kind(item.value, wire::ItemKind::register_record)) return false;
   const auto record = wire::decode_register_record(item.value);

@@ -53,7 +53,7 @@ void add_access_options(CLI::App& command, Access& access) {
         .add_option(option.name, option.value,
                     std::string(option.meaning) + "; or set " + option.variable)
         ->type_name(option.type)
-        // Refuse empty values. Otherwise an unset variable in a script could turn TLS off.
+        // Refuse empty values, so that an unset shell variable cannot silently turn TLS off.
         ->check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; })
         ->group("TLS and accounts");
   }

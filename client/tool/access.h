@@ -13,8 +13,8 @@ class App;
 
 namespace coterie::tool {
 
-/// Says how a tool connects to nodes and logs in. The default is without TLS and without an
-/// account.
+/// The settings that a tool uses to connect to nodes and log in. By default, it uses no TLS and
+/// does not log in.
 struct Access {
   client::TlsOptions tls{};
   client::Account account{};
@@ -24,8 +24,8 @@ struct Access {
 
 /// Adds the options for TLS and accounts, which are the same in all tools.
 void add_access_options(CLI::App& command, Access& access);
-/// Takes options that the user did not type from environment variables, and reads the TLS and
-/// password files. Call it after the command line was read. Error: invalid_argument.
+/// Fills in missing options from environment variables, and reads the TLS and password files. Call
+/// this after parsing the command line. Error: invalid_argument.
 [[nodiscard]] Result<void> complete_access(Access& access);
 /// Returns the first line of a file, which must pass check_secret_file().
 [[nodiscard]] Result<std::string> read_password_file(const std::string& path);

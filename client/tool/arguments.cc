@@ -40,7 +40,7 @@ constexpr const char* formats_help =
     "the "
     "time when the value expires, in milliseconds since 1970. TSV has no such field.";
 
-/// The options as the user typed them. They are checked when all options have been read.
+/// The options as the user typed them. They are validated once the whole command line is parsed.
 struct Raw {
   std::string r;
   std::string w;
@@ -109,9 +109,9 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   return {};
 }
 
-/// Reads the default seeds from COTERIE_SEEDS. CLI11 must not read this variable: every command has
-/// an option --seed, and all of them store their value in the same place. The options of the other
-/// commands would then overwrite the seeds that the user typed.
+/// Reads the default seeds from COTERIE_SEEDS. We cannot leave this to CLI11, because the --seed
+/// options of all commands share one variable. CLI11 would fill in the options of the unused
+/// commands from the environment, and so overwrite the seeds that the user typed.
 void take_environment(Arguments& out) {
   const char* text = std::getenv("COTERIE_SEEDS");
   if (text == nullptr) return;
@@ -157,7 +157,7 @@ void add_key(CLI::App& command, Arguments& out, Raw& raw) {
 }
 
 void add_context(CLI::App& command, Raw& raw) {
-  // A plain CLI11 option would treat an empty context as a missing one.
+  // Use a callback, because a plain CLI11 option would treat `--context ""` as not given.
   command.add_option_function<std::string>(
       "--context", [&raw](const std::string& text) { raw.context = text; },
       "do not read the key first, but replace the values that this context covers; coterie get "
@@ -178,7 +178,7 @@ void add_bulk(CLI::App& command, Arguments& out, Raw& raw, const std::string& ex
       ->capture_default_str();
 }
 
-/// Adds the options that import and compare share.
+/// Adds the options that the `import` and `compare` commands share.
 void add_reading(CLI::App& command, Arguments& out, Raw& raw, const std::string& examples) {
   add_bulk(command, out, raw, examples,
            "format of the file; jsonl is JSON lines or an array. Without this option, the name and "

@@ -45,17 +45,19 @@ struct Arguments {
   // The key for `get`, `put`, `delete`, `add` and `watch`. If `export` has a key, it writes only
   // the records of this key.
   Bytes key;
-  Bytes sort_key;         // export begins with this sort key
-  Bytes sort_key_to;      // export ends before this sort key
+  Bytes sort_key;         // the sort key; for `export`, the first one of the range
+  Bytes sort_key_to;      // the sort key at which `export` stops (exclusive)
   std::string value;      // the value that put writes; "-" means standard input
-  bool is_blind = false;  // put writes without reading the key first
+  bool is_blind = false;  // if true, `put` does not read the key before writing
   // The context that the user gave to put or delete. An empty context replaces nothing. With
   // nullopt (none given), the command reads the key first to get a context.
   std::optional<Bytes> context;
-  std::int64_t time_to_live_ms = 0;  // how long a value that put writes will live
+  std::int64_t time_to_live_ms = 0;  // the time to live of the value that `put` writes
   Coordination coordination;
   // The fields from here on belong to the commands `import`, `export` and `compare`.
-  std::optional<Format> format;  // the format that export writes; import and compare use `file`
+
+  // The output format of `export`. For `import` and `compare`, the input format is in `file`.
+  std::optional<Format> format;
   std::size_t in_flight = 128;
   FileChoice file;
   std::uint64_t skip = 0;  // records to skip at the beginning of the file
@@ -67,8 +69,8 @@ struct Arguments {
 
 [[nodiscard]] client::Options client_options(const Arguments& arguments);
 
-/// Reads the command line. Returns the arguments, or the exit code if the program must end now. In
-/// the second case, the help or an error is already printed.
+/// Parses the command line. Returns the arguments, or an exit code if the program should exit
+/// because help or an error has been printed.
 [[nodiscard]] std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv);
 
 }  // namespace coterie::tool

@@ -27,8 +27,8 @@ struct Run {
   int signal = 0;  // the signal that interrupted the command, or 0
 };
 
-/// Runs an import or a comparison to its end. If reading the file fails, it still finishes the
-/// records that are in progress.
+/// Runs an import or a comparison to completion. If reading the file fails, the records already in
+/// flight are still processed.
 Run drive(RecordFlow& flow, client::Client& client, std::uint64_t total, Progress& progress,
           const Clock& clock) {
   const Interruption interruption;
@@ -59,7 +59,8 @@ RecordFlow::Options flow_options(const Arguments& arguments) {
           .retry_for = std::chrono::seconds(arguments.retry_for_s)};
 }
 
-/// Opens the file and checks all of it. If something is wrong, prints it and returns the exit code.
+/// Opens and validates the whole input file. On failure, prints the error and returns the exit
+/// code.
 std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summary& summary) {
   auto file = RecordFile::open(arguments.file);
   if (!file) return complain(arguments, file.error());
@@ -85,7 +86,7 @@ std::uint64_t records_left(const Arguments& arguments, const RecordFile& file) {
   return file.total() - std::min(file.total(), arguments.skip);
 }
 
-/// If the command was stopped before its end, prints how to continue.
+/// If the command stopped before it was finished, prints how to resume it.
 void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run& run,
                   std::uint64_t total) {
   const Tally& tally = flow.tally();

@@ -39,8 +39,8 @@ bool are_options(const CLI::App& command, const std::vector<std::string>& words,
   return at == count;
 }
 
-/// Converts a time that the user typed, such as "5s", to a number of `rule.unit`. Returns an error
-/// if the rule does not allow the time.
+/// Parses a duration such as "5s" and converts it to the unit `rule.unit`. Returns an error if
+/// `rule` does not allow that duration.
 Result<std::string> count_of(const std::string& text, const TimeRule& rule) {
   const auto wrong = [&text](const std::string& why) {
     return fail(ErrorCode::invalid_argument, text + " " + why);
@@ -138,9 +138,9 @@ std::vector<std::string> command_first(const CLI::App& app, int argc, const char
     const auto* command = command_named(app, words[i]);
     if (command == nullptr) continue;
     const bool is_it = are_options(*command, words, i);
-    // A word that names a command may also be an option's value. It is the command if all words
-    // before it are valid options. If no word passes this test, take the first command name, so
-    // that the parser can say what is wrong.
+    // A command name may also appear as an option's value, so treat it as the command only if all
+    // arguments before it are valid options. If no argument qualifies, use the first command name,
+    // so that the parser can report the mistake.
     if (is_it || found == words.size()) found = i;
     if (is_it) break;
   }
@@ -188,7 +188,7 @@ std::optional<int> parse(CLI::App& app, const std::vector<std::string>& words, i
     rest[i].pop_back();
     rest.insert(rest.begin() + static_cast<std::ptrdiff_t>(i) + 1, "");
   }
-  // CLI11 wants the words in reverse order.
+  // CLI11 expects the arguments in reverse order.
   std::ranges::reverse(rest);
   try {
     app.parse(std::move(rest));

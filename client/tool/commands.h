@@ -16,10 +16,11 @@ namespace coterie::tool {
                                        Bytes value);
 [[nodiscard]] Exit run_add(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_watch(const Arguments& arguments, client::Client& client);
-/// Runs lock and elect. The result may also be the exit code of the program that they run.
+/// Runs the `lock` or `elect` command. If the command starts a child program, the result may be
+/// that program's exit code.
 [[nodiscard]] Exit run_with_lock(const Arguments& arguments);
 [[nodiscard]] Exit run_import(const Arguments& arguments, client::Client& client);
-/// Runs import --dry-run, which asks no node.
+/// Runs `import --dry-run`, which does not contact the cluster.
 [[nodiscard]] Exit run_dry_import(const Arguments& arguments);
 [[nodiscard]] Exit run_compare(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_export(const Arguments& arguments, client::Client& client);

@@ -5,8 +5,7 @@
 #include <string>
 #include <vector>
 
-// CLI11 is slow to compile. This header only declares its class, so that it need not include the
-// library.
+// A forward declaration avoids including CLI11, which is slow to compile.
 namespace CLI {
 class App;
 }  // namespace CLI
@@ -15,11 +14,12 @@ namespace coterie::tool {
 
 /// The options of the commands that need a linearizable bucket.
 struct Coordination {
-  bool if_absent = false;                    // put --if-absent
-  std::optional<std::uint64_t> if_revision;  // put --if-revision; 0 stands for an absent key
-  std::int64_t amount = 0;                   // the number that the command `add` adds
+  bool if_absent = false;  // set by the option `put --if-absent`
+  // The value of `put --if-revision`. 0 means that the key must not exist.
+  std::optional<std::uint64_t> if_revision;
+  std::int64_t amount = 0;  // the increment for the `add` command
   /// If set, `watch` waits until the key's revision differs from this one, prints the key's state,
-  /// and ends.
+  /// and exits.
   std::optional<std::uint64_t> known_revision;
   // The fields from here on belong to the commands `lock` and `elect`.
   std::string name;

@@ -11,7 +11,7 @@ enum class Exit : int {
   usage = 2,      // the command line, a file or an option is wrong
   not_found = 3,  // the key has no value
   unknown = 4,    // a write may or may not have been executed
-  unavailable = 5,  // no node could be asked in time; nothing was executed
+  unavailable = 5,  // no node could be reached in time; nothing was executed
 };
 
 inline constexpr const char* exit_codes_help =

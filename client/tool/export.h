@@ -22,8 +22,8 @@ class BucketReader {
   struct Options {
     client::Range range;
     std::uint32_t partitions = 0;  // number of partitions of the bucket
-    std::size_t in_flight = 16;    // partitions to read at the same time
-    /// The highest number of tries for one page. Only errors that may be temporary are tried again.
+    std::size_t in_flight = 16;    // the number of partitions to read in parallel
+    /// The maximum number of attempts to read one page. Only transient errors are retried.
     std::uint32_t tries = 20;
   };
   using Scan =
@@ -33,17 +33,17 @@ class BucketReader {
   BucketReader(const Options& options, Scan scan, Take take)
       : options_(options), scan_(std::move(scan)), take_(std::move(take)) {}
 
-  /// Begins to read further partitions, until `in_flight` partitions are read at the same time.
-  /// Call this function again and again until is_done() returns true.
+  /// Starts reading more partitions, up to `in_flight` at a time. Call this repeatedly until
+  /// is_done() returns true.
   void start();
-  /// Asks for no further pages. Pages that were already asked for still arrive.
+  /// Stops requesting pages. Pages that were already requested are still delivered.
   void stop() { is_stopped_ = true; }
   [[nodiscard]] bool is_done() const {
     return active_ == 0 && (failure_ || is_stopped_ || next_ >= parts());
   }
   [[nodiscard]] std::uint32_t partitions_done() const { return next_ - active_; }
-  /// Returns why a partition could not be read, or nullopt if there was no error. After an error,
-  /// the reader begins no further partition.
+  /// Returns the error from reading a partition, or nullopt if there was none. After an error, no
+  /// more partitions are started.
   [[nodiscard]] const std::optional<Error>& failure() const { return failure_; }
 
  private:
@@ -55,7 +55,7 @@ class BucketReader {
     client::Range range;
     client::Cursor cursor;
   };
-  /// Reads the rest of one partition. `places` has the ranges still to scan; the last goes first.
+  /// Reads the rest of one partition. `places` is a stack of the ranges that remain to be scanned.
   void ask(std::vector<Place> places, std::uint32_t failures);
   void on_page(std::vector<Place>& places, client::ScanPage page);
 

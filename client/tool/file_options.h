@@ -5,8 +5,7 @@
 #include "base/error.h"
 #include "client/tool/files/choice.h"
 
-// CLI11 is slow to compile. This header only declares its class, so that it need not include the
-// library.
+// Forward-declared because the CLI11 header is slow to compile.
 namespace CLI {
 class App;
 }  // namespace CLI
@@ -28,8 +27,8 @@ struct RawFileOptions {
 /// Adds the options that name a file and say how to read it.
 void add_file_options(CLI::App& command, FileChoice& choice, RawFileOptions& raw);
 
-/// Moves the values from `raw` to `choice`. Error: `invalid_argument` if a value is wrong or two
-/// options exclude each other.
+/// Validates the options in `raw` and stores them in `choice`. Error: `invalid_argument` if a value
+/// is invalid or two options conflict.
 [[nodiscard]] Result<void> interpret_file_options(const RawFileOptions& raw, FileChoice& choice);
 
 }  // namespace coterie::tool

@@ -16,7 +16,7 @@ namespace {
   if (!has_terminal) setpgid(0, 0);
   std::signal(SIGPIPE, SIG_DFL);
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(1);  // the parent has died before prctl()
+  if (getppid() != parent) _exit(1);  // the parent died before the prctl() call
   execvp(words[0], words.data());
   const int error = errno;
   dprintf(STDERR_FILENO, "coterie: cannot run %s: %s\n", words[0], std::strerror(error));

@@ -8,12 +8,12 @@
 
 namespace coterie::tool {
 
-/// A program that this process runs, for example while it holds a lock. If this process dies, the
-/// system kills the program.
+/// A child process that runs, for example, while this process holds a lock. If this process dies,
+/// the kernel kills the child.
 class GuardedProgram {
  public:
-  /// Starts the program. If that fails, prints the reason. exit_code() then returns the same code
-  /// as a shell: 127 if there is no such program, and 126 for other errors.
+  /// Starts the program. On failure, prints the reason, and exit_code() follows the shell
+  /// convention: 127 if the program was not found, 126 for other errors.
   explicit GuardedProgram(const std::vector<std::string>& words);
 
   /// Returns nullopt while the program runs, and its exit code afterwards. If a signal ended the
@@ -25,9 +25,9 @@ class GuardedProgram {
   [[nodiscard]] bool has_terminal() const { return has_terminal_; }
 
  private:
-  /// On a terminal, the program stays in the process group of this process, so that it can read
-  /// from the terminal and Ctrl-Z works. Without a terminal, it gets a process group of its own, so
-  /// that signals also reach the processes that it has started.
+  /// On a terminal, the child stays in this process's process group, so that it can read from the
+  /// terminal and Ctrl-Z works. Otherwise it gets its own process group, so that signals also reach
+  /// its descendants.
   bool has_terminal_;
   pid_t process_ = -1;
   std::optional<int> exit_code_;

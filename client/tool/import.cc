@@ -12,8 +12,8 @@ client::Key key_of(const std::string& bucket, const FileRecord& record) {
   return {.bucket = bucket, .partition_key = record.key, .sort_key = record.sort_key};
 }
 
-/// With `overwrite`, records with the same key are written in the order of the file. The last of
-/// them then decides the key's value.
+/// With `overwrite`, records with the same key are written in file order, so that the last one
+/// wins.
 RecordFlow::Options flow_options(const Import::Options& options) {
   RecordFlow::Options flow = options.flow;
   flow.keeps_order = options.overwrite;

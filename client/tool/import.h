@@ -14,8 +14,8 @@ class Import {
  public:
   struct Options {
     std::string bucket = "default";
-    /// If true, the import reads each key first, and the write replaces the values that it has
-    /// found. If false, the writes replace nothing.
+    /// If true, the import reads each key first, so that its write replaces the existing values. If
+    /// false, the writes replace nothing.
     bool overwrite = false;
     RecordFlow::Options flow;
   };
@@ -36,7 +36,8 @@ class Import {
   RecordFlow flow_;
 };
 
-/// Reads each key of a file from the cluster, and compares the two values byte for byte.
+/// Reads each key of a file from the cluster, and compares the stored value with the file's value
+/// byte for byte.
 class Compare {
  public:
   Compare(std::string bucket, const RecordFlow::Options& options, RecordCalls& calls,

@@ -14,8 +14,8 @@ void set_handler(void (*handler)(int)) {
   for (const int signal : {SIGINT, SIGTERM}) {
     struct sigaction action {};
     sigaction(signal, nullptr, &action);
-    // The caller may have chosen to ignore the signal, as a shell does for a command that a script
-    // runs in the background.
+    // The parent process may have set the signal to be ignored. Shells do this for commands that a
+    // script runs in the background.
     if (action.sa_handler == SIG_IGN) continue;
     action = {};
     action.sa_handler = handler;

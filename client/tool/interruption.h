@@ -2,9 +2,9 @@
 
 namespace coterie::tool {
 
-/// While an object of this class exists, Ctrl-C and SIGTERM do not end the program. Instead,
-/// signal() returns the signal, so that the command can finish properly. A second signal ends the
-/// program at once. If the program was started with a signal ignored, this signal stays ignored.
+/// While an object of this class exists, Ctrl-C and SIGTERM do not terminate the program. Instead,
+/// signal() reports which one arrived, so that the command can finish cleanly. A second signal
+/// terminates the program at once. A signal that was ignored at program start stays ignored.
 class Interruption {
  public:
   Interruption();
@@ -14,8 +14,7 @@ class Interruption {
 
   /// Returns the signal that arrived, or 0 if there was none.
   [[nodiscard]] int signal() const;
-  /// Ends the program as if the signal had killed it. A shell script that has called the program
-  /// then ends, too.
+  /// Terminates the program as if `signal` had killed it, so that a calling shell script stops too.
   static void end_by(int signal);
 };
 

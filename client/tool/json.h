@@ -28,7 +28,7 @@ namespace coterie::tool {
 /// Returns what `put --json` and `delete --json` print:
 /// {"bucket","key","context","siblings","weak","stand_ins","revision"}.
 [[nodiscard]] std::string to_json(const client::Key& key, const client::PutResult& result);
-/// Returns what `add`, `watch` and a put with a condition print with --json:
+/// Returns the --json output of `add`, `watch` and conditional puts:
 /// {"bucket","key","found","revision","value","expires_ms"}.
 [[nodiscard]] std::string to_json(const client::Key& key, const client::Found& now);
 /// Returns the error for a condition that did not hold, as JSON. The JSON field "now" shows the

@@ -24,9 +24,9 @@ client::PutOptions put_options(const Arguments& arguments) {
           .time_to_live = std::chrono::milliseconds(arguments.time_to_live_ms)};
 }
 
-/// Returns the context for a write: the one that the user gave, or an empty one for a blind put. In
-/// all other cases, it reads the key and returns the context of its values. If the key has no
-/// value, a delete gets the error `not_found`.
+/// Returns the context for a write: the one that the user supplied, or an empty one for a blind
+/// put. Otherwise reads the key and returns its current context. For a delete, fails with
+/// `not_found` if the key has no value.
 Result<client::Context> context_for(const Arguments& arguments, client::Client& client) {
   if (arguments.context) return client::Context::from_bytes(*arguments.context);
   if (arguments.is_blind) return client::Context();

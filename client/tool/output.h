@@ -8,9 +8,9 @@ namespace coterie::tool {
 /// export | head`.
 [[nodiscard]] bool is_reader_gone();
 
-/// Flushes standard output and returns the exit code of the program. This is `exit`, or `failed` if
-/// the command succeeded but output was lost, for example on a full disk. If nobody reads the
-/// output any more, the program ends by SIGPIPE.
+/// Flushes standard output and returns the program's exit code: normally `exit`, but `failed` if
+/// the command succeeded and its output was lost, for example on a full disk. If the reader has
+/// closed the pipe, the program is terminated by SIGPIPE.
 [[nodiscard]] Exit finish_output(Exit exit);
 
 }  // namespace coterie::tool

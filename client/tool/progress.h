@@ -17,8 +17,8 @@ class Progress {
   struct State {
     std::uint64_t done = 0;
     std::uint64_t failed = 0;
-    /// Empty if the total is not known in advance. The output then shows `read` instead of the
-    /// total.
+    /// The total number of items, if known in advance. Otherwise the output shows the value of
+    /// `read` in its place.
     std::optional<std::uint64_t> total;
     std::uint64_t read = 0;
   };
@@ -29,7 +29,7 @@ class Progress {
 
   /// Prints the state, unless something was printed a moment ago.
   void show(const State& state, Instant now);
-  /// Prints the state at the end of the command, even if something was printed a moment ago.
+  /// Prints the final progress state, even if the previous update was only a moment ago.
   void finish(const State& state, Instant now);
 
   [[nodiscard]] std::string line(const State& state, Instant now) const;

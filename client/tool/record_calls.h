@@ -9,8 +9,8 @@
 
 namespace coterie::tool {
 
-/// The requests that import and compare send to the cluster. This is an interface, so that their
-/// tests need no cluster.
+/// The requests that the `import` and `compare` commands send to the cluster. This is an interface
+/// so that the commands can be tested without a cluster.
 class RecordCalls {
  public:
   virtual ~RecordCalls() = default;

@@ -97,7 +97,7 @@ void RecordFlow::failed(Job& job, const Error& error) {
   const Instant now = parts_.clock.now();
   if (job.failures == 0) job.first_failure = now;
   ++job.failures;
-  // The client has already asked for a newer ring, and the bucket is not in it. Another try would
+  // The client has already refreshed the ring and still cannot find the bucket, so a retry would
   // not help.
   if (error.code == ErrorCode::unknown_bucket) {
     no_bucket_ = error;

@@ -19,7 +19,7 @@
 
 namespace coterie::tool {
 
-/// Counts the records of an import or a comparison by their results.
+/// Counts how many records of an import or a comparison had each outcome.
 struct Tally {
   std::uint64_t read = 0;  // records read from the input
   // For `import`, the records that were written. For `compare`, the records that have the same
@@ -29,17 +29,17 @@ struct Tally {
   std::uint64_t unknown = 0;  // writes that may or may not have been executed
   std::uint64_t different = 0;
   std::uint64_t missing = 0;
-  /// Records that were left out because they have expired.
+  /// Records that were skipped because they had expired.
   std::uint64_t expired = 0;
   /// Records that cannot be read. If there are any, the whole file is refused.
   std::uint64_t bad_lines = 0;
-  /// Writes that succeeded in the end, after a try that may or may not have been executed.
+  /// Writes that succeeded on a retry, after an earlier attempt had an unknown outcome.
   std::uint64_t settled = 0;
   /// Acknowledged writes that left their key with several concurrent values.
   std::uint64_t siblings = 0;
   /// Messages about the first few problems.
   std::vector<std::string> complaints;
-  /// The number of further problems, for which there is no message.
+  /// The number of problems that did not fit into `complaints`.
   std::uint64_t complaints_left_out = 0;
 
   [[nodiscard]] std::uint64_t ended() const {
@@ -47,9 +47,9 @@ struct Tally {
   }
 };
 
-/// Reads records from an input and works on many at the same time, for `Import` and `Compare`. The
-/// work on one record is a `Job`. The command calls step() and polls the client until is_done()
-/// returns true.
+/// Reads records from an input and processes many of them concurrently, for `Import` and `Compare`.
+/// The work on one record is a `Job`. The caller must keep calling step() and polling the client
+/// until is_done() returns true.
 class RecordFlow {
  public:
   struct Job {
@@ -67,7 +67,7 @@ class RecordFlow {
   };
   struct Options {
     std::size_t in_flight = 128;
-    /// How long a record is tried again after errors that may be temporary.
+    /// How long to keep retrying a record after errors that may be temporary.
     ///
     /// While the cluster is down, every record would wait this long. So the whole flow stops if:
     /// - no record has succeeded for this long, or
@@ -88,19 +88,19 @@ class RecordFlow {
 
   RecordFlow(const Options& options, Parts parts) : options_(options), parts_(std::move(parts)) {}
 
-  /// Starts work on new records, and retries failed records whose pause has ended. Returns an error
-  /// if the input cannot be read, or if the bucket does not exist (`unknown_bucket`). After an
-  /// error, only the records in progress go on.
+  /// Starts work on new records, and retries failed records whose retry delay has passed. Returns
+  /// an error if the input cannot be read, or if the bucket does not exist (`unknown_bucket`).
+  /// After an error, records in progress are finished but no new ones are started.
   [[nodiscard]] Result<void> step();
   [[nodiscard]] bool is_done() const { return is_at_end_ && jobs_.empty(); }
-  /// Reads no further records from the input, and does not retry failed ones. Records in progress
-  /// end when their answers arrive.
+  /// Stops reading records from the input and retrying failed ones. Records in flight finish when
+  /// their answers arrive.
   void stop();
-  /// Returns true if stop() was called, or if the flow has stopped because the cluster stays
-  /// unavailable.
+  /// Returns true if stop() was called, or if processing stopped because the cluster was
+  /// unavailable for too long.
   [[nodiscard]] bool is_stopped() const { return is_stopped_; }
-  /// Returns how many records at the beginning of the input are finished. If the command is
-  /// repeated, it can skip them.
+  /// Returns how many consecutive records from the start of the input are finished. A rerun of the
+  /// command can skip them.
   [[nodiscard]] std::uint64_t settled_records() const {
     return first_given_up_.value_or(last_id_ + 1) - 1;
   }
@@ -113,8 +113,8 @@ class RecordFlow {
   /// Ends a job that succeeded. `siblings` is the number of values that the key has after a write.
   void good(Job& job, std::size_t siblings = 1);
   void different(Job& job, std::uint64_t Tally::*kind, const std::string& why);
-  /// Handles the error of a job. If the error may be temporary, the job is tried again for as long
-  /// as Options::retry_for allows. Otherwise the job has failed.
+  /// Handles a job's error. If the error may be temporary, the job is retried for up to
+  /// Options::retry_for. Otherwise the job fails.
   void failed(Job& job, const Error& error);
 
  private:

@@ -26,7 +26,7 @@ client::Batch batch_of(const Arguments& arguments, client::Change step) {
   return batch;
 }
 
-/// Describes a record for a message.
+/// Describes a record's current revision and value in a message to the user.
 std::string description(const client::Found& now) {
   constexpr std::size_t longest = 100;
   if (!now.is_present) return "the key has no value";

@@ -34,9 +34,9 @@ class Printer {
       if (format_ == Format::tsv && out.expires_ms != 0) ++expiries_lost_;
       std::string line = format_ == Format::tsv ? to_tsv(out) : to_json_line(out);
       line.push_back('\n');
-      // If the first key looks like a byte-order mark or the beginning of a packed file, print an
-      // empty line before it. An import ignores empty lines, and then does not mistake the file for
-      // another kind.
+      // If the first key looks like a byte-order mark or the header of a compressed file, print an
+      // empty line first, so that `import` does not misdetect the file type. `import` ignores empty
+      // lines.
       if (std::exchange(is_at_begin_, false) && may_be_mistaken(line)) line.insert(0, 1, '\n');
       is_good_ = is_good_ && std::fwrite(line.data(), 1, line.size(), stdout) == line.size();
     }
@@ -44,8 +44,8 @@ class Printer {
 
   [[nodiscard]] std::uint64_t records() const { return records_; }
   [[nodiscard]] std::uint64_t with_siblings() const { return with_siblings_; }
-  /// Returns how many values will expire, but were printed without the time of their expiry,
-  /// because TSV has no field for it.
+  /// Returns the number of values whose expiry time was not exported because TSV has no field for
+  /// it.
   [[nodiscard]] std::uint64_t expiries_lost() const { return expiries_lost_; }
   [[nodiscard]] bool is_good() const { return is_good_; }
 

@@ -40,9 +40,9 @@ void on_signal(int signal, siginfo_t* info, void*) {
   note_event(static_cast<char>(signal));
 }
 
-/// While an object of this class exists, signals do not end this process, but are written to
-/// `events`. There is no such object while the process waits for the lock, so that signals can end
-/// it then.
+/// While an object of this class exists, signals are written to the `events` pipe instead of
+/// terminating this process. No such object exists while the process is waiting for the lock, so a
+/// signal can still terminate the process during that wait.
 class SignalEvents {
  public:
   SignalEvents() {
@@ -94,12 +94,12 @@ client::LockOptions lock_options(const Arguments& arguments) {
 struct Outcome {
   int exit_code = 0;
   bool is_losing = false;
-  // True if this process got a signal to end, and passed it on to the program.
+  // True if this process received a termination signal and forwarded it to the program.
   bool was_asked_to_end = false;
 };
 
-/// Waits until the program has ended. If the lock may be lost soon, ends the program while the lock
-/// is still held.
+/// Waits for the program to exit. If the lock is about to be lost, terminates the program while the
+/// lock is still held.
 Outcome guard(GuardedProgram& program, const client::Lock& lock,
               std::chrono::milliseconds time_to_live) {
   const SystemClock clock;
@@ -108,7 +108,7 @@ Outcome guard(GuardedProgram& program, const client::Lock& lock,
   for (;;) {
     if (const auto code = program.exit_code()) {
       outcome.exit_code = *code;
-      // The program may have started other processes. They must end, too.
+      // If the lock is being lost, also kill any processes that the program started.
       if (outcome.is_losing) program.send(SIGKILL);
       return outcome;
     }
@@ -124,8 +124,8 @@ Outcome guard(GuardedProgram& program, const client::Lock& lock,
         continue;
       }
       outcome.is_losing = true;
-      // The lock is still held for a third of its time to live. The program gets most of this time
-      // to end by itself.
+      // The lock stays valid for another third of its time to live. Give the program most of that
+      // time to exit before killing it.
       kills_at = clock.now() + time_to_live / 4;
       program.send(SIGTERM);
       program.send(SIGCONT);
@@ -133,8 +133,8 @@ Outcome guard(GuardedProgram& program, const client::Lock& lock,
   }
 }
 
-/// Waits for the lock again. It keeps trying while no node can be reached, because such an outage
-/// may be what ended the leadership.
+/// Waits to reacquire the lock. Keeps retrying while no node is reachable, because the same outage
+/// may be why the lock was lost.
 Result<client::Lock> campaign_again(client::LockOptions options) {
   const SystemClock clock;
   for (;;) {

@@ -7,7 +7,7 @@
 
 namespace coterie::tool {
 
-/// Splits a list of addresses that are separated by commas, blanks, or both.
+/// Splits a list of addresses separated by commas, whitespace, or both.
 [[nodiscard]] inline std::vector<std::string> split_seeds(std::string_view list) {
   constexpr std::string_view separators = ", \t\r\n";
   std::vector<std::string> seeds;

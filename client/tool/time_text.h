@@ -14,10 +14,10 @@ namespace coterie::tool {
 [[nodiscard]] Result<std::chrono::milliseconds> parse_time(std::string_view text,
                                                            std::chrono::milliseconds unit);
 
-/// Writes a time with the largest unit that gives a whole number: "1500ms", "90s", "1h".
+/// Formats a duration in the largest unit that gives a whole number: "1500ms", "90s", "1h".
 [[nodiscard]] std::string time_text(std::chrono::milliseconds time);
 
-/// Returns true if a time is written without a unit and is not 0.
+/// Returns true if `text` is a nonzero number without a time unit.
 [[nodiscard]] bool is_bare_number(std::string_view text);
 
 }  // namespace coterie::tool

@@ -23,8 +23,8 @@ void Accounts::log_in(const Credentials& credentials, const Origin& origin,
   const auto users = table();
   if (users == nullptr) return done(std::unexpected(users_unknown()));
   const User* user = users->find(credentials.user);
-  // The name and the password are cut one byte after their limits. If one was too long, it is then
-  // still too long and cannot match.
+  // Truncate the name and the password to their maximum length plus one byte. The extra byte
+  // ensures that an overlong input cannot match after truncation.
   PasswordChecks::Attempt attempt{
       .host = counted_host(origin.from.host),
       .user = Bytes(credentials.user.substr(0, limits::user_name_bytes + 1)),

@@ -15,10 +15,11 @@
 
 namespace coterie::accounts {
 
-/// The result of a successful log-in. It stays valid while the user still has this password.
+/// The result of a successful login. It stays valid as long as the user keeps the password that was
+/// used to log in.
 struct Proof {
   std::string user = {};
-  std::string password_hash = {};  ///< empty if the client has shown a certificate
+  std::string password_hash = {};  ///< empty if the client logged in with a certificate
 };
 
 struct Credentials {
@@ -26,7 +27,7 @@ struct Credentials {
   BytesView password;
 };
 
-/// The users as this node knows them, and the means to log in. All threads may use it.
+/// Holds this node's view of the user accounts, and handles logins. Thread-safe.
 class Accounts {
  public:
   using Changed = std::move_only_function<void(Result<void>)>;
@@ -35,19 +36,19 @@ class Accounts {
     const Clock& clock;
     Audit& audit;
     PasswordChecks& passwords;
-    std::function<void(Edit, Changed)> change;  ///< see Keeper::change()
+    std::function<void(Edit, Changed)> change;  ///< edits the users; see Keeper::change()
   };
 
   explicit Accounts(Parts parts) : parts_(std::move(parts)) {}
 
   /// Returns null until the node has read the users from its file or from the system bucket.
   [[nodiscard]] std::shared_ptr<const UserTable> table() const;
-  /// Grows with each publish(). It is cheap enough to be read for each request.
+  /// Returns a counter that each publish() increments. It is cheap enough to read on every request.
   [[nodiscard]] std::uint64_t version() const { return version_; }
   void publish(UserTable table);
 
-  /// Checks a password, and records a refusal in the audit log. Calls `done` within this call or on
-  /// another thread. Errors: unauthenticated, overloaded, unavailable.
+  /// Checks a password, and records a failed login in the audit log. Calls `done` either before
+  /// returning or on another thread. Errors: unauthenticated, overloaded, unavailable.
   void log_in(const Credentials& credentials, const Origin& origin,
               std::move_only_function<void(Result<Proof>)> done, bool may_wait = true);
   void change(Edit edit, Changed done) const { parts_.change(std::move(edit), std::move(done)); }
@@ -65,9 +66,10 @@ class Accounts {
   std::atomic<std::uint64_t> version_ = 0;
 };
 
-/// The error for a request that comes while Accounts::table() is null.
+/// Returns the error for a request that arrives before the users are loaded, that is, while
+/// Accounts::table() is null.
 [[nodiscard]] Error users_unknown();
-/// The error for a request about users in the mode `off`.
+/// Returns the error for a user-management request when accounts are disabled (AccountsMode::off).
 [[nodiscard]] Error accounts_off();
 
 }  // namespace coterie::accounts

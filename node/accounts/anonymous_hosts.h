@@ -11,13 +11,15 @@
 
 namespace coterie::accounts {
 
-/// The hosts that were served without a log-in, in the mode `optional`. All threads may use it.
+/// Tracks the hosts that have sent requests without logging in, which the accounts mode `optional`
+/// allows. Thread-safe.
 class AnonymousHosts {
  public:
   /// For each pair of a host and a door, the time of its last request.
   using List = std::map<std::pair<std::string, std::string_view>, Instant>;
 
-  /// Records a request. Returns true if its pair of host and door was not listed yet.
+  /// Records an anonymous request. Returns true if this combination of host and door is new to the
+  /// list.
   bool note(const Origin& origin, Instant now) {
     const std::scoped_lock lock(mutex_);
     const bool is_new = list_.insert_or_assign({origin.from.host, origin.door}, now).second;

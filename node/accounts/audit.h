@@ -14,16 +14,16 @@
 
 namespace coterie::accounts {
 
-/// Says where a client has connected, and from where.
+/// The door that a client connected to, and the client's address.
 struct Origin {
   std::string_view door = {};  ///< a constant: "client", "redis" or "admin"
   Address from = {};
 };
 
-/// Writes the audit log, with one JSON object on each line. All threads may use it.
+/// Writes the audit log, one JSON object per line. Thread-safe.
 class Audit {
  public:
-  /// No field may hold a secret.
+  /// One event in the audit log. Never put a secret into any of its fields.
   struct Entry {
     std::string_view event;
     std::string user = {};
@@ -39,10 +39,10 @@ class Audit {
   /// file stays open.
   [[nodiscard]] Result<void> open();
   void record(const Entry& entry);
-  /// Records an event that anybody can cause, such as a failed log-in. Events above the rate limit
-  /// (limits::audit_refusals) are only counted.
+  /// Records an event that any client can trigger, such as a failed login or a forbidden request.
+  /// Events above the rate limit (limits::audit_refusals) are counted but not logged.
   void record_limited(const Entry& entry);
-  /// Logs how many events record_limited() has left out, once in each period of the rate limit.
+  /// Logs how many events record_limited() has suppressed, once per rate limit period.
   void on_time();
 
  private:

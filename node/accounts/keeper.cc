@@ -15,7 +15,7 @@ constexpr BytesView table_record = "table";
 /// notice changes, which is cheaper than reading all users.
 constexpr BytesView stamp_record = "stamp";
 constexpr int edit_tries = 10;
-/// The node warns if it could not read the system bucket for this long.
+/// The node logs a warning once the system bucket has been unreadable for this long.
 constexpr std::chrono::seconds keeper_patience{10};
 
 struct StoredRecord {
@@ -98,8 +98,8 @@ void Keeper::work(std::vector<Job>& jobs) {
     return accounts_.table()->redis_buckets.contains(bucket);
   };
   if (followed && revision_ != 0 && !std::ranges::all_of(redis_buckets_, is_listed)) {
-    // Even an empty edit adds this node's Redis buckets to the UserTable. If the edit fails, the
-    // next poll tries again.
+    // Every edit adds this node's Redis buckets to the UserTable, so an empty edit is enough. If it
+    // fails, the next poll retries.
     (void)carry_out({.apply = [](UserTable&) { return Result<void>(); }});
   }
 }
@@ -109,8 +109,8 @@ Result<void> Keeper::follow() {
   const auto stamp = first_record(store_, {.steps = {{.sort_key = stamp_record}}});
   if (!stamp) return std::unexpected(stamp.error());
   if (stamp->revision == 0) {
-    // The system bucket holds no users. If this node knows some, it keeps them, and the next edit
-    // stores them again.
+    // The system bucket holds no users. This node keeps any users that it has cached, and the next
+    // edit writes them back to the bucket.
     if (accounts_.table() == nullptr) accounts_.publish({});
     revision_ = 0;
   }

@@ -16,16 +16,17 @@ namespace coterie::accounts {
 class UserStore {
  public:
   virtual ~UserStore() = default;
-  /// Applies a batch to the register of the users, and returns the encoded wire::BatchReply. If the
-  /// system bucket is missing, a batch that writes creates it, and any other gets `unknown_bucket`.
+  /// Applies a batch to the register that holds the user accounts, and returns the encoded
+  /// wire::BatchReply. If the system bucket does not exist, a batch with writes creates it, and a
+  /// read-only batch fails with `unknown_bucket`.
   [[nodiscard]] virtual Result<Bytes> apply(const wire::Batch& batch) = 0;
-  /// Replaces the file of users in this node's data directory.
+  /// Replaces the local copy of the user accounts, a file in this node's data directory.
   [[nodiscard]] virtual Result<void> keep_copy(BytesView table) = 0;
   [[nodiscard]] virtual bool has_other_members() const = 0;
 };
 
-/// Reads and changes the users in the system bucket, on a thread of its own. If the bucket cannot
-/// be read, the users that were published last stay in force.
+/// Reads and changes the user accounts in the system bucket, on its own thread. If the bucket
+/// cannot be read, the accounts that were last loaded remain in effect.
 class Keeper {
  public:
   /// `redis_buckets` are the buckets that this node serves as Redis databases.
@@ -34,14 +35,14 @@ class Keeper {
 
   void start();
   void stop();
-  /// Changes the users of the cluster. Calls `done` when the other nodes have had time to see the
-  /// change, on any thread. All threads may call this.
+  /// Changes the cluster's user accounts. Thread-safe. `done` is called, on an arbitrary thread,
+  /// once the other nodes have had time to see the change.
   void change(Edit edit, Accounts::Changed done);
 
   // Reads the users from the system bucket if they have changed. The Keeper's thread calls this and
   // carry_out(). Tests call both directly instead of start().
   [[nodiscard]] Result<void> follow();
-  /// Applies the edit to the users and stores the result. Call follow() first.
+  /// Applies `edit` to the user accounts and stores the result. Call follow() first.
   [[nodiscard]] Result<void> carry_out(const Edit& edit);
 
  private:
@@ -61,7 +62,7 @@ class Keeper {
   UserStore& store_;
   Log& log_;
   const std::vector<std::string> redis_buckets_;
-  // The revision of the users that were last given to Accounts::publish(); 0 if none are stored.
+  // The revision of the user accounts last passed to Accounts::publish(); 0 if none are stored.
   std::uint64_t revision_ = 0;
   bool is_copy_old_ = false;
   Instant followed_at_;

@@ -13,11 +13,11 @@
 namespace coterie::accounts {
 namespace {
 
-/// The file in the data directory with the settings of the last start.
+/// The file in the data directory that records the settings with which the node last started.
 constexpr const char* settings_file = "settings";
 constexpr std::uint8_t settings_format = 1;
 
-/// The parts of the accounts that live as long as a shard.
+/// The per-shard objects that handle user accounts. They live as long as their shard.
 struct ShardAccounts final : NativeGuard {
   ShardAccounts(Accounts& shared, const Port::Parts& parts)
       : NativeGuard(
@@ -131,11 +131,12 @@ void NodeAccounts::audit_settings(const Config& config) {
     const std::string& before = former[setting.name];
     if (before != setting.value) entry.details[setting.name] = before + " -> " + setting.value;
   }
-  // At the first start, all settings count as changed. That long entry is written only if there is
-  // an audit file, because it would clutter the node's normal log.
+  // On the first start, every non-default setting counts as changed. The resulting long audit entry
+  // would clutter the normal log, so write it only if there is a separate audit file.
   const bool is_wanted = !stored.empty() || !config.log.audit_file.empty();
   if (is_wanted && !entry.details.empty()) audit_.record(entry);
-  // If the disk is full, the node still starts, and records these changes again next time.
+  // Ignore errors, so that the node starts even with a full disk. The next start then audits the
+  // same setting changes again.
   if (present != stored) (void)replace_private_file(*files_, settings_file, present);
 }
 

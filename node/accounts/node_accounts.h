@@ -10,7 +10,7 @@
 
 namespace coterie::accounts {
 
-/// Connects the accounts and the audit log with a node. It must outlive the node.
+/// Sets up the user accounts and the audit log for a node. This object must outlive the node.
 class NodeAccounts {
  public:
   NodeAccounts(const Config& config, const Clock& clock, Log& log);
@@ -18,7 +18,7 @@ class NodeAccounts {
   /// Opens the audit log and the files in the data directory. Call this before the admin door
   /// opens.
   [[nodiscard]] Result<void> open(Node& node);
-  /// Call these two functions directly before and after Node::run().
+  /// Call start() right before Node::run(), and stop() right after it.
   void start();
   void stop();
 

@@ -14,7 +14,8 @@ Result<void> replace_private_file(PosixFileSystem& files, const std::string& nam
                                   BytesView content) {
   const std::string fresh = name + ".new";
   (void)files.remove(fresh);
-  // FileSystem::open() is not used, because it would create the file with wider permissions.
+  // Create the file with mode 0600 here, because FileSystem::open() would make it readable by other
+  // users.
   const FileDescriptor created(
       ::open((files.root() + "/" + fresh).c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600));
   if (created.get() < 0) return fail(ErrorCode::io, "cannot create a file in " + files.root());

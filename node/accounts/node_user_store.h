@@ -14,10 +14,10 @@ class Node;
 
 namespace coterie::accounts {
 
-/// The file in the data directory with a node's copy of the users.
+/// The file in the data directory that holds the node's local copy of the user accounts.
 inline constexpr const char* users_file = "accounts";
 
-/// Replaces a file durably. Only its owner can read the new one.
+/// Durably replaces a file. The new file is readable only by the user who owns it.
 [[nodiscard]] Result<void> replace_private_file(PosixFileSystem& files, const std::string& name,
                                                 BytesView content);
 
@@ -26,9 +26,9 @@ class NodeUserStore final : public UserStore {
  public:
   NodeUserStore(Node& node, PosixFileSystem& files) : node_(node), files_(files) {}
 
-  /// Shard 0 calls this before it serves.
+  /// Shard 0 calls this before it starts serving requests.
   void attach(redis::Requests& requests) { requests_ = &requests; }
-  /// Lets the current call of apply() and all later ones fail.
+  /// Makes the current and all future calls to apply() fail.
   void interrupt() { is_interrupted_ = true; }
 
   [[nodiscard]] Result<Bytes> apply(const wire::Batch& batch) override;
@@ -40,7 +40,8 @@ class NodeUserStore final : public UserStore {
 
   [[nodiscard]] Result<Bytes> send(const wire::Batch& batch);
   [[nodiscard]] Result<Bytes> create_bucket();
-  /// If no answer will come, returns an error with the code `otherwise`.
+  /// Waits for `answer`. Returns an error with the code `otherwise` if the answer can no longer
+  /// arrive.
   [[nodiscard]] Result<Bytes> wait_for(std::future<Result<Bytes>> answer,
                                        ErrorCode otherwise) const;
 

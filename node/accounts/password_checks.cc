@@ -22,7 +22,7 @@ Result<std::string> too_many_log_ins() {
 
 Bytes counted_host(const std::string& address) {
   Bytes bits(16, '\0');
-  // An IPv4 address in the form of IPv6 begins with "::".
+  // IPv4-mapped IPv6 addresses start with "::". Like IPv4 addresses, they are not grouped by /64.
   if (address.starts_with("::") || inet_pton(AF_INET6, address.c_str(), bits.data()) != 1)
     return address;
   return bits.substr(0, 8) + "/64";
@@ -137,8 +137,8 @@ void PasswordChecks::run() {
     const Instant began = clock_.now();
     const bool was_right = check_next();
     lock.lock();
-    // After a wrong password, pause for as long as the check took. So guessing passwords can use
-    // only half of one core.
+    // After a wrong password, pause for as long as the check took. This limits password guessing to
+    // half of one CPU core.
     if (!was_right) changed_.wait_for(lock, clock_.now() - began, [this] { return is_stopping_; });
   }
 }

@@ -17,34 +17,37 @@
 
 namespace coterie::accounts {
 
-/// Returns the name under which limits count an address. One machine may have a whole IPv6 network
-/// of 64 bits, so that counts as one host.
+/// Returns the host that `address` counts as for per-host limits. All addresses in an IPv6 /64
+/// network count as one host, because a single machine may own them all.
 [[nodiscard]] Bytes counted_host(const std::string& address);
 
-/// Checks passwords on a thread of its own, one at a time. Hosts take turns. A password that was
-/// right once is accepted again without argon2id. All threads may call check().
+/// Checks passwords one at a time on a background thread, serving client hosts round-robin. Correct
+/// passwords are cached, so that later logins skip the slow argon2id hash. check() may be called
+/// from any thread.
 class PasswordChecks {
  public:
   struct Attempt {
     std::string host;
     std::string user;
     Bytes password;
-    std::vector<std::string> hashes;  ///< empty if the user is unknown
+    std::vector<std::string> hashes;  ///< the user's password hashes; empty for an unknown user
     bool may_wait = true;             ///< if false, the attempt is refused instead of queued
   };
-  /// Receives the stored hash that matches the password. Errors: unauthenticated, overloaded.
+  /// The callback for a password check. It receives the stored hash that matched the password.
+  /// Errors: unauthenticated, overloaded.
   using Done = std::move_only_function<void(Result<std::string>)>;
 
   explicit PasswordChecks(const Clock& clock) : clock_(clock) {}
   ~PasswordChecks() { stop(); }
 
   void start();
-  /// Ends the thread. Waiting attempts get no answer.
+  /// Stops the background thread. The callbacks of queued checks are never called.
   void stop();
-  /// Calls `done` within this call, or later on any thread. `done` must not call check().
+  /// Checks a password. Calls `done` either before returning, or later from any thread. `done` must
+  /// not call check().
   void check(Attempt attempt, Done done);
-  /// Does the next waiting check, if any. Returns true if the password was right. Tests call this
-  /// instead of start().
+  /// Runs the next queued check, if any, and returns true if the password was correct. Tests call
+  /// this directly instead of starting the thread.
   bool check_next();
 
  private:
@@ -55,11 +58,12 @@ class PasswordChecks {
     std::vector<Done> waiting = {};
   };
 
-  /// Returns the result if it is known at once. Otherwise queues the attempt together with `done`,
-  /// and returns nullopt.
+  /// Returns the result of the attempt if it is available immediately. Otherwise queues the attempt
+  /// with its callback `done`, and returns nullopt.
   [[nodiscard]] std::optional<Result<std::string>> decide(Attempt& attempt, Done& done);
   [[nodiscard]] bool enqueue(Attempt& attempt, const Bytes& print, Done& done);
-  /// Refuses the last job of the host that has most, if it has more than `jobs`.
+  /// Frees a place in the queue by rejecting the last job of the host with the most queued jobs.
+  /// Returns false if no host has more than `jobs` jobs.
   [[nodiscard]] bool make_room(std::size_t jobs);
   [[nodiscard]] bool is_paused(const Attempt& attempt);
   void run();
@@ -72,8 +76,9 @@ class PasswordChecks {
   std::list<Job> jobs_;
   // Caches correct passwords: maps a stored hash to the fingerprint() of its password.
   std::map<std::string, Bytes> proven_;
-  // For each user, the hosts that have found the queue full in this second. They may not use
-  // `proven_`, because its quick answers would let them try passwords at no cost.
+  // For each user, the hosts that were refused during the current second because the queue was
+  // full. These hosts may not use the cache `proven_`, which would let them test passwords without
+  // waiting in the queue.
   std::map<std::string, std::set<std::string>> paused_;
   Instant paused_until_;
   bool is_stopping_ = false;

@@ -17,7 +17,7 @@ bool is_user_name(std::string_view text) {
                              [&](char c) { return is_plain(c) || BytesView("._-@").contains(c); });
 }
 
-/// Returns an empty text if the grant is valid.
+/// Returns why the grant is invalid, or an empty string if it is valid.
 std::string fault_of(const Grant& grant) {
   if (grant.role > Role::admin || grant.scope > Scope::channels) return "the role is unknown";
   if (grant.bucket.empty() == (grant.scope == Scope::bucket) ||

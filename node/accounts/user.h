@@ -10,18 +10,18 @@
 
 namespace coterie::accounts {
 
-/// `write` includes `read`, and `admin` includes all roles. The numbers are stored.
+/// `write` includes `read`, and `admin` includes all roles. The numeric values are stored on disk.
 enum class Role : std::uint8_t { monitor = 0, read = 1, write = 2, admin = 3 };
 inline constexpr std::string_view role_names[] = {"monitor", "read", "write", "admin"};
 
-/// Says what a role applies to. The numbers are stored.
+/// The resources that a role applies to. The numeric values are stored on disk.
 enum class Scope : std::uint8_t {
-  cluster = 0,  ///< all buckets; for the role `admin` also channels, users and the ring
+  cluster = 0,  ///< all buckets; for `admin`, also channels, users and the ring
   bucket = 1,
-  channels = 2,  ///< the channels of the Redis protocol
+  channels = 2,  ///< Redis publish/subscribe channels
 };
 
-/// The right that a request needs.
+/// The permission that a request requires.
 struct Need {
   Role role = Role::admin;
   Scope scope = Scope::cluster;
@@ -29,7 +29,7 @@ struct Need {
   BytesView key = {};  ///< empty if the request may touch any key
 };
 
-/// A role that a user has for the keys with a prefix.
+/// A role that a user has for the cluster, a bucket or channels, optionally limited to a prefix.
 struct Grant {
   Role role = Role::monitor;
   Scope scope = Scope::cluster;
@@ -55,7 +55,7 @@ struct User {
   bool operator==(const User&) const = default;
 };
 
-/// Checks the name, the grants and the limits. Errors: invalid_argument.
+/// Validates the user's name and grants, and enforces the size limits. Errors: invalid_argument.
 [[nodiscard]] Result<void> check_user(const User& user);
 /// Returns the error `forbidden`. Its message names the role that the user lacks.
 [[nodiscard]] Error lacks(const User& user, const Need& need);

@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::uint8_t user_table_format = 1;
 
-/// Says how an administrator can log in. A password ranks higher, because the node cannot know
-/// whether a certificate was ever issued.
+/// The ways in which an administrator can log in, from least to most certain to work. A certificate
+/// ranks below a password, because the node cannot know whether one was ever issued.
 enum class WayIn : std::uint8_t { none, certificate, password };
 
 WayIn best_way_in(const UserTable& table) {
@@ -111,7 +111,7 @@ Result<UserTable> decode_user_table(BytesView bytes) {
   for (auto left = reader.varint(); left > 0 && reader.ok(); --left) {
     table.redis_buckets.emplace(reader.sized());
   }
-  // Equal users always encode to equal bytes, so this comparison also verifies the checksum.
+  // Encoding is deterministic, so re-encoding the table and comparing also verifies the checksum.
   if (encode(table) != bytes) return damaged();
   return table;
 }

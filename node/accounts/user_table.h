@@ -22,14 +22,16 @@ struct UserTable {
   bool operator==(const UserTable&) const = default;
 };
 
-/// A change of the UserTable.
+/// An update to the UserTable.
 struct Edit {
-  /// Changes the users. If another node has changed them meanwhile, it runs again on the new state.
+  /// Modifies the table. This callback runs again, on the new table, if another node has modified
+  /// the table concurrently.
   std::function<Result<void>(UserTable&)> apply;
   bool may_remove_last_administrator = false;
 };
 
-/// Returns the changed table, or an error if the edit fails or breaks a rule or a limit.
+/// Applies `edit` to a copy of the user table. Returns an error if the edit fails, or if the result
+/// is invalid or exceeds a limit.
 [[nodiscard]] Result<UserTable> edited(const UserTable& before, const Edit& edit);
 
 /// docs/storage-formats.md describes the format.

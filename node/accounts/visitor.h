@@ -8,36 +8,39 @@
 
 namespace coterie::accounts {
 
-/// Knows the user of one connection, and follows the changes of that user. Used by one thread.
+/// Tracks which user is logged in on one connection, and picks up changes to that user's account.
+/// Not thread-safe.
 class Visitor {
  public:
-  /// Says what a connection has lost because its user's account was changed.
+  /// The access that a connection has lost because its user's account has changed.
   enum class Loss : std::uint8_t { nothing, some_rights, log_in };
 
   /// `certificate_user` is the name in the client's verified certificate, or empty.
   Visitor(Accounts& accounts, Origin origin, std::string certificate_user);
 
-  /// Applies any changes of the user's account. Call this before each request, and regularly while
-  /// the connection is idle.
+  /// Updates this connection's rights if the user's account has changed. Call this before each
+  /// request, and periodically while the connection is idle.
   [[nodiscard]] Loss refresh() { return is_up_to_date() ? Loss::nothing : look_up(); }
   [[nodiscard]] bool is_up_to_date() const { return version_ == accounts_.version(); }
   [[nodiscard]] Loss accept(Proof proof);
-  /// Returns to the user of the certificate, or to no user.
+  /// Reverts to the user named in the client's certificate, or to no user if there is no
+  /// certificate.
   void log_out() { (void)accept({.user = certificate_user_}); }
 
-  /// Returns null if the client must log in first. If the mode lets it go on without a log-in, the
-  /// user has no name and all rights.
+  /// Returns the connection's user, or null if the client must log in first. If logging in is
+  /// optional, an anonymous client gets a user with an empty name and all rights.
   [[nodiscard]] const User* user() const { return user_; }
   [[nodiscard]] bool is_logged_in() const { return user_ != nullptr && !user_->name.empty(); }
-  /// The error for a request that needs a log-in.
+  /// Returns the error that tells the client to log in first.
   [[nodiscard]] Error must_log_in() const;
   [[nodiscard]] bool is_redis_bucket(std::string_view bucket) const {
     return table_ != nullptr && table_->redis_buckets.contains(bucket);
   }
 
-  /// Counts a request that came while user() was null. Returns false if there were too many.
+  /// Counts a request from a client that still has to log in. Returns false once the client has
+  /// sent too many such requests.
   [[nodiscard]] bool count_early_request() { return ++early_requests_ <= limits::log_in_requests; }
-  /// Returns true if the client has not logged in within its time.
+  /// Returns true if the client has missed its login deadline.
   [[nodiscard]] bool is_overdue() const { return user_ == nullptr && accounts_.now() >= due_; }
   /// Call this for each request except a log-in. It records clients that have not logged in, so
   /// that operators can find them.

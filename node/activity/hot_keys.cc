@@ -7,11 +7,13 @@
 namespace coterie::activity {
 namespace {
 
-/// The mean distance between samples grows by one request after this many samples.
+/// Sampling slows down under load: each time this many samples have been taken, the mean gap
+/// between samples grows by one request.
 constexpr std::uint32_t samples_a_step = 16;
-/// A key with fewer samples may have been picked by chance, so it is not reported.
+/// The minimum number of samples for a key to be reported as hot. A key with fewer may have been
+/// sampled by chance.
 constexpr std::uint32_t samples_of_hot_key = 3;
-/// The number of slots in which one key may be counted.
+/// The table of key counters is set-associative: each key maps to a group of this many slots.
 constexpr std::size_t slots_a_key = 4;
 
 bool has_same_key(const Subject& a, const Subject& b) {

@@ -21,8 +21,8 @@ class HotKeys {
  private:
   struct Counted {
     Subject subject;
-    /// Grows with each sample of this key, and shrinks with each sample of a key that needs the
-    /// same slot. At zero the other key takes the slot.
+    /// Goes up when this key is sampled, and down when another key that maps to the same slot is
+    /// sampled. When it reaches zero, the other key takes over the slot.
     std::uint32_t lead = 0;
     std::uint32_t samples = 0;
     std::uint64_t requests = 0;
@@ -31,7 +31,7 @@ class HotKeys {
     Instant end = Instant::min();
     std::uint32_t samples = 0;
     std::vector<Counted> keys = std::vector<Counted>(limits::hot_keys_counted);
-    std::vector<std::uint32_t> partitions;  // the requests of each partition
+    std::vector<std::uint32_t> partitions;  // the request count for each partition
   };
 
   void sample(const Subject& subject, Instant now);
@@ -39,7 +39,7 @@ class HotKeys {
   void count_key(const Subject& subject);
 
   std::uint32_t until_sample_ = 1;
-  std::uint32_t weight_ = 1;  // the number of requests for which the next sample stands
+  std::uint32_t weight_ = 1;  // the number of requests that the next sample represents
   Period current_;
   Period previous_;
   Random random_{1};

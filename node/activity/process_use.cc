@@ -27,7 +27,7 @@ std::uint64_t number_after(const std::string& text, std::string_view label = "")
   return std::strtoull(text.c_str() + at + label.size(), nullptr, 10);
 }
 
-/// Lowers the limits to those of the process's cgroup (version 2) and of the groups above it.
+/// Lowers the resource limits in `use` to those of the process's cgroup (v2) and its ancestors.
 void apply_cgroups(const std::string& root, ProcessUse& use) {
   const std::string groups = "\n" + kernel_text(root + "/proc/self/cgroup");
   const auto line = groups.find("\n0::/");

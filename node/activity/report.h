@@ -17,7 +17,7 @@
 
 namespace coterie::activity {
 
-/// `read` and `change` are the calls on linearizable buckets.
+/// The kind of a client request. `read` and `change` apply to linearizable buckets.
 enum class Operation : std::uint8_t { get, put, scan, read, change };
 inline constexpr std::array<std::string_view, 5> operation_names = {"get", "put", "scan", "read",
                                                                     "change"};
@@ -25,7 +25,7 @@ inline constexpr std::array<std::string_view, 5> operation_names = {"get", "put"
   return operation_names[static_cast<std::size_t>(operation)];
 }
 
-/// Converts a duration for people, who need no more than whole microseconds.
+/// Converts a duration to milliseconds for display, with microsecond precision.
 [[nodiscard]] inline double in_ms(Duration duration) {
   return static_cast<double>(duration / std::chrono::microseconds(1)) / 1000;
 }
@@ -36,8 +36,8 @@ struct Latencies {
       50,     100,     250,     500,     1'000,     2'500,     5'000,     10'000,    25'000,
       50'000, 100'000, 250'000, 500'000, 1'000'000, 2'500'000, 5'000'000, 10'000'000};
 
-  /// counts[i] counts the durations up to bounds_us[i] that fit no earlier entry. The last entry
-  /// counts those above all bounds.
+  /// counts[i] is the number of durations above the previous bound and up to bounds_us[i]. The last
+  /// entry counts the durations above the highest bound.
   std::array<std::uint64_t, bounds_us.size() + 1> counts{};
   std::uint64_t sum_us = 0;
 
@@ -46,7 +46,7 @@ struct Latencies {
   [[nodiscard]] std::uint64_t count() const;
 };
 
-/// The first bytes of a key, in memory of a fixed size.
+/// The first bytes of a key, stored in a fixed-size buffer.
 class KeyStart {
  public:
   void assign(BytesView key) {
@@ -57,7 +57,7 @@ class KeyStart {
   [[nodiscard]] bool is_cut() const { return size_ > bytes_.size(); }
 
  private:
-  std::size_t size_ = 0;  // the size of the whole key
+  std::size_t size_ = 0;  // the size of the key before truncation
   std::array<char, limits::shown_key_bytes> bytes_{};
 };
 
@@ -117,7 +117,8 @@ struct Report {
 
   /// Adds the report of another shard, and calls trim().
   void add(const Report& other);
-  /// Sorts the lists, with the greatest or newest entry first, and cuts them to their limits.
+  /// Sorts each list of the report, largest or newest entry first, and truncates it to its maximum
+  /// length.
   void trim();
 };
 

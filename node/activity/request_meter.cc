@@ -64,7 +64,7 @@ void RequestMeter::note_slow(const Timing& request, const SlowEnd& end, Instant 
     slow.owners = now - request.admitted - slow.disk;
     slow.owner = end.forwarded_to;
   } else if (end.waits != nullptr) {
-    // A retried put shares the waiting times of its first attempt. They can exceed the retry's own
+    // A retried put inherits the wait times of its first attempt. They can exceed the retry's own
     // duration, so they are capped.
     slow.disk = std::min(slow.disk + end.waits->disk, slow.total);
     slow.owners = std::min(end.waits->owners, slow.total - slow.disk);

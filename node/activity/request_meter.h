@@ -20,18 +20,20 @@ namespace coterie::activity {
 /// Says who coordinates a request that a shard has admitted.
 enum class Route : std::uint8_t { here, other_shard, other_node };
 
-/// The facts that a shard keeps to measure one request in progress.
+/// The data that a shard keeps to time one request in flight.
 struct Timing {
   Instant admitted;
   Duration parked{0};
   Route route = Route::here;
   Operation operation = Operation::get;
-  /// True if the client waits for data to change. A long duration then does not mean slowness.
+  /// True if the request waits for data to change. Such a request is expected to take a long time,
+  /// so it does not count as slow.
   bool is_watch = false;
-  bool is_from_node = false;  ///< another node has forwarded the request, and counts its latency
+  /// True if another node forwarded the request. That node records the request's latency.
+  bool is_from_node = false;
   Subject subject;
 
-  /// Sets all members except the token and the partition of `subject`.
+  /// Starts timing a request. Sets every field except the subject's token and partition.
   void begin(const auto& request, Route to, Instant now) {
     admitted = now;
     parked = {};
@@ -66,7 +68,8 @@ class RequestMeter {
   RequestMeter(Log& log, Duration slow)
       : slow_(slow == Duration{0} ? Duration::max() : slow), slow_log_(log) {}
 
-  /// Adds a client protocol. The first one has the index 0. `name` must be a literal.
+  /// Registers a client protocol. Protocols are indexed from 0 in the order of registration. `name`
+  /// must be a string literal.
   void add_protocol(std::string_view name);
   void set_epoch(std::shared_ptr<const Epoch> epoch);
 
@@ -76,12 +79,13 @@ class RequestMeter {
     sibling_keys_.note(subject, siblings, now);
   }
   [[nodiscard]] bool is_slow(Duration total) const { return total > slow_; }
-  /// Says how a slow request has ended.
+  /// The outcome and timing of a slow request.
   struct SlowEnd {
     std::size_t protocol = 0;
     Duration total{0};
-    const coordinator::Waits* waits = nullptr;  ///< null if the coordinator has measured nothing
-    NodeId forwarded_to;                        ///< used only with Route::other_node
+    /// Where the coordinator spent its time waiting; null if that was not measured.
+    const coordinator::Waits* waits = nullptr;
+    NodeId forwarded_to;  ///< used only with Route::other_node
     const Error* error = nullptr;
   };
   void note_slow(const Timing& request, const SlowEnd& end, Instant now, WallTime wall);

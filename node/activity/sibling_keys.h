@@ -8,7 +8,7 @@
 
 namespace coterie::activity {
 
-/// Remembers the keys with the most siblings that requests of this shard have met recently.
+/// Tracks which of the keys recently accessed on this shard have the most siblings.
 class SiblingKeys {
  public:
   SiblingKeys() { keys_.reserve(limits::top_list_entries + 1); }
@@ -38,7 +38,8 @@ class SiblingKeys {
   void update(const Subject& subject, std::size_t siblings, Instant now);
   void prune(Instant now);
 
-  // A filter with the bit_of() of each remembered key. If a key's bit is 0, no search is needed.
+  // A small Bloom filter: the OR of bit_of() for all keys in keys_. A key whose bit is 0 is not in
+  // the list.
   std::uint64_t listed_ = 0;
   std::size_t fewest_ = 1;  // a key needs more siblings than this to enter the list
   Instant first_expiry_ = Instant::max();

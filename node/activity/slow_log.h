@@ -9,8 +9,8 @@
 
 namespace coterie::activity {
 
-/// Keeps the last slow requests of a shard, and logs them at a limited rate. A line never holds a
-/// key, because readers of the log may have no right to see it.
+/// Keeps a shard's most recent slow requests and logs them, with rate limiting. Log lines never
+/// include keys, because people who read the log may not be allowed to see them.
 class SlowLog {
  public:
   explicit SlowLog(Log& log) : log_(log) { last_.reserve(limits::slow_requests_kept); }

@@ -16,15 +16,16 @@ namespace coterie::activity {
 /// node is too old to make one, or the reason why it did not answer.
 using NodeReports = std::map<NodeId, Result<std::string>>;
 
-/// Fetches the activity reports of all nodes that are alive. Callers that come while it waits for
-/// answers share them, so many open consoles do not pile up requests. Used by the control loop.
+/// Fetches the activity reports of all live nodes. Calls made while a fetch is in flight share its
+/// result, so requests do not pile up when many consoles are open. Used by the control loop.
 class Survey {
  public:
   using Done = std::function<void(NodeReports)>;
 
   Survey(const NodeSurvey& nodes, NodeId self) : nodes_(nodes), self_(self) {}
 
-  /// Calls `done` within limits::activity_patience. Without a view, only this node reports.
+  /// Collects the nodes' reports and passes them to `done` within limits::activity_patience. If
+  /// `view` is null, only this node is asked.
   void ask(const RingView* view, Done done);
 
  private:

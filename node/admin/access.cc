@@ -28,13 +28,14 @@ using accounts::Role;
 using accounts::User;
 using Json = nlohmann::ordered_json;
 
-/// The role `monitor` may GET these paths. They show a key only if HttpRequest::may_read allows it.
+/// Users with the role `monitor` may GET these paths. The responses show a record's key only if
+/// HttpRequest::may_read allows it.
 constexpr std::string_view monitor_paths[] = {
     "/metrics",    "/v1/activity", "/v1/changes", "/v1/config", "/v1/handoff", "/v1/keys",
     "/v1/members", "/v1/repair",   "/v1/ring",    "/v1/scrub",  "/v1/status",  "/v1/transfers"};
 /// The administrator of a bucket may POST these actions to /v1/changes.
 constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
-/// The audit log shows the text values of only these fields of an order. Other fields may hold
+/// The fields of an order whose string values may appear in the audit log. Other fields may hold
 /// secrets.
 constexpr std::string_view shown_fields[] = {
     "action",    "address",        "bucket", "by",       "change",   "durability", "hash",
@@ -128,8 +129,8 @@ class Guard {
   HttpAnswer serve(HttpRequest request, const accounts::Visitor& visitor, const User& user) {
     if (request.path == "/v1/users") {
       if (accounts_.mode() == AccountsMode::off) return refusal(accounts::accounts_off());
-      // Managing users needs a log-in even in the mode `optional`. Otherwise anybody could create
-      // an account now, and use it once log-ins are required.
+      // Managing users requires a login even if the accounts mode is `optional`. Otherwise anybody
+      // could create an account now, and use it once logins are required.
       if (user.name.empty()) return refusal(visitor.must_log_in());
       auto document =
           request.is_post ? act_on_users(accounts_, request) : users_document(accounts_);
@@ -143,13 +144,15 @@ class Guard {
     return routes_(request);
   }
 
-  /// Returns null if the client must log in and has not tried to.
+  /// Returns the user who sent the request, or null if a login is required and the client sent no
+  /// credentials.
   Result<const User*> identify(const HttpRequest& request, accounts::Visitor& visitor) {
     const auto header = request.headers.find("authorization");
     if (header == request.headers.end() || accounts_.mode() == AccountsMode::off)
       return visitor.user();
     const bool is_basic = strncasecmp(header->second.c_str(), "basic ", 6) == 0;
-    // A proxy in front of the node may send a header of another scheme for its own purposes.
+    // Ignore authorization schemes other than Basic. A proxy in front of the node may use them for
+    // its own purposes.
     if (!is_basic) return visitor.user();
     const Bytes pair = from_base64(BytesView(header->second).substr(6)).value_or("");
     const std::size_t colon = pair.find(':');
@@ -209,7 +212,7 @@ class Guard {
   const std::string secret_ = accounts::random_secret();
   const User local_{.name = local_user, .grants = {{.role = Role::admin}}};
   std::mutex mutex_;
-  std::multiset<Bytes> waiting_;  // the host of each request whose password is being checked
+  std::multiset<Bytes> waiting_;  // the client host of each request whose password is being checked
 };
 
 }  // namespace

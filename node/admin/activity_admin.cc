@@ -26,7 +26,7 @@ std::string one_line(const Json& json) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-/// Returns the name of a bucket, or an empty text if the bucket has been deleted.
+/// Returns the name of a bucket, or an empty string if the bucket has been deleted.
 std::string bucket_named(const NodeStatus& status, BucketId id) {
   const Bucket* bucket = status.view == nullptr ? nullptr : status.view->epoch->bucket(id);
   return bucket == nullptr ? "" : bucket->name;
@@ -153,11 +153,12 @@ void add_top_lists(Json& out, const NodeStatus& status, const activity::Report& 
 Json embedded_documents(const NodeStatus& status, WallTime now) {
   const auto parse = [](const std::string& text) {
     Json document = Json::parse(text);
-    // The text is indented, but the document is sent without blanks.
+    // Measure the compact form, because that is what gets sent; `text` is indented.
     if (document.dump().size() > limits::activity_document_bytes) return Json();
     return document;
   };
-  // The status lists only this node. Otherwise the reports of N nodes would have N * N entries.
+  // Remove all other nodes from the status. Otherwise the reports of N nodes would have N * N
+  // entries in total.
   NodeStatus alone = status;
   if (status.view != nullptr) {
     auto view = std::make_shared<RingView>(*status.view);
@@ -166,8 +167,8 @@ Json embedded_documents(const NodeStatus& status, WallTime now) {
   }
   Json own = parse(status_document(alone, judge(facts_of(status)), now));
   if (own.is_object()) own["cluster"].erase("epoch_agreed");
-  // Leave out the keys that a repair or verify command lists. hide_keys() does not recognize them,
-  // so it could not hide them from users who may not read them.
+  // Omit from the report the keys that a repair or verify command has listed. hide_keys() does not
+  // recognize them, so they would be visible to users who may not read them.
   Json repair = parse(repair_document(status, now));
   if (repair.is_object() && repair["command"].is_object()) repair["command"]["keys"].clear();
   return {{"status", std::move(own)},
@@ -177,8 +178,8 @@ Json embedded_documents(const NodeStatus& status, WallTime now) {
           {"scrub", parse(scrub_document(status, now))}};
 }
 
-/// Removes the keys that the user may not read from all objects in `json`. It searches everywhere,
-/// because a newer node may report lists that this build does not know.
+/// Removes from `json` the record keys that the user may not read. Searches the whole document,
+/// because a node with a newer version may report keys in lists that this build does not know.
 void hide_keys(Json& json, const MayRead& may_read) {
   if (!json.is_structured()) return;
   if (json.contains("key_is_cut")) {
@@ -195,7 +196,8 @@ void hide_keys(Json& json, const MayRead& may_read) {
   for (Json& part : json) hide_keys(part, may_read);
 }
 
-/// Returns the fields of a node's report, or the field "error".
+/// Returns a node's activity report as a JSON object, or an object with the field "error" if the
+/// report is unavailable.
 Json reported_by(NodeId node, const activity::NodeReports& reports) {
   const auto error = [](const char* code, const std::string& message) {
     return Json{{"error", {{"code", code}, {"message", message}}}};

@@ -8,15 +8,16 @@
 /// The route /v1/activity (docs/metrics.md, The activity of all nodes).
 namespace coterie::admin {
 
-/// Returns the sum of the reports of a node's shards.
+/// Returns a node's request statistics, summed over all its shards.
 [[nodiscard]] activity::Report requests_of(const NodeStatus& status);
-/// Returns the bytes of all TCP connections and gossip packets, without those of the admin door.
+/// Returns the node's total TCP and gossip traffic in bytes, excluding the admin door.
 [[nodiscard]] Traffic traffic_of(const NodeStatus& status);
 
-/// Returns the activity report of this node as JSON, with all keys.
+/// Returns this node's activity report as JSON, without hiding any keys.
 [[nodiscard]] std::string activity_report(const NodeStatus& status);
 
-/// Joins the reports of all nodes. It shows a key only if `may_read` allows that.
+/// Merges the activity reports of all nodes into one JSON document. Shows only the keys that
+/// `may_read` allows.
 [[nodiscard]] std::string activity_document(const NodeStatus& status,
                                             const activity::NodeReports& reports,
                                             const MayRead& may_read, WallTime now);

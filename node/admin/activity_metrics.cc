@@ -77,8 +77,8 @@ void write_activity(Page& page, const NodeStatus& status) {
          [](const ShardStatus& s) {
            return s.requests.sibling_keys.empty() ? 0 : s.requests.sibling_keys.front().siblings;
          });
-  // The counters below are sums over all shards. Without one shard they would fall, and Prometheus
-  // would take that for a restart.
+  // The counters below are sums over all shards. If a shard's status were missing, the sums would
+  // drop, and Prometheus would mistake that for a restart.
   if (status.view == nullptr || status.shards.size() < status.shards_total) return;
   const Traffic traffic = traffic_of(status);
   page.counter("network_received_bytes_total",

@@ -4,7 +4,8 @@
 
 namespace coterie::admin {
 
-/// Writes the metrics of node/activity: the resources of the process, and the times of requests.
+/// Writes the metrics collected by node/activity: the process's resource usage and request
+/// latencies.
 void write_activity(Page& page, const NodeStatus& status);
 
 }  // namespace coterie::admin

@@ -15,7 +15,7 @@ namespace {
 
 std::string machine_name() {
   std::array<char, 256> name{};
-  // The last byte is not passed to the function, so the text always ends with a zero.
+  // Keep the buffer's last byte out of the call, so that the name is always null-terminated.
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 

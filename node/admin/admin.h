@@ -26,8 +26,8 @@ class Admin {
 
   Asker asker_;
   std::unique_ptr<HttpDoor> door_;
-  // This member is destroyed before `door_`. That ends the requests in progress at once, so that
-  // the door need not wait for them.
+  // This member is destroyed before `door_`. Its destructor cancels the requests in progress, so
+  // that the door does not have to wait for them.
   StopAsking stop_{asker_};
 };
 

@@ -132,7 +132,7 @@ Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardTask&
   for (std::size_t shard = 0; shard < known->shards_total; ++shard) {
     slots.push_back(std::make_shared<Slot<Outcome>>(Slot<Outcome>{.waiting = waiting_}));
     auto promise = std::make_shared<Slot<Outcome>::Promise>(slots.back());
-    // The partition with the number s always belongs to shard s, so each shard gets the task once.
+    // Partition i always belongs to shard i, so each shard gets the task exactly once.
     (void)node_.post_to(PartitionId{static_cast<std::uint32_t>(shard)},
                         [promise, task](Shard& there) { promise->set(task(there)); });
   }

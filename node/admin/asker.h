@@ -10,8 +10,8 @@
 
 namespace coterie::admin {
 
-/// Lets a thread ask a running node a question and wait for the answer. It provides the functions
-/// in admin::Source. The node must outlive it. May be called from any thread.
+/// Implements the functions of admin::Source by querying a running node and blocking until it
+/// answers. May be used from any thread. The node must outlive this object.
 class Asker {
  public:
   explicit Asker(Node& node);
@@ -19,15 +19,15 @@ class Asker {
   Asker& operator=(const Asker&) = delete;
   ~Asker();
 
-  /// Returns functions that use this object. They must not be called after it is destroyed.
+  /// Returns callbacks bound to this object. Do not call them after this object is destroyed.
   [[nodiscard]] Source source();
-  /// Ends all calls that wait. They and all later calls return `unavailable` at once.
+  /// Cancels all pending calls. They and all later calls return `unavailable` immediately.
   void stop();
 
  private:
   template <class T>
   struct Slot;
-  /// State that is shared with answers which may arrive after this object is destroyed.
+  /// State shared with the reply callbacks, which may run after the Asker is destroyed.
   struct Waiting {
     std::mutex mutex;
     std::condition_variable changed;

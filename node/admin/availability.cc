@@ -42,7 +42,7 @@ Greatest greatest_of(const Epoch& epoch) {
   return out;
 }
 
-/// The nodes that hold or get a copy of one partition, and which of them can be reached.
+/// The nodes that hold or are receiving a copy of one partition, and which of them are reachable.
 class Holders {
  public:
   Holders(const Epoch& epoch, PartitionId partition, const Greatest& greatest,
@@ -67,8 +67,8 @@ class Holders {
   [[nodiscard]] bool is_refilling() const { return refilling_ != 0; }
   [[nodiscard]] bool is_full() const { return up_ == (Places{1} << nodes_.size()) - 1; }
 
-  /// Returns how many more nodes the partition can lose, no matter which, and still have its
-  /// quorums. Returns nullopt if a quorum is missing already.
+  /// Returns how many more nodes the partition can lose in the worst case and still reach its
+  /// quorums. Returns nullopt if a quorum is already unreachable.
   [[nodiscard]] std::optional<std::uint32_t> spare() const {
     std::uint32_t out = epoch_.replicas();
     for (const auto& need : needs_) {
@@ -79,8 +79,8 @@ class Holders {
     return out;
   }
 
-  /// Returns how many whole zones the partition can lose, no matter which, and still have its
-  /// quorums. Call this only if no quorum is missing now.
+  /// Returns how many whole zones the partition can lose in the worst case and still reach its
+  /// quorums. Call this only if all quorums are currently reachable.
   [[nodiscard]] std::uint32_t spare_zones() const {
     auto out = static_cast<std::uint32_t>(limits::zones);
     for (const auto& need : needs_) {
@@ -104,8 +104,8 @@ class Holders {
   Places refilling_ = 0;  // nodes that can be reached, but whose copies count towards no quorum
 };
 
-/// Finds the partitions that can lose the fewest further nodes. Add the partitions in ascending
-/// order.
+/// Finds the partitions that can tolerate the fewest additional node failures. Partitions must be
+/// added in ascending order.
 class Thinnest {
  public:
   void add(PartitionId partition, const Holders& holders) {
@@ -124,7 +124,8 @@ class Thinnest {
   }
 
   ThinPartitions take() {
-    // If all copies of these partitions can be reached, there is nothing to report.
+    // There is nothing to report if even the most vulnerable partitions have all their copies
+    // available.
     if (lacking_.empty()) return {};
     for (const auto& [node, partitions] : lacking_) out_.lacking.push_back({node, partitions});
     out_.resting_on.assign(resting_on_.begin(), resting_on_.end());

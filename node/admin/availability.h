@@ -11,13 +11,14 @@
 
 namespace coterie::admin {
 
-/// The partitions that are closest to losing their quorum: they tolerate the fewest further node
-/// failures.
+/// The most endangered partitions: those that can tolerate the fewest further node failures before
+/// they lose their quorum.
 struct ThinPartitions {
-  /// The number of these partitions. It is 0 if all copies of all partitions can be reached.
+  /// How many partitions are closest to losing their quorum. It is 0 if all copies of all
+  /// partitions are reachable.
   std::uint32_t partitions = 0;
-  /// How many more nodes each of these partitions can lose and still have its quorum. Empty if the
-  /// quorum is missing already.
+  /// How many more nodes each of the most endangered partitions can lose and still have a quorum.
+  /// Empty if the quorum is already lost.
   std::optional<std::uint32_t> spare;
   /// The first limits::partitions_named of the partitions that are closest to losing their quorum.
   std::vector<PartitionId> first;
@@ -25,9 +26,9 @@ struct ThinPartitions {
     NodeId node;
     std::uint32_t partitions = 0;
   };
-  /// The unreachable nodes of these partitions, ordered by id.
+  /// The unreachable owners of the most endangered partitions, ordered by id.
   std::vector<Lacking> lacking;
-  /// The reachable nodes of these partitions, ordered by id.
+  /// The reachable owners of the most endangered partitions, ordered by id.
   std::vector<NodeId> resting_on;
 };
 
@@ -36,15 +37,14 @@ struct ThinPartitions {
 struct Availability {
   std::uint32_t partitions = 0;
   std::uint32_t full = 0;             // partitions whose copies can all be reached
-  std::uint32_t short_of_copies = 0;  // partitions that miss a copy, but have their quorums
+  std::uint32_t short_of_copies = 0;  // partitions with a quorum, but not all copies
   std::uint32_t without_quorum = 0;
-  std::uint32_t changing = 0;   // partitions whose owners change
+  std::uint32_t changing = 0;   // partitions whose owners are changing
   std::uint32_t refilling = 0;  // partitions with a copy that can be reached but may lack data
   /// The highest R or W of all buckets: no request needs more owners than this.
   std::uint32_t quorum = 0;
-  /// How many more nodes may fail, no matter which, while every partition keeps its quorum.
-  /// `zones_may_fail` counts whole zones in the same way. Both are 0 if a quorum is missing
-  /// already.
+  /// How many more nodes, whichever they are, can fail without any partition losing its quorum.
+  /// `zones_may_fail` is the same for whole zones. Both are 0 if a quorum is already lost.
   std::uint32_t nodes_may_fail = 0;
   std::uint32_t zones_may_fail = 0;
   ThinPartitions thin;
@@ -55,8 +55,8 @@ struct Availability {
 [[nodiscard]] Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachable,
                                            const MarkedCopies& unsure = {});
 
-/// Returns the partitions that would lose their quorum if `node` could not be reached either, in
-/// ascending order. Only partitions of which `node` holds or gets a copy are checked.
+/// Returns, in ascending order, the partitions that would lose their quorum if `node` also became
+/// unreachable. Checks only the partitions that `node` holds or is receiving.
 [[nodiscard]] std::vector<PartitionId> resting_on(const Epoch& epoch,
                                                   const std::set<NodeId>& reachable,
                                                   const MarkedCopies& unsure, NodeId node);

@@ -13,18 +13,20 @@ namespace coterie::admin {
 /// Errors: invalid_argument.
 [[nodiscard]] Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas);
 
-/// Reads the order "delete_bucket". It has the fields "name" and "confirmed", which must be true.
+/// Parses the order "delete_bucket". Its fields are "name" and "confirmed"; the latter must be
+/// true.
 [[nodiscard]] Result<topology::Order> deletion_order(const Order& order);
 
-/// Reads the order "stage_bucket", which creates a staging bucket. It has the fields of
-/// "create_bucket", and "revision_base". The bucket's name is `staging_prefix` and then "name".
+/// Parses the order "stage_bucket", which creates a staging bucket. It has the same fields as
+/// "create_bucket", plus "revision_base". The bucket's name is `staging_prefix` followed by the
+/// field "name".
 [[nodiscard]] Result<topology::Order> staging_order(Order order, std::uint32_t replicas);
 
-/// Reads the order "finish_restore". It has the fields "prefix" and "names", separated by spaces.
+/// Parses the order "finish_restore". Its fields are "prefix" and "names", a space-separated list.
 [[nodiscard]] topology::Order restore_order(const Order& order);
 
-/// Reads the order "force_lineage". The field "lost" has the full ids of the lost nodes, separated
-/// by commas. The field "confirmed" is true or false. Errors: invalid_argument.
+/// Parses the order "force_lineage". The field "lost" is a comma-separated list of the full ids of
+/// the lost nodes. The field "confirmed" is true or false. Errors: invalid_argument.
 [[nodiscard]] Result<topology::Order> lineage_order(const Order& order);
 
 }  // namespace coterie::admin

@@ -136,7 +136,7 @@ Json may_fail_of(const plan::Tolerance& tolerance) {
   return {{"nodes", tolerance.nodes}, {"zones", tolerance.zones}};
 }
 
-/// Describes how the number of copies, R and W change in a resize. Returns null without a resize.
+/// Describes how a resize changes N, R and W. Returns null if `next` contains no resize.
 Json resize_of(const Epoch& next) {
   if (!next.is_resizing()) return {};
   Json buckets = Json::array();

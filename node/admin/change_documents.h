@@ -13,12 +13,12 @@ namespace coterie::admin {
 /// Combines the streams of all shards of a node, ordered by partition.
 [[nodiscard]] transfer::StreamsStatus streams_of(const std::vector<ShardStatus>& shards);
 
-/// Returns the answer to GET and POST of /v1/changes. It has the staged changes, their plan and its
-/// effects, and the running changes.
+/// Returns the response to GET and POST /v1/changes. It lists the staged changes, the plan for them
+/// and its effects, and the changes in progress.
 [[nodiscard]] std::string changes_document(NodeId self, const topology::Answer& answer);
 
-/// Returns the answer to GET /v1/transfers. It has the running changes of owners as this node knows
-/// them, and the streams by which this node receives partitions.
+/// Returns the response to GET /v1/transfers. It lists the changes of owners that this node knows
+/// to be in progress, and this node's incoming streams.
 [[nodiscard]] std::string transfers_document(const NodeStatus& status);
 
 }  // namespace coterie::admin

@@ -7,7 +7,7 @@
 #include "node/admin/http_door.h"
 #include "node/admin/source.h"
 
-/// These functions answer the requests at the admin door by which operators change the ring.
+/// These functions handle the admin door requests that operators use to change the ring.
 namespace coterie::admin {
 
 /// Answers GET /v1/changes. Errors: those of Source::order.
@@ -15,22 +15,23 @@ namespace coterie::admin {
 
 /// Answers POST /v1/changes. The body is a JSON object. Its "action" is stage, unstage, clear,
 /// commit, abort, pause, resume, create_bucket, set_bucket, fence_buckets or force_lineage.
-/// `status` must have a view. Errors: invalid_argument; not_found; refused; those of Source::order.
-/// An order that would take the quorum from partitions is also refused, unless "force" is set.
+/// `status.view` must not be null. Errors: invalid_argument; not_found; refused; those of
+/// Source::order. An order that would leave partitions without a quorum is also refused, unless
+/// "force" is set.
 [[nodiscard]] Result<std::string> act_on_changes(const NodeStatus& status,
                                                  const HttpRequest& request, const Source& source);
 
-/// Answers POST /v1/drain and stops this node cleanly. `status` must have a view. Errors:
+/// Answers POST /v1/drain and stops this node cleanly. `status.view` must not be null. Errors:
 /// invalid_argument; refused if partitions would lose their quorum and "force" is not set.
 [[nodiscard]] Result<std::string> drain(const NodeStatus& status, const HttpRequest& request,
                                         const Source& source);
 
-/// Call this before a stop that cannot be refused. If partitions lose their quorum without this
-/// node, it logs a warning. It does not wait for the result. May be called from any thread.
+/// Call this before a shutdown that the node cannot refuse. Starts a background check that logs a
+/// warning if any partition will lose its quorum without this node. May be called from any thread.
 void warn_of_stop(Node& node, Log& log);
 
-/// Says why `node` should not stop or leave now: partitions would lose their quorum, because other
-/// nodes cannot be reached. Returns an empty text if the node may go.
+/// Explains why `node` should not stop or leave now: partitions would lose their quorum, because
+/// other nodes are unreachable. Returns an empty string if the node can safely stop or leave.
 [[nodiscard]] std::string why_needed(const NodeStatus& status, NodeId node);
 
 }  // namespace coterie::admin

@@ -6,14 +6,16 @@
 namespace coterie::admin {
 namespace {
 
-/// The page may load files and data only from this node. With Trusted Types, the browser also
-/// refuses to turn any string into HTML, so a key can never become a part of the page's code.
+/// The console's Content Security Policy. The page may load files and data only from this node.
+/// Trusted Types also stop the browser from parsing strings as HTML, so a displayed key cannot
+/// inject code.
 constexpr const char* console_policy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types 'none'";
 
-/// Returns the name of the file that the request asks for, or an empty text.
+/// Returns the name of the requested console file, or an empty string if the request is for
+/// something else.
 std::string_view console_file_name(const HttpRequest& request) {
   constexpr std::string_view folder = "/console/";
   const std::string_view path = request.path;
@@ -34,7 +36,8 @@ std::optional<HttpAnswer> console_file(const HttpRequest& request) {
                     .headers = {{"Content-Security-Policy", console_policy},
                                 {"X-Content-Type-Options", "nosniff"},
                                 {"Referrer-Policy", "same-origin"},
-                                // After an upgrade, browsers must not mix old and new files.
+                                // Disable caching so that browsers do not mix old and new files
+                                // after an upgrade.
                                 {"Cache-Control", "no-store"}}};
 }
 

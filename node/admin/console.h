@@ -8,9 +8,9 @@
 
 namespace coterie::admin {
 
-/// Answers a request for the console: `/` if the client asks for HTML, and the files below
-/// `/console/`. Returns nullopt for all other requests. The files hold no data of the cluster, so
-/// they need no log-in.
+/// Answers a request for the web console: `/` if the client asks for HTML, or a file under
+/// `/console/`. Returns nullopt for all other requests. The files contain no cluster data, so no
+/// login is required.
 [[nodiscard]] std::optional<HttpAnswer> console_file(const HttpRequest& request);
 
 struct EmbeddedFile {
@@ -19,8 +19,7 @@ struct EmbeddedFile {
   std::string_view bytes;
 };
 
-/// Returns the files of the console. The script console/embed writes this function during the
-/// build.
+/// Returns the web console's files. The script console/embed generates this function at build time.
 [[nodiscard]] std::span<const EmbeddedFile> embedded_files();
 
 }  // namespace coterie::admin

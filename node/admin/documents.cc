@@ -14,16 +14,15 @@
 namespace coterie::admin {
 namespace {
 
-// This type keeps the fields in the order in which they are added, so that people can read them in
-// a sensible order.
+// ordered_json keeps fields in insertion order, which makes the output easier to read.
 using Json = nlohmann::ordered_json;
 
 Json document() {
   return Json{{"format", 1}};
 }
 
-/// Converts the value of a setting into JSON. `shown` is the value as it would be in a
-/// configuration file. Nearly all such values are valid JSON. The others become text.
+/// Converts a setting's value to JSON. `shown` is the value as written in a configuration file,
+/// which is nearly always valid JSON. If it is not, it is returned as a JSON string.
 Json value_of(const std::string& shown) {
   auto value = Json::parse(shown, nullptr, false);
   return value.is_discarded() ? Json(shown) : value;
@@ -35,7 +34,7 @@ std::string text_of(const Json& json) {
 }
 
 double milliseconds(Duration duration) {
-  // Rounds down to whole microseconds, because the measurement is not more precise.
+  // Round down to whole microseconds; further digits would only be noise.
   return static_cast<double>(
              std::chrono::duration_cast<std::chrono::microseconds>(duration).count()) /
          1000.0;
@@ -75,8 +74,8 @@ Json clock_of(const ClockStatus& clock) {
           {"compared_with", clock.peers.size()}};
 }
 
-/// Describes the deleted and expired records that are not purged yet, and the nodes that they wait
-/// for.
+/// Describes the deleted and expired records that have not been purged yet, and which absent nodes
+/// are holding up the purge.
 Json tombstones_of(const Totals& totals, WallTime now) {
   Json waiting = Json::array();
   for (const auto& [node, each] : totals.tombstones) {
@@ -181,7 +180,7 @@ std::size_t owned_by(const Owned& owned, NodeId node) {
   return found == owned.end() ? 0 : found->second;
 }
 
-/// Describes a member, or another node that gossip knows.
+/// Returns the JSON for one node: a cluster member, or a non-member known through gossip.
 Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned) {
   const auto& epoch = *status.view->epoch;
   const Member* member = epoch.member(peer.node);
@@ -328,8 +327,8 @@ std::string status_document(const NodeStatus& status, const Verdict& verdict, Wa
   out["nodes"] = nodes_of(status);
   for (auto& node : out["nodes"]) {
     node["report"] = node["self"].get<bool>() ? report_of(status, now) : Json();
-    // This node does not know the reports of other nodes. cluster-admin asks them, and fills in
-    // their reports or errors.
+    // A node has only its own status report. cluster-admin queries the other nodes and fills in
+    // their reports and the fields below.
     node["report_error"] = Json();
     node["clock_skew_ms"] = Json();
     node["seen_by"] = Json::array();

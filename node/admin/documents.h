@@ -13,12 +13,12 @@
 /// change one.
 namespace coterie::admin {
 
-/// Returns the document with the state of this node and the cluster. `now` is this node's wall
-/// clock.
+/// Returns the status of this node and the cluster as JSON. `now` is this node's wall-clock time.
 [[nodiscard]] std::string status_document(const NodeStatus& status, const Verdict& verdict,
                                           WallTime now);
 [[nodiscard]] std::string members_document(const NodeStatus& status);
-/// Describes one partition, or all if `partition` is empty. `status` must have a view.
+/// Returns a JSON description of one partition, or of all partitions if `partition` is nullopt.
+/// `status.view` must be set.
 [[nodiscard]] std::string ring_document(const NodeStatus& status,
                                         std::optional<PartitionId> partition);
 /// Returns the answer to a health check. Call this only if the node can serve requests.

@@ -78,7 +78,7 @@ Json attempt_of(const Ballot& ballot) {
           {"coordinator", to_hex(ballot.coordinator.value)}};
 }
 
-/// Adds what an owner holds of a record in a linearizable bucket.
+/// Adds to `out` a description of one owner's version of a record in a linearizable bucket.
 void describe_register(Json& out, BytesView key, BytesView bytes, BytesView sort_key,
                        std::uint64_t now_ms) {
   const auto found = decode_register(key, bytes);
@@ -157,8 +157,8 @@ Json owner_of(const NodeStatus& status, const Question& question, const Inspecti
   return out;
 }
 
-/// Returns true if `part` is the same at all owners that answered. Returns nullopt if fewer than
-/// two answered.
+/// Returns true if the function `part` gives the same result for every owner that answered. Returns
+/// nullopt if fewer than two owners answered.
 template <class Part>
 std::optional<bool> are_equal(std::span<const Inspection> owners, Part part) {
   const LocalCopies::Inspected* first = nullptr;
@@ -200,7 +200,7 @@ std::string verdict_text(std::span<const Inspection> owners, std::optional<bool>
   return who + same + (root_differs ? "; other records of the partition differ" : "");
 }
 
-/// Says how and when an owner's copy gets the writes that it lacks.
+/// Returns a text that explains how and when `owner` will receive the writes that it missed.
 std::string remedy_of(const NodeStatus& status, NodeId owner) {
   const auto* peer = status.view->peer(owner);
   const bool is_here = owner == status.node || (peer != nullptr && sight_of(*peer) == Sight::alive);
@@ -245,15 +245,15 @@ Result<Question> read_question(const HttpRequest& request, const Epoch& epoch) {
     return fail(ErrorCode::forbidden,
                 "the user " + request.user + " lacks the role read for this key");
   }
-  // The key's place on the ring can be computed only if the key is not too long.
+  // Check the length first: computing the token requires a key within the size limit.
   if (out.partition_key.size() + out.sort_key.size() > limits::key_bytes) {
     return fail(ErrorCode::too_large, "key and sort key together may have at most " +
                                           std::to_string(limits::key_bytes) + " bytes");
   }
   out.token = epoch.token(out.bucket->id, out.partition_key);
   out.partition = epoch.partition(out.token);
-  // A linearizable bucket stores all records with one partition key together, under an empty sort
-  // key.
+  // A linearizable bucket stores all records that share a partition key as one register, under an
+  // empty sort key.
   auto key = encode_key({.token = out.token,
                          .bucket = out.bucket->id,
                          .partition_key = out.partition_key,
@@ -271,8 +271,8 @@ std::string explain_document(const NodeStatus& status, const Question& question,
   const auto record = are_equal(owners, [](const Inspected& found) { return found.digest; });
   const auto root = are_equal(owners, [](const Inspected& found) { return found.root; });
   auto leaf = are_equal(owners, [](const Inspected& found) { return found.leaf; });
-  // Hash trees with different numbers of levels have different leaves, even if all records are
-  // equal. So if the roots are equal, the leaves count as equal, too.
+  // Merkle trees of different depths have different leaf hashes even if they hold the same records.
+  // So if the roots match, report the leaves as matching too.
   if (root && *root) leaf = true;
 
   Json out = {{"format", 1}};

@@ -15,7 +15,7 @@ ShardFacts shard_facts(const ShardStatus& shard) {
                  .copies_without_votes = shard.copies_without_votes,
                  .damaged_records = shard.anti_entropy.damaged_waiting,
                  .scrub_trouble = shard.scrub.last_trouble};
-  // The findings of the running scrub are used, or those of the last one if none is running.
+  // Use the results of the scrub in progress, or those of the previous scrub if none is running.
   if (shard.scrub.walk) {
     out.unreadable = shard.scrub.walk->found.unreadable;
   } else if (shard.scrub.last) {
@@ -33,7 +33,7 @@ std::int64_t whole_ms(Duration duration) {
 }  // namespace
 
 Sight sight_of(const PeerView& peer) {
-  // Gossip has never heard of this node. It is known only because the epoch names it.
+  // The peer is listed in the epoch, but gossip has never heard from it.
   if (peer.meta.shards == 0 && peer.liveness == wire::Liveness::dead) return Sight::unheard;
   switch (peer.liveness) {
     case wire::Liveness::alive:

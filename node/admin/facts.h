@@ -7,11 +7,11 @@
 
 namespace coterie::admin {
 
-/// Selects the parts of a node's status that judge() needs.
+/// Extracts the parts of a node's status that judge() needs to assess the cluster's health.
 [[nodiscard]] Facts facts_of(const NodeStatus& status);
 [[nodiscard]] Sight sight_of(const PeerView& peer);
 
-/// The sums of the counters of all shards of a node.
+/// A node's counters, summed over all its shards.
 struct Totals {
   std::uint64_t records = 0;
   std::uint64_t log_bytes = 0;
@@ -31,8 +31,8 @@ struct Totals {
   std::uint64_t damaged_records = 0;
   std::size_t unsure_copies = 0;
   std::size_t copies_in_doubt = 0;
-  /// For each absent owner, the tombstones and expired values that cannot be purged before it is
-  /// back.
+  /// For each unreachable owner, the tombstones and expired values that cannot be purged until that
+  /// owner returns.
   std::map<NodeId, transfer::PurgeStatus::Waiting> tombstones;
   std::uint64_t tombstones_differing = 0;
   Histogram get_latency;

@@ -43,8 +43,8 @@ const char* name(HandoffStatus::State state) {
   return "paused";
 }
 
-/// Adds the numbers of one shard to those of the other shards, for the same target. If one of the
-/// shards cannot deliver its hints, the sum shows the state of that shard.
+/// Adds one shard's handoff statistics for a target node to the totals in `all`. If any shard
+/// cannot deliver its hints, `all` reports that shard's state.
 void add(HandoffStatus::Target& all, const HandoffStatus::Target& of_shard) {
   all.hints += of_shard.hints;
   all.bytes += of_shard.bytes;

@@ -7,15 +7,14 @@
 #include "node/admin/source.h"
 #include "node/transfer/handoff.h"
 
-/// These functions answer the requests /v1/handoff at the admin door. They show and control hinted
-/// handoff.
+/// The handlers for /v1/handoff on the admin door. They report on and control hinted handoff.
 namespace coterie::admin {
 
 /// Combines the handoff status of all shards. An owner that missed writes has one entry for each
 /// kind of hint.
 [[nodiscard]] transfer::HandoffStatus handoff_of(const std::vector<ShardStatus>& shards);
 
-/// Returns the answer to a GET. `now` is this node's wall clock.
+/// Returns the handoff status as JSON, in response to a GET. `now` is this node's wall-clock time.
 [[nodiscard]] std::string handoff_document(const NodeStatus& status, WallTime now);
 
 /// Answers a POST with the body {"action": "pause" | "resume" | "cancel", "target": a node's id}.

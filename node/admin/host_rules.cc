@@ -17,8 +17,8 @@ std::string lower(std::string_view text) {
   return out;
 }
 
-/// Returns the host in "host", "host:port" or "[::1]:port". Capital letters become small ones, and
-/// a dot at the end is removed.
+/// Extracts the host from "host", "host:port" or "[::1]:port". Converts it to lower case and
+/// removes a trailing dot.
 std::string host_of(std::string_view text) {
   if (text.starts_with('[')) return lower(text.substr(1, text.find(']') - 1));
   text = text.substr(0, text.find(':'));
@@ -41,8 +41,8 @@ std::string shown(std::string_view header) {
 }  // namespace
 
 HostRules::HostRules(std::vector<std::string> names) : names_(std::move(names)) {
-  // IP addresses are accepted in any case. They must not go through host_of(), which would cut IPv6
-  // addresses at a colon.
+  // Drop IP addresses from the list, because they are always allowed. Besides, host_of() would
+  // truncate an IPv6 address at a colon.
   std::erase_if(names_,
                 [](const std::string& name) { return name.empty() || is_ip_address(name); });
   for (auto& name : names_) name = host_of(name);

@@ -9,19 +9,18 @@
 
 namespace coterie::admin {
 
-/// Decides by the headers `Host` and `Origin` whether the admin door answers a request. A browser
-/// always sets them correctly. So pages of other sites cannot use the admin door through an
-/// operator's browser, even if an attacker's host name leads to this node (DNS rebinding). This
-/// class does no I/O.
+/// Checks the `Host` and `Origin` headers of requests to the admin door. A web page cannot forge
+/// these headers. So other sites cannot use the admin door through an operator's browser, even if
+/// an attacker's host name resolves to this node (DNS rebinding). This class does no I/O.
 class HostRules {
  public:
   /// Accepts IP addresses, localhost and the host names in `names`. "*.example.org" stands for all
   /// names that end with ".example.org".
   explicit HostRules(std::vector<std::string> names = {});
 
-  /// Checks the two headers as the client sent them. If one is missing, pass an empty text. Returns
-  /// `refused` if the request must not be answered. The message names the setting that would allow
-  /// it.
+  /// Checks a request's `Host` and `Origin` headers. Pass an empty string for a missing header. If
+  /// the request is not allowed, returns `refused` with a message that names the setting that would
+  /// allow it.
   [[nodiscard]] Result<void> check(std::string_view host, std::string_view origin) const;
 
  private:

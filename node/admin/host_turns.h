@@ -9,7 +9,7 @@
 
 namespace coterie::admin {
 
-/// Keeps one host from using all threads of the admin door. Any thread may call it.
+/// Prevents a single client host from occupying all threads of the admin door. Thread-safe.
 class HostTurns {
  public:
   using Task = std::function<void()>;
@@ -26,7 +26,8 @@ class HostTurns {
   };
 
   std::mutex mutex_;
-  std::map<std::string, Host> hosts_;  // only the hosts that use a thread
+  // The client hosts that are currently using at least one thread.
+  std::map<std::string, Host> hosts_;
 };
 
 }  // namespace coterie::admin

@@ -31,8 +31,8 @@
 namespace coterie::admin {
 namespace {
 
-/// A thread pool whose queue has a limit. httplib's own pool has none. If the queue is full, the
-/// thread that accepts connections waits, and further connections stay in the kernel's queue.
+/// A thread pool with a bounded queue, unlike httplib's own pool. If the queue is full, the
+/// accepting thread blocks, and new connections wait in the kernel's listen backlog.
 class BoundedPool final : public httplib::TaskQueue {
  public:
   BoundedPool() {
@@ -47,8 +47,8 @@ class BoundedPool final : public httplib::TaskQueue {
     changed_.notify_all();
   }
 
-  // Ends the pool after the queued tasks have run. They must run, because they close their
-  // connections.
+  // Stops the pool after all queued tasks have run. They cannot be skipped, because each task
+  // closes its own connection.
   void shutdown() override {
     {
       const std::scoped_lock lock(mutex_);
@@ -80,8 +80,8 @@ class BoundedPool final : public httplib::TaskQueue {
   std::vector<std::thread> threads_;
 };
 
-/// If the body of a request is too large, at most this many bytes of it are read and thrown away. A
-/// client that is still sending would not see the answer otherwise.
+/// The maximum number of bytes that are read and discarded from an oversized request body. Without
+/// this draining, a client that is still sending would miss the error response.
 constexpr std::size_t thrown_away_most = 16 * limits::admin_request_bytes;
 
 /// What the door knows about a connection before it reads the request.
@@ -90,14 +90,15 @@ struct Visitor {
   Result<void> admitted{};
 };
 
-/// Returns the connection that this thread serves. httplib cannot pass it to the handlers.
+/// Returns the details of the connection that this thread is serving. They are thread-local because
+/// httplib cannot pass them to handlers.
 Visitor& current_visitor() {
   thread_local Visitor visitor;
   return visitor;
 }
 
-/// Serves HTTP and HTTPS on one port. It also limits the time and the bytes of a whole request,
-/// which httplib does not do.
+/// Serves HTTP and HTTPS on one port. Unlike plain httplib, it limits the total duration and size
+/// of each request.
 class BoundedServer final : public httplib::Server {
  public:
   explicit BoundedServer(std::shared_ptr<Tls> tls) : tls_(std::move(tls)) {}
@@ -126,7 +127,7 @@ class BoundedServer final : public httplib::Server {
       if (svr_sock_ == INVALID_SOCKET) return close_with(FileDescriptor(descriptor), {});
       serve(descriptor, from);
     };
-    // Programs on the node's own machine, such as a proxy, may use all threads.
+    // Local programs, such as a proxy, are exempt from the limit on threads per host.
     if (from.host == local_address(descriptor).host) {
       task();
     } else if (!host_turns_.run(accounts::counted_host(from.host), task)) {
@@ -135,7 +136,8 @@ class BoundedServer final : public httplib::Server {
     return true;
   }
 
-  /// Makes the TLS handshake if the client begins one. Returns false if no request can follow.
+  /// Performs the TLS handshake if the client starts one. Returns false if the connection cannot be
+  /// used for a request.
   bool greet(BlockingSocket& socket, const Address& from) {
     const auto first = socket.peek(limits::admin_silence);
     if (!first) return false;
@@ -153,7 +155,7 @@ class BoundedServer final : public httplib::Server {
 
   std::shared_ptr<Tls> tls_;
   HostTurns host_turns_;
-  std::mutex handshake_turn_;  // lets all handshakes together use at most one core
+  std::mutex handshake_turn_;  // serializes TLS handshakes, so they use at most one core
 };
 
 HttpRequest request_of(const httplib::Request& request) {
@@ -192,8 +194,8 @@ bool read_body(const httplib::Request& request, httplib::Response& response,
                const httplib::ContentReader& read, std::string& body) {
   const bool has_body =
       request.has_header("Content-Length") || request.has_header("Transfer-Encoding");
-  // Do not read a form, because httplib would interpret it and not return its bytes. The admin door
-  // accepts no forms anyway.
+  // Skip multipart form data, because httplib would parse it instead of returning the raw bytes.
+  // The admin door does not accept forms anyway.
   if (!has_body || request.is_multipart_form_data()) return true;
   std::size_t bytes = 0;
   const bool was_read = read([&](const char* data, std::size_t size) {
@@ -213,15 +215,16 @@ bool read_body(const httplib::Request& request, httplib::Response& response,
   return was_read;
 }
 
-/// Lets httplib compress answers only with gzip. It would prefer Brotli at the slowest level, which
-/// costs much CPU time at each update of the console.
+/// Restricts response compression to gzip. Otherwise httplib would prefer Brotli at its slowest
+/// level, which costs a lot of CPU time on every refresh of the web console.
 void avoid_brotli(httplib::Request& request) {
   const bool takes_gzip = request.get_header_value("Accept-Encoding").contains("gzip");
   request.headers.erase("Accept-Encoding");
   if (takes_gzip) request.set_header("Accept-Encoding", "gzip");
 }
 
-/// Returns the first header with this name. httplib's own function would cut it at a zero byte.
+/// Returns the value of the first header with this name. httplib's own getter would truncate the
+/// value at a NUL byte.
 std::string_view whole_header(const httplib::Request& request, const std::string& name) {
   const auto [first, end] = request.headers.equal_range(name);
   return first == end ? std::string_view() : std::string_view(first->second);
@@ -265,25 +268,25 @@ void add_handlers(httplib::Server& http, const HttpDoor::Handler& handler, const
     if (read_body(request, response, read, order.body)) set_answer(response, handler(order));
   });
   http.set_error_handler([rules, get](const Request& request, Response& response) {
-    // An error with a body was made by the admin door itself and needs no change. Errors without a
-    // body were made by httplib.
+    // Error responses with a body come from our own code and are left unchanged. Those without a
+    // body come from httplib.
     if (!response.body.empty()) return;
     if (response.status == 416 && request.method != "POST") {
-      // httplib has refused the request because of its Range header. The admin door ignores this
-      // header, so the request is answered now.
+      // httplib has rejected the request because of its Range header. The admin door ignores this
+      // header, so serve the request anyway.
       using Screened = httplib::Server::HandlerResponse;
       if (screen(rules, request, response) == Screened::Unhandled) get(request, response);
       return;
     }
-    // httplib would repeat the error for each range that it has parsed.
+    // Clear the parsed Range header, or httplib would repeat the error body for each range.
     const_cast<Request&>(request).ranges.clear();
     refuse(response, response.status, ErrorCode::invalid_argument,
            "the admin door does not understand this request");
   });
 }
 
-/// Allows a restarted node to use its address again at once. Without this function, httplib would
-/// set SO_REUSEPORT. Then two nodes could listen on the same port, and each would get a part of the
+/// Lets a restarted node bind its address again immediately. Replaces httplib's default,
+/// SO_REUSEPORT, with which two nodes could listen on the same port and each get some of the
 /// requests.
 void set_socket_options(int socket) {
   const int yes = 1;
@@ -307,8 +310,8 @@ struct HttpDoor::Server {
   std::atomic<bool> has_ended = false;
   std::thread thread;
 
-  /// Serves until the door is closed. If there are not enough file descriptors or memory to accept
-  /// a connection, httplib closes its listening socket. Then this function opens a new one.
+  /// Serves until the door is closed. httplib closes its listening socket if accept() runs out of
+  /// file descriptors or memory; this function then opens a new socket.
   void serve(const Address& bound) {
     bool is_bound = true;
     while (!is_stopping) {
@@ -321,7 +324,7 @@ struct HttpDoor::Server {
   }
 };
 
-/// Waits until the server runs. Before that, httplib's stop() would have no effect.
+/// Waits until the server is running. Before that, httplib's stop() would have no effect.
 void HttpDoor::wait_until_running(const Server& server) {
   while (!server.http.is_running() && !server.has_ended) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1));

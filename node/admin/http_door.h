@@ -21,12 +21,11 @@ using MayRead = std::function<bool(std::string_view bucket, std::string_view par
 
 struct HttpRequest {
   std::string path;
-  // The parameters in the URL after the question mark. If a name occurs twice, its first value
-  // counts.
+  // The URL's query parameters. If a name occurs more than once, its first value is used.
   std::map<std::string, std::string> parameters;
   bool is_post = false;
-  // The Content-Type header and the body, both set only for POST. The body has at most
-  // limits::admin_request_bytes.
+  // The Content-Type header and the body, both set only for POST. The body is at most
+  // limits::admin_request_bytes long.
   std::string content_type;
   std::string body;
   std::map<std::string, std::string> headers;  // the names are in lower case
@@ -54,9 +53,9 @@ class HttpDoor {
   /// throw, and must return within seconds.
   using Handler = std::function<HttpAnswer(const HttpRequest&)>;
 
-  /// Starts to listen at `address`. With port 0, the system chooses a free port. Requests that
-  /// `rules` do not accept never reach the handler. Returns `io` if it cannot listen. The message
-  /// says what is wrong with the address and what to do. With `tls`, the door serves HTTPS.
+  /// Starts listening on `address`; with port 0, the system chooses a free port. If `tls` is set,
+  /// the door serves HTTPS. Requests that `rules` reject never reach the handler. If listening
+  /// fails, returns an `io` error that explains the cause and how to fix it.
   [[nodiscard]] static Result<std::unique_ptr<HttpDoor>> open(const Address& address,
                                                               const Handler& handler,
                                                               const HostRules& rules = HostRules(),

@@ -8,8 +8,8 @@
 
 namespace coterie::admin {
 
-/// Answers the requests /v1/keys at the admin door. A GET lists the keys of gossip packets. The
-/// body of a POST is {"action": "add"}, or {"action": "use" | "retire", "id": ID}. Errors:
+/// Handles requests for /v1/keys at the admin door. A GET lists the keys that seal gossip packets.
+/// The body of a POST is {"action": "add"}, or {"action": "use" | "retire", "id": ID}. Errors:
 /// invalid_argument, refused, unavailable.
 [[nodiscard]] Result<std::string> answer_keys(const HttpRequest& request, const Source& source);
 

@@ -31,8 +31,8 @@ Lagging lagging_of(const NodeStatus& status) {
   for (const auto& shard : status.shards) now = std::max(now, shard.wall);
   const auto handoff = handoff_of(status.shards);
   for (const auto& target : handoff.targets) {
-    // If the owner is away, another problem reports that already. The owner gets the missed writes
-    // when it is back.
+    // An unreachable owner is already reported as a separate problem. It gets the missed writes
+    // when it comes back.
     if (target.state == transfer::HandoffStatus::State::away) continue;
     out.owners.push_back({.node = target.target,
                           .writes = target.hints,

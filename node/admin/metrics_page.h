@@ -44,7 +44,7 @@ class Page {
   std::string text_;
 };
 
-/// Returns `name="value"`, with the value escaped as Prometheus wants it.
+/// Returns `name="value"`, with the value escaped for the Prometheus text format.
 [[nodiscard]] std::string label(std::string_view name, std::string_view value);
 [[nodiscard]] std::string shard_label(const ShardStatus& shard);
 

@@ -25,9 +25,9 @@ Json wall_of(const std::optional<WallTime>& time) {
   return time ? Json(time->time_since_epoch().count()) : Json();
 }
 
-/// Adds one shard's progress on a command to `all`. A shard with no work for the newest command may
-/// still report an older one. Reports whose start times are more than a second apart count as
-/// different commands, and only the newer command is kept.
+/// Adds one shard's progress on a repair command to the total in `all`. A shard that has no work
+/// for the latest command may still report an older one. So if the two start times are more than a
+/// second apart, they are treated as different commands and only the newer one is kept.
 void add(std::optional<RepairCommand>& all, const RepairCommand& of_shard) {
   if (!all || of_shard.began > all->began + std::chrono::seconds(1)) {
     all = of_shard;
@@ -115,7 +115,8 @@ Result<RepairScope> scope_of(const Order& order, const Epoch& epoch) {
   return RepairScope{};
 }
 
-/// Returns the task that accepts the loss of data. It changes only copies of this node.
+/// Returns the shard task for an operator's order to accept data loss. The task affects only this
+/// node's copies.
 Result<ShardTask> accepting(const NodeStatus& status, const Order& order) {
   const auto scope = scope_of(order, *status.view->epoch);
   if (!scope) return std::unexpected(scope.error());

@@ -7,16 +7,16 @@
 #include "node/admin/source.h"
 #include "node/transfer/anti_entropy_status.h"
 
-/// These functions answer the requests /v1/repair at the admin door. They show and control
-/// anti-entropy.
+/// These functions handle requests for /v1/repair at the admin door. They let operators monitor and
+/// control anti-entropy.
 namespace coterie::admin {
 
-/// Combines the anti-entropy status of all shards, including their progress on an operator's
-/// command.
+/// Combines the anti-entropy status of all shards, including the progress of a repair or verify
+/// that an operator started.
 [[nodiscard]] transfer::AntiEntropyStatus anti_entropy_of(const std::vector<ShardStatus>& shards);
 
-/// Returns the answer to a GET. `now` is this node's wall clock.
-/// Without `may_read`, the document names no keys.
+/// Returns the response to GET /v1/repair. `now` is this node's wall-clock time. If `may_read` is
+/// empty, the response does not reveal any record keys.
 [[nodiscard]] std::string repair_document(const NodeStatus& status, WallTime now,
                                           const MayRead& may_read = {});
 

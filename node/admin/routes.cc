@@ -260,7 +260,8 @@ HttpAnswer get_only(const std::string& path) {
   return answer;
 }
 
-/// Returns an error if a parameter is not valid UTF-8. Only keys may contain any bytes.
+/// Returns an error if a parameter is not valid UTF-8. Only record keys may contain arbitrary
+/// bytes.
 std::optional<Error> bad_parameter(const HttpRequest& request) {
   for (const auto& [name, value] : request.parameters) {
     if (name == "key" || name == "sort_key" || (is_utf8(name) && is_utf8(value))) continue;

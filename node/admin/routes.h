@@ -11,11 +11,11 @@ namespace coterie::admin {
 /// docs/operations.md lists the requests.
 [[nodiscard]] HttpDoor::Handler routes(Source source);
 
-/// Returns the error as a document, with the HTTP status that fits its code.
+/// Returns an HTTP response with the error as JSON, and a status that matches the error code.
 [[nodiscard]] HttpAnswer refusal(const Error& error);
-/// Returns an error if the body of a POST is not declared as JSON. This protects operators: a
-/// browser does not let a page of another site send JSON to this node without asking the node
-/// first.
+/// Returns an error if the Content-Type of a POST is not JSON. This prevents cross-site request
+/// forgery: a browser does not let another site's page send JSON to this node without the node's
+/// permission (CORS preflight).
 [[nodiscard]] std::optional<Error> bad_post(const HttpRequest& request);
 
 }  // namespace coterie::admin

@@ -7,8 +7,7 @@
 #include "node/admin/source.h"
 #include "node/transfer/scrub_status.h"
 
-/// These functions answer the requests /v1/scrub at the admin door. They show and control the
-/// scrub.
+/// The handlers for /v1/scrub at the admin door, which report on and control the scrub.
 namespace coterie::admin {
 
 /// Combines the scrub status of all shards. If a scrub is running on any shard, the result shows it

@@ -5,7 +5,7 @@
 
 namespace coterie::admin {
 
-/// Writes the metrics of the node's shards, and those of changes of owners.
+/// Writes the metrics about the node's shards and about ownership changes.
 void write_shards(Page& page, const NodeStatus& status);
 
 }  // namespace coterie::admin

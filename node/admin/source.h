@@ -21,15 +21,14 @@ struct Source {
   std::function<Result<NodeStatus>()> status;
   /// Returns what each owner of a partition holds for a key.
   std::function<Result<std::vector<Inspection>>(PartitionId partition, Bytes key)> inspect;
-  /// Runs a task on each shard of this node and returns the results in the order of the shards. If
-  /// a shard cannot be asked, the call returns an error. The task may have run on other shards even
-  /// then.
+  /// Runs a task on each shard of this node and returns the results in shard order. Returns an
+  /// error if any shard cannot be reached; the task may still have run on the others.
   std::function<Result<std::vector<Result<std::uint64_t>>>(ShardTask)> on_all_shards;
   /// Carries out an order with Control::order(), and returns its answer or error.
   std::function<Result<topology::Answer>(const topology::Order&)> order;
   /// Carries out an order with Control::order_keys().
   std::function<Result<KeyReport>(const KeyOrder&)> order_keys;
-  /// Stops this node cleanly, like Node::stop(). It does not wait for the end.
+  /// Starts a clean shutdown of this node, like Node::stop(), and returns without waiting.
   std::function<void()> stop;
   /// Fetches the activity reports of all nodes.
   std::function<Result<activity::NodeReports>()> activity;

@@ -9,8 +9,8 @@ namespace coterie::admin {
 
 class Page;
 
-/// Adds the problems of this node's own certificates. Refused connections are not among them,
-/// because any stranger can cause those.
+/// Adds any problems with this node's own certificates to `out`. Refused connections do not count
+/// as problems, because anyone on the network can cause them.
 void judge_tls(const Facts& facts, std::vector<Problem>& out);
 void write_tls(Page& page, const TlsStatus& tls);
 

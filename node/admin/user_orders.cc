@@ -110,7 +110,7 @@ Result<void> import_part(const Order& order, UserTable& table) {
 struct Action {
   std::string_view name;
   Result<void> (*run)(const Order&, UserTable&);
-  std::string_view fields;  // the allowed fields, each between two spaces
+  std::string_view fields;  // the allowed field names, each with a space before and after it
 };
 
 constexpr Action actions[] = {
@@ -132,7 +132,8 @@ Result<accounts::Edit> user_edit(const Order& order) {
     return fail(ErrorCode::invalid_argument,
                 "\"action\" should be create, grant, revoke, password, delete, export or import");
   }
-  // If a misspelled "prefix" were ignored, the user would get the whole bucket.
+  // Reject unknown fields. Ignoring a misspelled "prefix", for example, would grant access to the
+  // whole bucket.
   const auto stray = std::ranges::find_if(order, [action](const auto& entry) {
     return entry.first != "action" && !action->fields.contains(' ' + entry.first + ' ');
   });

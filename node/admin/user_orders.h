@@ -5,7 +5,7 @@
 
 namespace coterie::admin {
 
-/// Turns an order for /v1/users into a change of the users. Errors: invalid_argument.
+/// Converts an order sent to /v1/users into an edit of the user table. Errors: invalid_argument.
 [[nodiscard]] Result<accounts::Edit> user_edit(const Order& order);
 
 }  // namespace coterie::admin

@@ -36,7 +36,8 @@ Json user_json(const accounts::User& user) {
           {"grants", std::move(grants)}};
 }
 
-/// Exports the users. Each user is encoded separately, so that it fits into one import request.
+/// Exports all users. Each user is encoded as a separate part, so that no part is too large for one
+/// import request.
 Result<std::string> export_document(const accounts::UserTable* table) {
   if (table == nullptr) return std::unexpected(accounts::users_unknown());
   Json parts = Json::array();

@@ -37,7 +37,7 @@ std::string title(const MemberFacts& member) {
   return "node " + short_name(member.node) + " (zone " + member.zone + ")";
 }
 
-/// Says how the missing nodes affect clients' requests.
+/// Describes how unavailable nodes affect client requests.
 std::string consequence(const Availability& now) {
   if (now.without_quorum > 0) {
     return "no quorum for " + number(now.without_quorum, "partition") + " of " +
@@ -53,7 +53,7 @@ bool is_silent(const MemberFacts& member) {
   return member.silence && member.sight != Sight::alive && !member.is_removed;
 }
 
-/// Returns the fixed name of the problem, which programs can recognise.
+/// Returns a stable, machine-readable name for the reason why no gossip arrives from a member.
 const char* code_of(Silence why) {
   switch (why) {
     case Silence::other_key:
@@ -68,8 +68,8 @@ const char* code_of(Silence why) {
   return "packets_blocked";
 }
 
-/// Reports members that run although gossip does not hear them. Members with the same reason share
-/// one problem.
+/// Reports members that are running but whose gossip does not arrive. Members with the same cause
+/// are grouped into one problem.
 void judge_silences(const Facts& facts, const Availability& now, std::vector<Problem>& out) {
   std::map<Silence, std::vector<std::string>> doors;
   for (const auto& member : facts.members) {
@@ -278,8 +278,8 @@ std::string all_is_well(const Epoch& epoch, const Availability& now) {
   return text;
 }
 
-/// Several problems may end with the same sentence about the consequence. This function removes the
-/// sentence from all but the first.
+/// Several problem texts may end with the same sentence, `consequence`. Removes that sentence from
+/// all but the first.
 void say_once(const std::string& consequence, std::vector<Problem>& problems) {
   bool is_said = false;
   for (auto& problem : problems) {

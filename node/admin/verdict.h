@@ -29,10 +29,10 @@ struct MemberFacts {
   EpochNumber epoch;
   // Whether the member's epoch has differed from this node's for some seconds.
   bool is_epoch_late = false;
-  bool is_removed = false;  // whether a running change removes the member as dead
-  std::string door;         // the last known address of its gossip door
-  /// The reason why gossip does not hear the member although it runs. Empty if gossip hears the
-  /// member, or if the member does not run.
+  bool is_removed = false;  // whether a change in progress is removing the member as dead
+  std::string door;         // the last known address of the member's gossip door
+  /// Why no gossip arrives from the member even though it is running. Empty if gossip does arrive,
+  /// or if the member is down.
   std::optional<Silence> silence = std::nullopt;
 };
 
@@ -47,7 +47,7 @@ struct ShardFacts {
   // because they may have forgotten which ballots they promised.
   std::size_t copies_without_votes = 0;
   std::size_t damaged_records = 0;  // records with a bad checksum that are not repaired yet
-  std::uint64_t unreadable = 0;     // ranges of keys that a scrub could not read
+  std::uint64_t unreadable = 0;     // the number of key ranges that a scrub could not read
   std::string scrub_trouble;
 };
 
@@ -56,7 +56,8 @@ struct ShardFacts {
 struct ClockFacts {
   std::int64_t ahead_ms = 0;  // how far this clock is ahead of the median; negative if it is behind
   bool is_clamped = false;
-  // If no majority of the clocks agrees: how far the two middle clocks are apart. Otherwise 0.
+  // 0 if a majority of the nodes agree on the time. Otherwise, the gap between the two middle
+  // clocks when all clocks are sorted.
   std::int64_t disputed_by_ms = 0;
 };
 
@@ -65,7 +66,7 @@ struct Facts {
   /// The newest epoch; nullptr while the cluster forms.
   std::shared_ptr<const Epoch> epoch;
   std::vector<std::string> blockers;
-  // If another process uses this node's id, this says what to do about it.
+  // Advice for the operator, set only if another process is using this node's id.
   std::optional<std::string> double_trouble;
   /// The members of the epoch. Other nodes that gossip knows are left out.
   std::vector<MemberFacts> members;
@@ -74,13 +75,13 @@ struct Facts {
   std::size_t shards_expected = 0;
   ClockFacts clock;
   Lagging lagging;
-  // What to do about the shortage of file descriptors; empty if there are enough.
+  // Advice for the operator if the node is short of file descriptors; otherwise empty.
   std::string descriptor_shortage;
   TlsStatus tls = {};
   WallTime now = {};
 };
 
-/// How bad a problem is, beginning with the least bad.
+/// The severity of a problem, in ascending order.
 enum class Level : std::uint8_t { ok, degraded, forming, critical };
 [[nodiscard]] const char* name(Level level);
 
@@ -103,8 +104,8 @@ struct Verdict {
   Availability availability;  // empty while the cluster forms
 };
 
-/// If the cluster has several nodes, but keeps only one copy of each record, says what this means
-/// and what to do. Otherwise returns an empty text.
+/// Returns a warning with advice if the cluster has several nodes but keeps only one copy of each
+/// record. Otherwise returns an empty string.
 [[nodiscard]] std::string one_copy(const Epoch& epoch);
 
 /// Judges the state of the cluster. The same facts always give the same verdict.

@@ -8,12 +8,13 @@ namespace coterie::admin {
 void judge_voters(const Facts& facts, const Availability& now, std::vector<Problem>& out) {
   const auto voters = facts.epoch->voters();
   std::size_t away = 0;
-  // Set if a voter runs although gossip does not hear it. Such a voter must not be treated as
-  // lost.
+  // Set if some voter is known to be running even though its gossip does not arrive. Such a voter
+  // must not be treated as lost.
   bool runs_somewhere = false;
   std::string names;
   for (const MemberFacts& member : facts.members) {
-    // A suspected node counts as alive, because gossip decides within seconds whether it is dead.
+    // Count a suspected node as alive for now. If it is really dead, gossip confirms that within
+    // seconds.
     const bool answers = member.sight == Sight::alive || member.sight == Sight::suspect;
     if (answers || !std::ranges::binary_search(voters, member.node)) continue;
     ++away;

@@ -6,7 +6,7 @@
 
 namespace coterie::admin {
 
-/// Reports a problem if so many voters are away that nothing about the ring can be decided.
+/// Reports a problem if too few voters are available to decide a new epoch.
 void judge_voters(const Facts& facts, const Availability& now, std::vector<Problem>& out);
 
 }  // namespace coterie::admin

@@ -10,9 +10,9 @@
 
 namespace coterie {
 
-/// Proposes an epoch with this node's current address if the newest epoch has an old one. Running
-/// members learn the address by gossip, but a node that starts knows only the addresses in its
-/// epoch.
+/// Proposes a new epoch if the latest one has an outdated address for this node. Running members
+/// learn the current address by gossip, but a node that is starting up knows only the addresses in
+/// its stored epoch.
 class AddressCorrection {
  public:
   struct Seams {
@@ -25,11 +25,11 @@ class AddressCorrection {
   AddressCorrection(Seams seams, std::string address, Random random)
       : seams_(seams), address_(std::move(address)), random_(random) {}
 
-  /// Call this when the node begins to communicate. For the next few seconds, look() corrects
-  /// nothing, so that the node can start up.
+  /// Call this when the node starts talking to its peers. For the next few seconds, look() does
+  /// nothing, to let the node finish starting up.
   void start();
-  /// Proposes a new epoch if the newest one has a wrong address for this node. This node must be a
-  /// member. Call this from time to time.
+  /// Proposes a new epoch if the latest one has a wrong address for this node. Call this
+  /// periodically, but only while this node is a member.
   void look();
 
  private:

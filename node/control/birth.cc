@@ -139,8 +139,8 @@ void Birth::on_refused(const Address& from, const std::string& why) {
 }
 
 std::shared_ptr<const Epoch> Birth::take_proposal() {
-  // Forget the answers of the members. If the caller fails to store the proposal, all members are
-  // asked again.
+  // Discard the members' answers, so that all members are asked again if the caller fails to store
+  // the proposed first epoch.
   if (fresh_ != nullptr) infos_.clear();
   return std::exchange(fresh_, nullptr);
 }

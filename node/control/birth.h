@@ -25,7 +25,7 @@ namespace coterie {
 /// So there is at most one first epoch, whichever nodes crash. A proposer that has lost its disk
 /// stops at step 1 when it finds members that are not empty.
 ///
-/// This class does no I/O: its driver sends the questions, stores the proposal and reports the
+/// This class does no I/O: the caller sends the requests, stores the proposal and reports the
 /// answers.
 class Birth {
  public:
@@ -45,16 +45,16 @@ class Birth {
   [[nodiscard]] bool is_proposer() const;
   /// Returns a hash of all settings that must be the same on all members.
   [[nodiscard]] std::uint64_t configuration_hash() const { return configuration_hash_; }
-  /// Returns this node's answer to a BirthInfo request. The answer points to a text in this object,
-  /// so it must not be used after this object is destroyed.
+  /// Returns this node's answer to a BirthInfo request. The answer points to a string in this
+  /// object, so it must not outlive this object.
   [[nodiscard]] wire::BirthInfoReply info(bool is_empty) const;
 
   /// Call this once the proposed first epoch is durable, whether this run or an earlier one stored
   /// it. From then on, questions() offers it to the members.
   void resume(std::shared_ptr<const Epoch> proposal);
-  /// Returns the requests that the proposer should send now. Until there is a proposal, every
-  /// member is asked each time, so that the proposal is based on recent answers. Call this again
-  /// from time to time until there is an epoch.
+  /// Returns the requests that the proposer should send now. Until a first epoch has been proposed,
+  /// every call asks all members, so that the proposal is based on recent answers. Call this
+  /// periodically until the first epoch is decided.
   [[nodiscard]] std::vector<Question> questions() const;
   void on_info(const Address& from, const Result<wire::BirthInfoReply>& reply);
   void on_accepted(const Address& from);
@@ -71,8 +71,7 @@ class Birth {
   /// Checks whether this node may store a first epoch that the proposer has sent. If not, returns
   /// `refused` with the reason.
   [[nodiscard]] Result<void> admits(const Epoch& epoch) const;
-  /// Returns a text for operators that says why the cluster has not formed yet, with one line for
-  /// each member.
+  /// Explains to operators why the cluster has not formed yet, with one line per member.
   [[nodiscard]] std::vector<std::string> blockers() const;
 
  private:
@@ -92,8 +91,8 @@ class Birth {
   std::map<Address, Info> infos_;
   std::map<Address, std::string> problems_;
   std::map<Address, bool> accepted_;
-  std::shared_ptr<const Epoch> fresh_;     // a new proposal that is not durable yet
-  std::shared_ptr<const Epoch> proposal_;  // the proposal that is stored durably
+  std::shared_ptr<const Epoch> fresh_;     // a proposed first epoch, not yet durable
+  std::shared_ptr<const Epoch> proposal_;  // the proposed first epoch, once it is durable
 };
 
 }  // namespace coterie

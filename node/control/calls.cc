@@ -51,8 +51,8 @@ std::map<Address, Calls::Link>::iterator Calls::link_of(ConnectionId connection)
       links_, [connection](const auto& entry) { return entry.second.connection == connection; });
 }
 
-/// Closes a connection after several requests in a row without an answer. The node may have moved
-/// to another machine under the same host name, and a new connection would find it there.
+/// Handles a request timeout, and closes the connection after several in a row. The other node may
+/// have moved to a new machine with the same host name, which a new connection would reach.
 void Calls::on_timeout(std::uint64_t request_id) {
   const ConnectionId connection = pending_.at(request_id).connection;
   finish(request_id, fail(ErrorCode::unavailable, "it did not answer in time"));

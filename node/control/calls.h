@@ -31,19 +31,18 @@ class Calls {
   ~Calls();
   void attach(Transport& transport) { transport_ = &transport; }
 
-  /// Sends a request and calls `done` once, after this function has returned. `done` gets the
-  /// reply, or an error if the other node answered with one. It gets `unavailable` after `timeout`,
-  /// or if the connection is lost.
+  /// Sends a request and calls `done` exactly once, asynchronously, with the other node's reply or
+  /// error. If the request times out or the connection is lost, the error is `unavailable`.
   void call(const Address& to, const MakeFrame& make, Duration timeout, Done done);
 
   /// Returns the id of the node at the address, or zero if there is no connection to it.
   [[nodiscard]] NodeId node_at(const Address& address) const;
 
-  /// Call this when a connection of this object has been opened. It stores which node is at the
-  /// other end.
+  /// Call this when one of this object's connections has opened. Records which node is at the other
+  /// end.
   void on_open(ConnectionId connection, const wire::Hello& theirs);
-  /// Pass the transport's events to these two functions. They return false if the connection or the
-  /// reply does not belong to this object.
+  /// Forward transport events to on_frame() and on_closed(). They return false if the connection or
+  /// the reply does not belong to this object.
   bool on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   bool on_closed(ConnectionId connection, const Error& why);
 
@@ -55,7 +54,7 @@ class Calls {
   };
   struct Link {
     ConnectionId connection;
-    NodeId node;  // zero until the other node has introduced itself
+    NodeId node;  // zero until the other node's hello arrives
     RunId run;
     std::uint64_t features = 0;
     std::size_t waiting = 0;

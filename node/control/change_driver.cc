@@ -26,8 +26,8 @@ std::optional<Step> step_after(const Change& change) {
   return std::nullopt;
 }
 
-/// Takes `change` one step further in the epoch `next`. Returns false and leaves `next` unchanged
-/// if the step cannot be combined with the steps of other changes.
+/// Advances `change` by one step in the epoch `next`. Returns false and leaves `next` unchanged if
+/// the step cannot be combined with the steps of other changes.
 bool take_further(EpochContents& next, std::uint64_t change, Step step) {
   EpochContents further = next;
   const auto leaving = std::ranges::find(next.changes, change, &Change::id)->leaving;

@@ -24,29 +24,30 @@ struct ChangeProgress {
   bool is_paused = false;
   std::size_t partitions = 0;
   std::size_t ready = 0;  ///< partitions that are ready for the next stage
-  /// What the next stage waits for, in words, with one line for each reason. Empty if nothing is
-  /// missing.
+  /// The reasons why the next stage cannot begin yet, one line of text each. Empty if the stage can
+  /// begin.
   std::vector<std::string> missing;
 };
 
 /// Decides when changes of owners enter their next stage (docs/architecture.md, Changes of owners).
 ///
-/// A stage may begin only when the owners of the changing partitions have stored certain facts
-/// durably. This class collects these facts (the evidence). Then it makes the next epoch, in which
-/// every change with complete evidence is one stage further. Evidence never becomes false later, so
-/// it can arrive piece by piece and from any node. A stage begins only when its epoch has been
-/// decided. This class does no I/O.
+/// Before a stage may begin, the owners of the affected partitions must report durable progress,
+/// such as stored fences. This class collects these reports (the evidence), and builds an epoch
+/// that advances every change with complete evidence by one stage. The stage begins once the voters
+/// have agreed on that epoch. Evidence stays true forever, so it can arrive piece by piece and from
+/// any node. This class does no I/O.
 class ChangeDriver {
  public:
   /// Call this with each newer epoch.
   void on_epoch(std::shared_ptr<const Epoch> epoch);
-  /// Stores a report about what `node` has stored durably. Returns false if the report is not new
-  /// or concerns no running change.
+  /// Adds a report from `node` about its durable progress on one partition. Returns false if the
+  /// report contains nothing new or does not belong to a running change.
   bool note(NodeId node, const wire::PartitionEvidence& evidence);
-  /// Notes that the leaving `node` keeps no writes for other nodes and accepts no new ones, so it
-  /// can go without loss. Returns false if this was known already or if no such change is running.
+  /// Call this when the leaving `node` holds no more writes for other nodes and accepts no new
+  /// ones, so that no data is lost when it leaves. Returns false if this was already known, or if
+  /// `change` is not running.
   ///
-  /// A change waits for this call for each leaving node, except those that were removed as dead.
+  /// A change waits for this report from each leaving node, except nodes that were removed as dead.
   bool note_free(NodeId node, std::uint64_t change);
 
   /// Returns true if no change of owners is running.
@@ -57,12 +58,12 @@ class ChangeDriver {
 
     auto operator<=>(const Question&) const = default;
   };
-  /// Returns the nodes that must still report what they have stored durably, each with the change
-  /// that waits for the report. The list is sorted.
+  /// Returns, sorted, the nodes that have yet to report their durable progress in a change of
+  /// owners. Each entry names the node and the change.
   [[nodiscard]] std::vector<Question> questions();
-  /// Returns the next epoch, in which every change that is ready is one stage further. Returns
-  /// nullptr if no change is ready. When a change finishes, the nodes that leave in this change are
-  /// no longer members, and the voters are chosen anew.
+  /// Returns a new epoch that advances every ready change by one stage, or nullptr if no change is
+  /// ready. If a change finishes, the epoch drops that change's leaving nodes from the members, and
+  /// the voters are selected again.
   [[nodiscard]] std::shared_ptr<const Epoch> next();
   [[nodiscard]] std::vector<ChangeProgress> progress() const;
 
@@ -75,7 +76,7 @@ class ChangeDriver {
   struct Moving {
     std::optional<transition::Step> step;  // the next step; empty while the change is paused
     std::set<PartitionId> waiting;         // partitions that are not ready for `step`
-    // Leaving nodes that may still keep writes for other nodes.
+    // Leaving nodes that may still have writes to hand off to other nodes.
     std::set<NodeId> bound;
   };
 
@@ -85,15 +86,16 @@ class ChangeDriver {
                                             PartitionId partition) const;
 
   std::shared_ptr<const Epoch> epoch_;
-  // What each node has reported about the partitions that change.
+  // What each node has reported about the partitions whose owners are changing.
   std::map<PartitionId, std::map<NodeId, Known>> known_;
   std::map<std::uint64_t, Moving> changes_;
-  // The leaving nodes that keep no more writes for other nodes, each with the id of its change.
+  // The leaving nodes that have handed off all writes that they held for other nodes, as pairs of
+  // change id and node.
   std::set<std::pair<std::uint64_t, NodeId>> free_;
 };
 
-/// Returns the number of live nodes that may propose the next stage of a change before `self`. The
-/// voters come first, by id, then the other members. Taking turns keeps several nodes from
+/// Returns the rank of `self`, from 0, in the order in which live nodes may propose the next stage
+/// of a change: first the voters by id, then the other members. This order keeps several nodes from
 /// proposing at the same time.
 [[nodiscard]] std::size_t driving_rank(const Epoch& epoch, NodeId self,
                                        const std::vector<NodeId>& alive);

@@ -7,8 +7,8 @@
 namespace coterie {
 namespace {
 
-/// Drops the clock readings of nodes that are not members, because nobody may keep the clock of a
-/// removed node correct. Before the first epoch, returns all readings.
+/// Drops the clock readings of nodes that are not members, because a removed node's clock might no
+/// longer be synchronized. If there is no epoch yet, returns all readings.
 std::vector<gossip::ClockReading> of_members(std::vector<gossip::ClockReading> readings,
                                              const Epoch* epoch) {
   if (epoch == nullptr) return readings;

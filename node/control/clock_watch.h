@@ -11,20 +11,21 @@
 
 namespace coterie {
 
-/// Compares this node's clock with the clocks of the other members, which gossip reads.
+/// Compares this node's clock with the other members' clocks, using the readings that gossip
+/// collects.
 class ClockWatch {
  public:
   ClockWatch(const Clock& clock, const gossip::Gossip& gossip, const EpochLog& epochs)
       : clock_(clock), gossip_(gossip), epochs_(epochs) {}
 
-  /// Call this when the node begins to communicate.
+  /// Call this when the node starts talking to other nodes.
   void start() { started_ = clock_.now(); }
   /// Compares the clocks again if gossip has a new clock reading. Returns true if bounds() has
   /// changed.
   bool judge();
 
-  /// Returns the range within which this node's clock counts as right, or nullopt if no other clock
-  /// is known.
+  /// Returns the range within which this node's clock is considered correct, or nullopt if no other
+  /// node's clock is known.
   [[nodiscard]] std::optional<ClockBounds> bounds() const { return cluster_clock_.bounds(); }
   /// Returns true once this node's clock has been compared with other clocks, or no node answered
   /// within limits::clock_patience.
@@ -36,7 +37,8 @@ class ClockWatch {
   const gossip::Gossip& gossip_;
   const EpochLog& epochs_;
   ClusterClock cluster_clock_;
-  // PeerClocks::revision() at the last comparison. It shows whether gossip has read a clock since.
+  // The value of PeerClocks::revision() when the clocks were last compared. Used to detect new
+  // clock readings.
   std::uint64_t judged_ = 0;
   Instant started_;
 };

@@ -15,7 +15,7 @@ Duration base_of(Instant now, WallTime wall) {
 /// the range between the two in the middle.
 ClockBounds median(Duration own, [[maybe_unused]] const std::vector<gossip::ClockReading>& peers) {
   std::vector<Duration> all = {own};
-// A bug planted on purpose that a test must find: it ignores the other clocks.
+// Defining this macro plants a bug that a test must catch: other nodes' clocks are ignored.
 #ifndef COTERIE_PLANT_LONE_CLOCK
   for (const auto& peer : peers) all.push_back(peer.base);
 #endif

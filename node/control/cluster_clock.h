@@ -18,11 +18,11 @@ struct ClockStatus {
   /// This node's clock minus the time that it uses for timestamps. Positive if the clock is too far
   /// ahead of the others, negative if it is too far behind, and zero if it is right.
   Duration clamped_by{0};
-  /// With an even number of clocks, the median lies between two of them. This is their difference,
-  /// set only if it exceeds limits::max_clock_skew. Then there is no majority, and nobody can tell
-  /// which clock is right.
+  /// The difference between the two middle clocks, when the number of clocks is even. Set only if
+  /// it exceeds limits::max_clock_skew, in which case there is no majority to tell which clock is
+  /// right.
   std::optional<Duration> disputed_by;
-  /// The clock of another node, compared with this node's clock. The list is ordered by node id.
+  /// The offset of a peer's clock from this node's clock. `peers` is sorted by node id.
   struct Peer {
     NodeId node;
     Duration ahead{0};
@@ -33,22 +33,23 @@ struct ClockStatus {
 
 /// Compares this node's wall clock with those of its peers (docs/architecture.md, Clocks).
 ///
-/// The clock counts as right while it is within limits::max_clock_skew of the median of all clocks.
+/// The clock counts as correct if it is within limits::max_clock_skew of the median of all clocks.
 /// The median includes this node's own clock, so three nodes agree on which clock is wrong. With an
 /// even number of clocks, the median is the whole range between the two middle ones.
 ///
-/// The previous bounds are kept in two cases:
+/// bounds() is the resulting range of acceptable times. It is not updated in two cases:
 /// - The two middle clocks differ by more than limits::max_clock_skew, so there is no majority.
-/// - No other node can be heard.
+/// - No other node is reachable.
 ///
 /// The bounds advance with the monotonic clock, so a jump of the wall clock is noticed at once.
 /// This class does no I/O.
 class ClusterClock {
  public:
-  /// Compares the clocks anew. Returns true if bounds() has changed by limits::clock_step or more.
+  /// Compares this node's clock with the peers' readings. If the bounds have moved by
+  /// limits::clock_step or more, updates bounds() and returns true.
   bool judge(Instant now, WallTime wall, const std::vector<gossip::ClockReading>& peers);
-  /// Returns the range within which the wall clock counts as right, or nullopt before the first
-  /// comparison.
+  /// Returns the range within which the wall clock counts as correct, or nullopt before the first
+  /// successful comparison with other clocks.
   [[nodiscard]] const std::optional<ClockBounds>& bounds() const { return bounds_; }
 
   [[nodiscard]] ClockStatus status(Instant now, WallTime wall,

@@ -48,7 +48,7 @@ std::unique_ptr<gossip::PacketSeal> seal_of(const Config& config) {
                                            sip_key_from(config.cluster.gossip_key));
 }
 
-/// Returns the facts of this node that do not change while it runs.
+/// Returns this node's NodeFacts, with only the fields that stay constant while the node runs.
 NodeFacts facts_of(const Control::Options& options) {
   const auto& config = options.config;
   NodeFacts out;
@@ -220,9 +220,9 @@ void Control::on_interval() {
   if (env_.look_at_logs) env_.look_at_logs();
   restore_.look_further();
   if (!is_member() || restored()) return;
-  // A process on a copied data directory must not write its address into the epoch: it and the
-  // original would overwrite each other's address for ever. So wait until the logs are open,
-  // because their lengths may show that the directory is a copy.
+  // A process that runs on a cloned data directory must not write its address into the epoch, or
+  // the clone and the original would keep overwriting each other's address. So wait until the logs
+  // are open: logs that are shorter than other nodes remember reveal a clone.
   if (is_compared() && restore_.own().are_logs_open() && !double_trouble()) address_.look();
   restore_.tell_members();
   witness_.on_interval();
@@ -264,7 +264,8 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
   restore_.look();
 }
 
-/// Adopts an epoch that another node sent. It is decided already, so it needs no further vote.
+/// Adopts an epoch received from another node. The voters have already agreed on it, so no vote is
+/// needed.
 void Control::learn(const std::shared_ptr<const Epoch>& epoch) {
   const auto& known = epochs_.newest();
   if (known == nullptr && epoch->member(options_.identity.node) == nullptr) {

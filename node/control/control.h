@@ -47,9 +47,9 @@
 
 namespace coterie {
 
-/// Does the work of the control loop: it gossips, forms a new cluster and keeps the epochs. It
-/// creates the parts that do this, connects them with each other, and publishes what they know as
-/// RingViews. All calls must come from one thread.
+/// Does the work of the control loop: it gossips, forms a new cluster and stores the epochs. It
+/// creates and connects the components for these tasks, and publishes their state as RingViews. All
+/// calls must come from one thread.
 class Control final : public TransportHandler, public DatagramHandler {
  public:
   struct Environment {
@@ -57,20 +57,21 @@ class Control final : public TransportHandler, public DatagramHandler {
     Timers& timers;
     FileSystem& files;
     Log& log;
-    /// Measures how much data this node holds. If `with_partitions` is true, it also measures each
-    /// partition. It calls back on this loop within a limited time. If this function is not set,
-    /// only the free disk space is known.
+    /// Measures how much data this node holds, and also the size of each partition if
+    /// `with_partitions` is true. The callback runs on the control loop within a bounded time. If
+    /// `sizes` is not set, only the free disk space is known.
     std::function<void(bool with_partitions, std::function<void(NodeSizes)>)> sizes = {};
-    /// Asks each shard how much its log holds. The answers arrive soon through note_log().
+    /// Asks each shard how far its log has advanced. The answers arrive shortly afterwards through
+    /// note_log().
     std::function<void()> look_at_logs = {};
     /// Called once, when this node may begin to serve: is_compared() is true from then on.
     std::function<void()> on_compared = {};
-    /// Called once if this node must stop serving at once, because its data directory is an old
-    /// copy or is in use by another process. It may be called while a function of this class is
-    /// still running.
+    /// Called once if this node must stop serving immediately, because its data directory is an old
+    /// copy or is in use by another process. The call may come from inside a member function of
+    /// Control.
     std::function<void(const Error&)> on_restored = {};
-    /// A thread that writes files which need not be durable at once. If this is nullptr, the
-    /// control loop writes them.
+    /// A background thread for file writes that need not be durable immediately. If this is
+    /// nullptr, the control loop does these writes itself.
     Worker* worker = nullptr;
   };
   struct Options {
@@ -79,8 +80,8 @@ class Control final : public TransportHandler, public DatagramHandler {
     RunId run;
     std::string build;
     gossip::Settings gossip;
-    /// True if the data directory holds files of a shard. Without an epoch such a directory is
-    /// damaged, not empty.
+    /// True if the data directory contains shard files. A directory with shard files but no epoch
+    /// is treated as damaged rather than empty.
     bool has_data = false;
     /// The number of other nodes that remember how much data this node has stored. They notice if
     /// this node starts from an old copy of its data directory. With 0, nodes remember nothing
@@ -89,20 +90,20 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// Returns unpredictable bits for keys and nonces. Only simulations replace this function.
     std::function<std::uint64_t()> secret_bits = random_bits;
   };
-  /// Called on this loop whenever the ring or the state of a member has changed. The first call
-  /// comes with the first epoch.
+  /// Called on the control loop whenever the ring or the state of a member changes, starting when
+  /// this node gets its first epoch.
   using OnView = std::function<void(std::shared_ptr<const RingView>)>;
 
   Control(Environment environment, Options options, Random random, OnView on_view);
   Control(const Control&) = delete;
   Control& operator=(const Control&) = delete;
 
-  /// Reads the epochs and votes of earlier runs. Returns `corrupt` or `io` if that fails.
+  /// Loads the epochs and votes stored on disk. Errors: corrupt, io.
   [[nodiscard]] Result<void> open();
   /// Starts to communicate with other nodes. Call this once.
   void start(Transport& transport, Datagrams& datagrams);
-  /// Tells the other nodes that this node leaves. Calls `done` when they have heard it, or after
-  /// one second.
+  /// Tells the other nodes that this node is shutting down. Calls `done` when they have received
+  /// the news, or after one second.
   void leave(std::function<void()> done);
 
   /// Proposes `next` as the epoch after the newest one that this node knows. Calls `done` once,
@@ -116,83 +117,86 @@ class Control final : public TransportHandler, public DatagramHandler {
     decisions_.propose(std::move(next), std::move(done));
   }
 
-  /// Carries out an operator's order that concerns the ring. Calls `done` once on this loop, either
-  /// within this call or later. Errors:
+  /// Executes an operator's order that concerns the ring. Calls `done` once on the control loop,
+  /// either during this call or later. Errors:
   /// - unavailable: there is no cluster yet, or too few nodes answer
   /// - not_found, invalid_argument, refused: the message says what is wrong and what to do
   /// - overloaded: too many orders came at once
   using Answered = std::move_only_function<void(Result<topology::Answer>)>;
   void order(topology::Order order, Answered done);
-  /// Carries out an order about the keys of gossip packets. key_orders.h names the errors.
+  /// Executes an operator's order that manages the gossip keys. The errors are listed in
+  /// key_orders.h.
   void order_keys(const KeyOrder& order, KeysAnswered done) {
     carry_out(order, keys_, members_, std::move(done));
   }
 
-  /// Fetches the epoch of `from`, which is known to have a newer one. Does nothing if an epoch is
-  /// being fetched already.
+  /// Fetches a newer epoch from the node `from`, which is known to have one. Does nothing if a
+  /// fetch is already in progress.
   void seek_epoch(NodeId from) { fetcher_.seek(from); }
 
-  /// Takes a shard's report about the partitions whose owners change. It says which copies are
-  /// complete in this shard, and which fences are durable.
+  /// Records a shard's report on the partitions that are changing owners: which of the shard's
+  /// copies are complete, and which fences are durable.
   void note_evidence(const ShardEvidence& evidence) { changes_.note(evidence); }
-  /// Returns the changes of owners that are under way, and what each waits for as far as this node
-  /// knows.
+  /// Returns the changes of owners that are in progress, and what each is waiting for, as far as
+  /// this node knows.
   [[nodiscard]] std::vector<ChangeProgress> changes() const { return changes_.progress(); }
 
-  /// Tells the other nodes which copies of this node count towards no quorum at present. `marks`
-  /// comes from mark_partitions(). This may be called before start().
+  /// Tells the other nodes which of this node's copies are currently unsure and so count towards no
+  /// quorum. `marks` comes from mark_partitions(). This may be called before start().
   void note_unsure(BytesView marks) { gossip_.note_unsure(marks); }
 
-  /// Takes a report about how much a shard's log holds. Until is_compared() is true, the shard must
-  /// not serve its records or send them to other nodes.
+  /// Records a shard's report of how far its log has advanced. Until is_compared() is true, the
+  /// shard must not serve its records or send them to other nodes.
   void note_log(ShardIndex shard, const OwnLog& log) { restore_.note_log(shard, log); }
-  /// Returns true once this node may serve. At its start, the node asks all others how much data
-  /// they remember it storing. If it holds less than that, its data directory is an old copy, and
-  /// it must not serve.
+  /// Returns true once this node may serve. At startup, the node asks the other nodes how far they
+  /// remember its logs and votes having advanced. If its data directory is behind that, the
+  /// directory is an old copy and the node must not serve.
   ///
-  /// The node waits at most limits::marks_patience for the answers, but still checks late ones.
+  /// The node waits at most limits::marks_patience for the answers, but still checks any that
+  /// arrive later.
   [[nodiscard]] bool is_compared() const { return restore_.is_compared(); }
-  /// Says why this node must not serve and what to do. Returns nullopt unless its data directory is
-  /// an old copy or is in use by another process.
+  /// If the data directory is an old copy or is in use by another process, returns a message that
+  /// explains why this node must not serve and what to do. Otherwise returns nullopt.
   [[nodiscard]] const std::optional<std::string>& restored() const { return restore_.restored(); }
   [[nodiscard]] const std::optional<Recovery>& recovery() const {
     return restore_.own().recovery();
   }
 
-  /// Returns the nodes that run although gossip does not hear them, each with the reason. The key
-  /// is the node's gossip door.
+  /// Returns the nodes that are running but whose gossip does not arrive, as a map from gossip
+  /// address to reason.
   [[nodiscard]] const std::map<Address, Silence>& silences() const {
     return strangers_.silent_nodes().known();
   }
-  /// If another process uses this node's id, says what to do about it. Otherwise returns nullopt.
+  /// Returns advice for the operator if another process is using this node's id, and nullopt
+  /// otherwise.
   [[nodiscard]] std::optional<std::string> double_trouble() const {
     return strangers_.doubles().trouble();
   }
 
-  /// Returns the hello that this node sends at gossip doors.
+  /// Returns the hello that this node sends on gossip connections.
   [[nodiscard]] wire::Hello hello() const;
   /// Checks whether this node may communicate with the sender of a hello. The peer door (role
-  /// `peer`) accepts only members of this node's epoch, without those that are being removed as
-  /// dead. Errors: refused, or unavailable if there is no epoch yet.
+  /// `peer`) accepts only members of this node's epoch that are not being removed as dead. Errors:
+  /// refused, or unavailable if there is no epoch yet.
   [[nodiscard]] Result<void> admits(const wire::Hello& theirs) const;
 
   /// Returns the last published view, or nullptr before the first epoch.
   [[nodiscard]] const std::shared_ptr<const RingView>& view() const { return views_.last(); }
-  /// Returns a new view with the state of this moment. It also contains changes that are not
-  /// published to the shards, such as new epoch numbers of other members.
+  /// Returns a new view of the current state. It includes updates that are not published to the
+  /// shards, such as the latest epoch numbers of other members.
   [[nodiscard]] std::shared_ptr<const RingView> look() const { return views_.look(); }
   /// Returns true if the newest epoch names this node and no change is removing it as dead.
   /// Otherwise this node must not serve.
   [[nodiscard]] bool is_member() const { return members_.is_member(); }
-  /// Says why this node does not belong to a cluster and what to do. Returns an empty list for a
-  /// member.
+  /// Returns messages that explain why this node is not in a cluster and what to do about it. The
+  /// list is empty if the node is a member.
   [[nodiscard]] std::vector<std::string> blockers() const { return standing_.blockers(); }
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_.gossip(); }
   [[nodiscard]] gossip::Counters gossip_counters() const { return gossip_.counters(); }
   [[nodiscard]] NodeSurvey& survey() { return survey_; }
   [[nodiscard]] ClockStatus clock_status() const { return views_.clock().status(); }
-  /// Returns true once this node's clock has been compared with other clocks, or no node answered
-  /// within limits::clock_patience. Until then this node should make no timestamps.
+  /// Returns true once this node's clock has been compared with the clocks of other nodes, or if no
+  /// node answered within limits::clock_patience. Until then this node should not issue timestamps.
   [[nodiscard]] bool is_clock_settled() const { return views_.clock().is_settled(); }
 
   void on_open(ConnectionId connection, const wire::Hello& theirs) override;

@@ -10,7 +10,7 @@ namespace coterie {
 [[nodiscard]] bool needs_deletion_support(const EpochContents& epoch);
 
 /// Checks that all members of `epoch` run a version that supports deleting and restoring buckets.
-/// For a member that is down, the version that it last ran counts. Errors: refused.
+/// For a member that is down, its last known version is checked. Errors: refused.
 [[nodiscard]] Result<void> check_deletion_support(const EpochContents& epoch,
                                                   const Membership& members);
 

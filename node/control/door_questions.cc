@@ -10,8 +10,8 @@
 
 namespace coterie {
 
-/// The header names no sender. If it named this node and the message came back, this node would
-/// believe that another process uses its id.
+/// Returns a gossip header without a sender. If the header named this node and the message reached
+/// this node itself, the node would conclude that another process is using its id.
 gossip::Header DoorQuestions::header() const {
   const auto& epoch = seams_.epochs.newest();
   const bool is_born = epoch != nullptr && !epoch->cluster().is_zero();

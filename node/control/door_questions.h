@@ -16,8 +16,8 @@
 
 namespace coterie {
 
-/// Makes gossip messages for nodes that may not hear this node's gossip packets. They are sent over
-/// TCP to the gossip doors of these nodes.
+/// Builds gossip messages for nodes that this node's gossip packets may not be reaching. The
+/// messages go over TCP to those nodes' gossip doors.
 class DoorQuestions {
  public:
   struct Seams {
@@ -36,8 +36,8 @@ class DoorQuestions {
                   std::function<void(std::optional<Silence>)> done) const;
   /// Makes the frame that asks another node whether it would accept this node's gossip.
   [[nodiscard]] Bytes seal_question(std::uint64_t request_id) const;
-  /// Makes the frame of a message to another process that uses this node's id. It tells that
-  /// process the address of this one.
+  /// Builds the frame that announces this process's address to another process that is using the
+  /// same node id.
   [[nodiscard]] Bytes introduction(std::uint64_t request_id) const;
 
  private:

@@ -8,14 +8,15 @@
 
 namespace coterie {
 
-/// Says what happens with frames of one kind.
+/// One row of the dispatch table: how to handle frames of one kind.
 struct DoorRequests::Row {
   wire::Kind kind;
   void (*take)(DoorRequests& self, const Frame& frame);
 };
 
 struct DoorRequests::Table {
-  /// Handles the answer to a request of this node. Calls::on_frame() finds that request.
+  /// Handles the reply to a request that this node sent. Calls::on_frame() matches it to the
+  /// request.
   static void reply(DoorRequests& self, const Frame& frame) {
     self.parts_.calls.on_frame(frame.connection, frame.header, frame.body);
   }
@@ -97,8 +98,8 @@ void DoorRequests::answer_facts(const Frame& request) {
 }
 
 Result<Bytes> DoorRequests::vote(const Frame& request) {
-  // If this node runs on an old copy of its data, it has forgotten promises that it gave as a
-  // voter. So it gives no votes until that has been checked.
+  // If this node's disk was restored from an old snapshot, the node may have forgotten Paxos
+  // promises that it made as a voter. So it does not vote until it has checked for such a restore.
   if (!parts_.restore.is_compared()) {
     return fail(ErrorCode::unavailable, "this node is still starting; try again later");
   }

@@ -18,9 +18,9 @@
 
 namespace coterie {
 
-/// Takes the frames that other nodes send to this node's gossip door. It passes each kind of
-/// request to the part that serves it, and sends the answer. Any node that Control::admits()
-/// accepts may send these requests.
+/// Handles the frames that other nodes send to this node's gossip door. It dispatches each request
+/// to the component that serves it, and sends the answer. Any node that Control::admits() accepts
+/// may send these requests.
 class DoorRequests {
  public:
   struct Parts {

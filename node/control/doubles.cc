@@ -13,11 +13,12 @@ constexpr auto ask_again = std::chrono::milliseconds(500);
 /// How long to wait for another process with this id to end. It may be this node's old process,
 /// whose gossip door stays open until its shards have stopped.
 constexpr auto stop_patience = std::chrono::seconds(6);
-/// Another process with this node's id counts as ended once it has not answered for this long. A
-/// shorter silence may be a lost packet or a stall.
+/// Another process with this node's id is assumed to have exited once it has not answered for this
+/// long. A shorter silence may be caused by a lost packet or a stall.
 constexpr auto silence_patience = std::chrono::seconds(3);
-/// A process that has run for longer than this never concludes that its data directory is a copy. A
-/// process on a copied directory hears of the original process soon after its start.
+/// After running for this long, a process never concludes that its own data directory is a
+/// duplicate. If it were one, the process would have discovered the original node soon after
+/// startup.
 constexpr auto youth = std::chrono::seconds(30);
 constexpr auto remembered = std::chrono::minutes(2);
 
@@ -51,8 +52,8 @@ void Doubles::wait_for_end(const Address& known_at, std::function<void()> go_on)
     if (found == Found::no_other_process) return go_on();
     if (found == Found::nothing) {
       if (!silent_since_) silent_since_ = now;
-      // If `known_at` is this node's own address, do not wait longer. Some nodes cannot reach their
-      // own advertised address, and would wait at each start.
+      // Stop waiting at once if `known_at` is this node's own address. Some nodes cannot reach
+      // their own advertised address, so they would otherwise be delayed at every startup.
       if (is_known_here_ || now - *silent_since_ >= silence_patience) return go_on();
     } else {
       silent_since_.reset();
@@ -101,8 +102,8 @@ void Doubles::heard_of(const Address& at) {
 
 std::optional<std::string> Doubles::trouble() const {
   if (!met_ || seams_.clock.now() - met_->when > remembered) return std::nullopt;
-  // The other process may have a copy of this node's configuration. It then announces this node's
-  // address as its own, so its real address is unknown.
+  // The other process may be using a copy of this node's configuration file. In that case it
+  // advertises this node's address, and its real address is unknown.
   const bool is_place_known = !met_->at.host.empty() && met_->at != self_.door;
   return "a copy of this node's data directory was started" +
          (is_place_known ? " at " + met_->at.text() : std::string()) +

@@ -14,10 +14,10 @@
 
 namespace coterie {
 
-/// Watches for other processes with this node's id. Two processes have the same id if somebody
-/// copies the data directory or the whole machine and starts both. Writes that one of them
-/// acknowledges are missing in the other, so only the older process may serve. The copy must stop
-/// before other nodes mistake it for the original.
+/// Detects other processes that use this node's id. That happens if someone clones the data
+/// directory or the whole machine and runs both the original and the clone. Each would lack the
+/// writes that the other acknowledges, so only the older process may serve requests. The clone must
+/// stop before other nodes mistake it for the original.
 class Doubles {
  public:
   struct Seams {
@@ -25,7 +25,7 @@ class Doubles {
     Timers& timers;
     Log& log;
     Calls& calls;
-    /// Makes a gossip message that tells the other process the address of this one.
+    /// Builds the gossip message that announces this process's address to a duplicate process.
     Calls::MakeFrame introduction;
     /// Called when this process turns out to run on a copy of another running node's data
     /// directory. This process must then stop.
@@ -35,8 +35,9 @@ class Doubles {
     NodeId node;
     RunId run;
     Address door;  ///< the address at which other nodes reach this node's gossip door
-    /// True if this process itself listens at `door`, so that no other process can. A host name or
-    /// an address that is only advertised may lead to another process.
+    /// True if this process is bound to exactly the address `door`, so no other process can listen
+    /// there. If `door` is a host name or just an advertised address, it may lead to another
+    /// process.
     bool is_bound_there = false;
   };
 
@@ -45,21 +46,23 @@ class Doubles {
   Doubles& operator=(const Doubles&) = delete;
   ~Doubles() { seams_.timers.cancel(timer_); }
 
-  /// Checks whether another process with this id answers at `known_at`, this node's address in the
-  /// epoch. Calls `go_on` if there is none or it has ended. If it still answers after some seconds,
-  /// this process runs on a copied data directory and must stop.
+  /// Checks whether another process with this node's id answers at `known_at`, this node's address
+  /// in the epoch. Calls `go_on` if there is no such process or once it has exited. If the other
+  /// process still answers after a few seconds, this one is running on a cloned data directory and
+  /// must stop.
   void begin(const Address& known_at, std::function<void()> go_on);
 
   /// Call this when another process with this id has contacted this one. `at` is the gossip door of
   /// the other process.
   void met(const Address& at);
-  /// Call this when another node believes that this node is at the address `at`. If a process with
-  /// this id answers there, one of the two runs on a copied data directory. This process assumes
-  /// that it has the copy if it has just started and the epoch has another address for the node.
+  /// Call this when another node reports that this node is at the address `at`. If a process with
+  /// this node's id answers there, one of the two processes runs on a copied data directory. This
+  /// process considers itself the duplicate if it has just started and the epoch lists a different
+  /// address for the node.
   void heard_of(const Address& at);
 
-  /// If this process has met another one with its id in the last two minutes, says what to do about
-  /// it. Otherwise returns nullopt.
+  /// Returns advice for the operator if another process with this node's id was seen in the last
+  /// two minutes, or nullopt otherwise.
   [[nodiscard]] std::optional<std::string> trouble() const;
 
  private:
@@ -70,9 +73,10 @@ class Doubles {
 
   Seams seams_;
   Self self_;
-  // When begin() started to look for another process. Initially, when this object was created.
+  // The time at which begin() started looking for a duplicate process. Before that, the time of
+  // construction.
   Instant started_ = seams_.clock.now();
-  // The time since which nothing has answered at this node's address in the epoch.
+  // The time at which probes of this node's address in the epoch started going unanswered.
   std::optional<Instant> silent_since_;
   bool has_warned_ = false;
   TimerId timer_;

@@ -16,8 +16,8 @@
 
 namespace coterie {
 
-/// Gets epochs decided by the voters, one at a time. If another node has stopped in the middle of a
-/// proposal, this class finishes that proposal, too.
+/// Proposes epochs to the voters, one at a time. Also completes a proposal that another node has
+/// left unfinished.
 class EpochDecisions {
  public:
   struct Seams {
@@ -40,11 +40,11 @@ class EpochDecisions {
   /// Proposes `next` to the voters as the next epoch. See Control::propose() for `done` and the
   /// errors.
   void propose(std::shared_ptr<const Epoch> next, Decided done);
-  /// Returns true while a proposal of this node is under way. Another one would be refused.
+  /// Returns true while this node is proposing an epoch. A second proposal would be refused.
   [[nodiscard]] bool is_busy() const { return proposal_ != nullptr && !proposal_->is_over(); }
-  /// Call this after each vote. If this node has accepted an epoch and hears of no decision for a
-  /// while, it proposes that epoch itself. The first proposer may have stopped half-way, and an
-  /// unfinished proposal could be decided when nobody expects it any more.
+  /// Call this after each vote. If this node has voted to accept an epoch and no decision follows
+  /// within a timeout, the node proposes that epoch itself. The original proposer may have crashed,
+  /// and its unfinished proposal could otherwise take effect much later, when nobody expects it.
   void finish_later();
 
  private:
@@ -52,7 +52,8 @@ class EpochDecisions {
 
   Seams seams_;
   Random random_;
-  std::shared_ptr<Proposal> proposal_;  // the latest proposal; nullptr before the first one
+  // This node's latest proposal for an epoch; nullptr before the first one.
+  std::shared_ptr<Proposal> proposal_;
   TimerId finish_timer_;
 };
 

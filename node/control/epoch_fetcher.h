@@ -27,15 +27,15 @@ class EpochFetcher {
   };
   explicit EpochFetcher(Seams seams) : seams_(std::move(seams)) {}
 
-  /// Allows the other functions to fetch. Before this call, they do nothing.
+  /// Enables fetching. Until this is called, the other methods do nothing.
   void start() { has_started_ = true; }
   /// Asks the node at this gossip door for its epoch, unless an epoch is being fetched already.
   void fetch(const Address& from);
   /// Asks the node `from` for its epoch. Does nothing if an epoch is being fetched already, or if
   /// this node has no epoch yet.
   void seek(NodeId from);
-  /// Answers another node that asks for an epoch. The answer is empty if this node's epoch is not
-  /// newer than the one that the other node has.
+  /// Answers another node's request for an epoch. The answer is empty unless this node's epoch is
+  /// newer than the requester's.
   [[nodiscard]] Result<Bytes> answer(BytesView body, const wire::Envelope& envelope) const;
 
  private:

@@ -13,8 +13,8 @@ namespace {
 constexpr std::string_view directory = "epochs";
 constexpr std::string_view prefix = "epoch-";
 
-/// Returns the file name of an epoch. The number is written in hexadecimal digits of fixed width,
-/// so that sorted names are in the order of the numbers.
+/// Returns the file name of an epoch. The number is written in fixed-width hexadecimal, so that the
+/// names sort in numeric order.
 std::string name_of(EpochNumber number) {
   return std::string(prefix) + to_hex(std::uint64_t{number.lineage}) + "-" + to_hex(number.number);
 }
@@ -86,7 +86,7 @@ Result<void> EpochLog::add(std::shared_ptr<const Epoch> epoch) {
   if (auto wrote = write_file(files_, fresh, encode_epoch(*epoch)); !wrote) return wrote;
   if (auto renamed = files_.rename(fresh, path); !renamed) return renamed;
   if (auto synced = files_.sync_directory(std::string(directory)); !synced) return synced;
-  // The first epoch also creates the directory, so the directory above it must be synced.
+  // Storing the first epoch also creates the epoch directory, so sync its parent, too.
   if (auto synced = files_.sync_directory(""); !synced) return synced;
   newest_ = std::move(epoch);
   note_members(*newest_);

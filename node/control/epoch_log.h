@@ -16,12 +16,11 @@ class EpochLog {
  public:
   explicit EpochLog(FileSystem& files) : files_(files) {}
 
-  /// Reads the stored epochs and keeps the newest in memory. If there are none, the call succeeds,
-  /// too. Damaged files of older epochs are skipped. Errors: corrupt, unsupported_version, io.
+  /// Reads the stored epochs, if any, and keeps the newest in memory. Skips damaged files of older
+  /// epochs. Errors: corrupt, unsupported_version, io.
   [[nodiscard]] Result<void> open();
-  /// Stores an epoch durably if it is later than the newest one. From then on, newest() returns it.
-  /// An equal or older epoch changes nothing. Returns `refused` if the epoch contradicts the newest
-  /// one or belongs to another cluster.
+  /// Stores `epoch` durably and makes it the newest one. Does nothing if it is not newer than
+  /// newest(). Returns `refused` if it contradicts newest() or belongs to another cluster.
   [[nodiscard]] Result<void> add(std::shared_ptr<const Epoch> epoch);
   /// Returns the epoch with exactly this number, or nullptr if this node never had it or cannot
   /// read it.

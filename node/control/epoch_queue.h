@@ -12,7 +12,7 @@
 
 namespace coterie {
 
-/// Lets operators' orders wait for each other, because a node can propose only one epoch at a time.
+/// Queues operators' orders, because a node can propose only one epoch at a time.
 class EpochQueue {
  public:
   struct Seams {
@@ -31,12 +31,11 @@ class EpochQueue {
   EpochQueue& operator=(const EpochQueue&) = delete;
   ~EpochQueue() { seams_.timers.cancel(timer_); }
 
-  /// Calls `then` once this node is not proposing an epoch any more. If that takes longer than
-  /// limits::epoch_decision_most, `then` is called all the same.
+  /// Calls `then` once this node has no epoch proposal in progress, or after
+  /// limits::epoch_decision_most at the latest.
   void when_free(std::move_only_function<void()> then);
-  /// Proposes the epoch that `make` creates. If another epoch is decided first, for example the
-  /// next stage of a change, `make` is called again, because the proposed epoch must follow that
-  /// one.
+  /// Proposes the epoch that `make` builds. If a competing epoch is decided first, such as the next
+  /// stage of a change, `make` is called again to build on that epoch.
   void propose(MakeEntry make, Decided done);
 
  private:

@@ -10,7 +10,7 @@
 namespace coterie {
 namespace {
 
-/// Returns a text that tells the operator what may be lost by forcing a new lineage.
+/// Returns a message that tells the operator what may be lost by forcing a new lineage.
 std::string what_may_be_lost(const Epoch& base, const std::vector<NodeId>& lost) {
   const auto is_lost = [&lost](NodeId node) { return std::ranges::count(lost, node) != 0; };
   const auto enough = base.replicas() + 1 - transition::smallest_quorums(base).w;
@@ -71,8 +71,8 @@ Result<void> ForcedLineage::finish(const std::vector<NodeId>& lost,
                                           " answers, so it is not lost; if you named it because it "
                                           "lost its data and does not vote yet, stop it first");
     }
-    // A node that knows a later epoch than `base` may have acted on it, for example erased old
-    // copies. Such steps cannot be undone, so the new lineage must begin from that epoch.
+    // A node that knows a later epoch than `base` may have acted on it, for example by erasing old
+    // copies. That cannot be undone, so the new lineage must start from the later epoch.
     if (answer->cluster == base->cluster() && answer->epoch > base->number()) {
       return fail(ErrorCode::refused,
                   who + " knows a later epoch than this node; run the command at that node");

@@ -13,9 +13,9 @@
 
 namespace coterie {
 
-/// Forces a new lineage by an operator's order, when most voters are gone for good. It asks all
-/// nodes first. It refuses the order if a node that the operator calls lost still answers, or if a
-/// node knows a later epoch than this one.
+/// Starts a new lineage on an operator's order, after most voters have been lost permanently. It
+/// queries all nodes first, and refuses the order if a node that was declared lost still answers,
+/// or if any node has a newer epoch than this node.
 class ForcedLineage {
  public:
   struct Seams {
@@ -29,7 +29,8 @@ class ForcedLineage {
 
   explicit ForcedLineage(Seams seams) : seams_(std::move(seams)) {}
 
-  /// Calls `done` when this node has adopted the new lineage, or with the reason why it refused.
+  /// Carries out the order. Calls `done` once this node has adopted the new lineage, or with an
+  /// error if the order is refused.
   void begin(const topology::ForceLineage& order, Done done) const;
 
  private:

@@ -18,8 +18,9 @@
 
 namespace coterie {
 
-/// Makes the first epoch of a new cluster together with the other nodes. It does the I/O for the
-/// class Birth: it sends the questions, stores the proposal and answers the other nodes.
+/// Agrees with the other nodes on the first epoch of a new cluster. Birth makes the decisions, and
+/// this class does the I/O: it queries the other nodes, stores the proposed epoch and answers their
+/// queries.
 class Founding {
  public:
   struct Seams {
@@ -41,20 +42,19 @@ class Founding {
   Founding& operator=(const Founding&) = delete;
   ~Founding() { seams_.timers.cancel(timer_); }
 
-  /// Reads the proposal for the first epoch that an earlier run stored. Errors: those of
+  /// Loads the proposed first epoch, if one was stored before a restart. Errors: those of
   /// decode_epoch(), io.
   [[nodiscard]] Result<void> open();
-  /// Starts to form the cluster. Repeats the requests to the other initial members until there is
-  /// an epoch.
+  /// Starts forming the cluster. Keeps contacting the other initial members until the first epoch
+  /// exists.
   void begin();
-  /// Returns a text for operators that says why the cluster has not formed yet, with one line for
-  /// each member.
+  /// Explains to operators why the cluster has not formed yet, with one line per member.
   [[nodiscard]] std::vector<std::string> blockers() const { return birth_.blockers(); }
 
-  /// Answers a BirthInfo request. The node that proposes the first epoch sends it to learn this
-  /// node's id, address and settings, and whether it is empty.
+  /// Answers a BirthInfo request. The proposer of the first epoch sends this request to learn this
+  /// node's id, address and settings, and whether this node is empty.
   [[nodiscard]] Bytes answer_info(const wire::Envelope& envelope) const;
-  /// Takes the first epoch from the proposer, and answers that it is stored.
+  /// Stores the first epoch that the proposing node has sent, and returns the acknowledgement.
   [[nodiscard]] Result<Bytes> accept(BytesView body, const wire::Envelope& envelope);
 
  private:

@@ -32,7 +32,7 @@ GossipDriver::~GossipDriver() {
   seams_.timers.cancel(leave_timer_);
 }
 
-/// Carries out what gossip has written to the outbox.
+/// Performs the actions that the gossip protocol has queued in the outbox.
 void GossipDriver::perform() {
   gossip::Outbox work;
   std::swap(work, outbox_);
@@ -57,13 +57,12 @@ void GossipDriver::take(const gossip::Event& event) {
     case gossip::EventKind::suspect:
     case gossip::EventKind::dead:
     case gossip::EventKind::alive_again:
-      // The node may come back at another IP address under the same host name. So the name is
-      // looked up again.
+      // Resolve the member's host name again, because it may come back with a different IP address.
       datagrams_->doubt(event.member.address);
       [[fallthrough]];
     case gossip::EventKind::joined:
-      // Send the gossip keys to the member unasked. If it still has tls.mode "accept", it opens no
-      // TLS connections, so it cannot ask for them.
+      // Push the gossip keys to the member. A member that still has tls.mode "accept" opens no TLS
+      // connections, so it cannot request the keys itself.
       if (seams_.keys.mode() == TlsMode::send) seams_.keys.share_with(event.member.address);
       break;
     default:
@@ -117,8 +116,8 @@ void GossipDriver::on_datagram(const Address& from, BytesView packet) {
   for (const Bytes& plain : received.packets) take_plain(from, plain);
 }
 
-/// Anybody can send a packet with an unknown key. So this node does not connect to the packet's
-/// address, but to the known address of the member that the packet names.
+/// Starts a key exchange after a packet arrived with an unknown gossip key. Anyone can forge such a
+/// packet, so connect to the known address of the member it names, not to its source address.
 void GossipDriver::on_other_key(std::uint32_t sender) {
   const Instant now = seams_.clock.now();
   if (now < next_key_exchange_) return;

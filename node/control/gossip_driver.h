@@ -33,8 +33,8 @@ class GossipDriver {
     Calls& calls;
     GossipKeys& keys;
     std::function<void(const gossip::Event&)> on_event;
-    /// Called after each step of gossip. Before that, on_event is called for each event of the
-    /// step.
+    /// Called each time gossip has processed an input, after on_event has been called for each
+    /// resulting event.
     std::function<void(bool has_events)> on_step;
   };
   GossipDriver(Seams seams, gossip::Gossip::Options options,
@@ -46,20 +46,20 @@ class GossipDriver {
   /// Call this once, before any other function except note_unsure() and on_epoch().
   void attach(Datagrams& datagrams) { datagrams_ = &datagrams; }
   void join(const std::vector<Address>& seeds);
-  /// Tells gossip the addresses of members that it does not know yet. This is how a new member
-  /// hears of the cluster.
+  /// Gives gossip the addresses of any members of `epoch` that gossip does not know yet. Gossip
+  /// then contacts them, which is how a new member learns about the cluster.
   void greet(const Epoch& epoch);
-  /// Tells the other nodes that this node leaves. Calls `done` when they have heard it, or after
-  /// one second.
+  /// Announces to the other nodes that this node is leaving. Calls `done` when they have been told,
+  /// or after one second at the latest.
   void leave(std::function<void()> done);
   void on_datagram(const Address& from, BytesView packet);
-  /// Answers a node that exchanges its member list with this one.
+  /// Replies to a peer's request to exchange member tables.
   [[nodiscard]] Result<Bytes> answer(BytesView body, const wire::Envelope& envelope);
 
   /// Sets the newest epoch. Every packet from then on carries its number.
   void on_epoch(const Epoch& epoch);
-  /// Tells the other nodes which copies of this node count towards no quorum. See
-  /// Control::note_unsure().
+  /// Tells the other nodes which of this node's copies are unsure and must not count towards a
+  /// quorum. See Control::note_unsure().
   void note_unsure(BytesView marks);
 
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_; }
@@ -81,7 +81,8 @@ class GossipDriver {
   std::unique_ptr<gossip::PacketSeal> seal_;
   gossip::Gossip gossip_;
   std::optional<gossip::Cipher> cipher_;  // set only if this node has a certificate
-  // Before this time, a packet with an unknown key does not start another exchange of keys.
+  // The earliest time at which a packet encrypted with an unknown key may trigger another key
+  // exchange.
   Instant next_key_exchange_;
   gossip::Outbox outbox_;
   Datagrams* datagrams_ = nullptr;

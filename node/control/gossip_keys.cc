@@ -71,7 +71,8 @@ bool GossipKeys::advance(std::uint32_t id, gossip::KeyStage stage) {
   return true;
 }
 
-/// Adds the keys in a message to those of this node. Returns the keys of the message.
+/// Merges the gossip keys in a message into this node's keys. Returns the keys that the message
+/// contained.
 Result<gossip::KeySet> GossipKeys::merge(BytesView body) {
   const auto message = wire::decode<wire::PushPull>(body);
   if (!message) return std::unexpected(message.error());

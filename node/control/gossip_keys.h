@@ -20,9 +20,9 @@
 
 namespace coterie {
 
-/// Stores the keys that encrypt gossip packets, and exchanges them with other nodes. Keys travel
-/// only over TLS connections on which both nodes have shown their certificates. If two nodes meet
-/// and neither has a key, the one that asked makes the first key.
+/// Stores the keys that encrypt gossip packets, and exchanges them with other nodes. Keys are sent
+/// only over mutually authenticated TLS connections. If neither node in an exchange has a key, the
+/// node that started the exchange creates the first one.
 class GossipKeys {
  public:
   struct Seams {
@@ -36,7 +36,7 @@ class GossipKeys {
   GossipKeys(const GossipKeys&) = delete;
   GossipKeys& operator=(const GossipKeys&) = delete;
 
-  /// Reads the stored keys. If they are damaged, the node gets them again from the others.
+  /// Loads the stored keys. If they are damaged, this node fetches them again from other nodes.
   void open();
   [[nodiscard]] const gossip::KeySet& set() const { return keys_; }
   [[nodiscard]] std::optional<TlsMode> mode() const { return mode_; }
@@ -55,9 +55,9 @@ class GossipKeys {
   /// encrypts() must be true.
   void exchange(const Address& door, std::move_only_function<void(Result<NodeId>)> done);
   /// Exchanges keys in the background. Does nothing if encrypts() is false, or if an earlier call
-  /// for this door still waits for its answer.
+  /// for this door is still waiting for its answer.
   void share_with(const Address& door);
-  /// Answers a node that exchanges its keys with this one.
+  /// Answers a key exchange that another node started.
   [[nodiscard]] Result<Bytes> answer(const Remote& asker, BytesView body,
                                      const wire::Envelope& envelope);
 

@@ -45,8 +45,8 @@ void GossipNews::report_conflict(const gossip::Member& member, const std::string
                       "the two another address (doors.gossip or advertise.gossip)");
 }
 
-/// Logs that a node uses another cluster name or key, unless SilentNodes has already said so.
-/// `address` is empty if the node asked over TCP.
+/// Logs that a node uses a different cluster name or gossip key, unless SilentNodes has already
+/// logged it. `address` is empty if that node made contact over TCP.
 void GossipNews::report_stranger(const Address& address) const {
   const auto& silences = seams_.strangers.silent_nodes().known();
   const bool is_known = address.host.empty() ? !silences.empty() : silences.contains(address);

@@ -18,7 +18,8 @@ KeyReport report_of(const GossipKeys& keys) {
   return out;
 }
 
-/// Changes the keys of this node. Returns the id of the key that the order makes or names.
+/// Applies an order to this node's gossip keys. Returns the id of the new key, or of the key that
+/// the order names. For `retire`, that is the key that stays.
 Result<std::uint32_t> change_keys(const KeyOrder& order, GossipKeys& keys) {
   if (!keys.encrypts()) {
     return fail(ErrorCode::refused,

@@ -8,8 +8,8 @@
 #include "node/control/node_survey.h"
 #include "ring/epoch.h"
 
-/// Nodes of older versions refuse an epoch that has a linearizable bucket. These functions make
-/// sure that a cluster with such a bucket has no such nodes.
+/// Nodes running older versions reject an epoch that has a linearizable bucket. These functions
+/// make sure that a cluster never has both an old node and a linearizable bucket.
 namespace coterie {
 
 /// Checks whether the node that `facts` describes can become a member. Returns `refused` if the
@@ -21,7 +21,7 @@ namespace coterie {
 [[nodiscard]] Result<void> check_members_know(std::span<const Member> members,
                                               const FactsByAddress& answers);
 
-/// Checks that all members support `feature` (base/wire/feature_bits.h). The message of the error
+/// Checks that all members support `feature` (base/wire/feature_bits.h). If not, the error message
 /// begins with `why`.
 [[nodiscard]] Result<void> check_members_know(std::span<const Member> members,
                                               const FactsByAddress& answers, std::uint64_t feature,

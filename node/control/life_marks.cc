@@ -23,8 +23,8 @@ auto vote_of(const wire::LifeMark& mark) {
 void raise(wire::LifeMark& known, const wire::LifeMark& told) {
   const auto before = std::exchange(known, told);
   if (told.life != before.life) return;
-  // The node may not have opened all of its logs yet. For logs that are not open, the values of the
-  // earlier mark are kept.
+  // The sender may not have opened all its logs yet. For the unopened logs, keep the values from
+  // its previous mark.
   for (std::size_t i = 0; i < before.logs.size(); ++i) {
     if (i >= known.logs.size()) known.logs.push_back(before.logs[i]);
     if (known.logs[i].log_id == 0) known.logs[i] = before.logs[i];
@@ -92,7 +92,7 @@ wire::LifeMark read_mark(ByteReader& reader) {
 }  // namespace
 
 std::optional<std::string> what_is_missing(const wire::LifeMark& own, const wire::LifeMark& known) {
-#ifdef COTERIE_PLANT_UNNOTICED_RESTORE  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_UNNOTICED_RESTORE  // a deliberate bug that the tests must catch
   return std::nullopt;
 #endif
   if (own.life != known.life) {

@@ -12,33 +12,34 @@
 
 namespace coterie {
 
-/// A mark says what a node has stored durably. This function compares a node's current mark, `own`,
-/// with its earlier mark, `known`. It returns what `own` lacks, or nullopt if it lacks nothing. A
-/// node that lacks something was restored from an old copy. Logs that were not open when a mark was
-/// made are not compared.
+/// Compares a node's current mark, `own`, with a mark that it reported earlier, `known`. Returns a
+/// description of what the node has lost since then, or nullopt if nothing is missing. A loss means
+/// that its disk was restored to an older state. Logs that were not open when either mark was made
+/// are skipped.
 [[nodiscard]] std::optional<std::string> what_is_missing(const wire::LifeMark& own,
                                                          const wire::LifeMark& known);
 
-/// Remembers for other nodes how much they have stored (docs/architecture.md, Restored nodes). It
-/// keeps the highest mark of each node. A node that later sends a lower mark gets the higher one
-/// back, and so learns that it has lost data.
+/// Remembers the highest mark that each other node has reported, which says how much that node had
+/// stored (docs/architecture.md, Restored nodes). A node that later reports a lower mark gets the
+/// higher one back, and so learns that it has lost data.
 class LifeMarks {
  public:
-  /// Remembers the mark `told`, unless a higher mark of the same node is known. Returns the mark
-  /// that is remembered now.
+  /// Stores the reported mark (`told`), unless a higher one is already known for the same node.
+  /// Returns the higher of the two.
   const wire::LifeMark& take(const wire::LifeMark& told);
   /// Returns the mark that is remembered for the node, or nullptr if it has sent none.
   [[nodiscard]] const wire::LifeMark* find(NodeId node) const;
   void forget_others(const std::set<NodeId>& members);
   [[nodiscard]] bool has_changed() const { return has_changed_; }
-  /// Returns true if a mark has changed in more than the lengths of its logs, for example by a new
-  /// vote. Such changes are rare, and must be stored at once.
+  /// Returns true if a mark has changed in anything other than its log lengths, for example because
+  /// of a new vote. Such changes are rare and must be saved immediately.
   [[nodiscard]] bool has_weighty_change() const { return has_weighty_change_; }
 
   /// Returns the contents of the file "marks" (docs/storage-formats.md). Afterwards, has_changed()
   /// returns false until a mark changes again.
   [[nodiscard]] Bytes encode();
-  /// Replaces this object's contents by bytes from encode(). Errors: corrupt, unsupported_version.
+  /// Replaces all marks with those in `bytes`, the output of encode(). Errors: corrupt,
+  /// unsupported_version.
   [[nodiscard]] Result<void> decode(BytesView bytes);
 
  private:

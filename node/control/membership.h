@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// Says who belongs to the cluster and where each node listens, according to the newest epoch and
-/// gossip. It stores nothing itself.
+/// Looks up which nodes belong to the cluster and where they listen, using gossip and the newest
+/// epoch. It has no state of its own.
 class Membership {
  public:
   /// `epochs` and `gossip` must outlive this object.
@@ -23,26 +23,27 @@ class Membership {
   /// Returns the newest epoch, or nullptr if this node has none yet.
   [[nodiscard]] const std::shared_ptr<const Epoch>& epoch() const { return epochs_.newest(); }
 
-  /// Returns true if the newest epoch names this node, even if a change is removing it as dead.
+  /// Returns true if the newest epoch lists this node, even if a change is removing it as dead.
   [[nodiscard]] bool is_named() const;
-  /// Returns true if the newest epoch names this node and no change is removing it as dead.
-  /// Otherwise this node must not serve.
+  /// Returns true if the newest epoch lists this node and no change is removing it as dead.
+  /// Otherwise this node must not serve requests.
   [[nodiscard]] bool is_member() const;
 
-  /// Returns the address of a node's gossip door, or nullopt if neither gossip nor the epoch knows
-  /// it. There must be an epoch.
+  /// Returns the address of a node's gossip door, or nullopt if neither gossip nor the epoch has
+  /// it. Call it only once this node has an epoch.
   [[nodiscard]] std::optional<Address> address_of(NodeId node) const;
-  /// Returns the addresses of all members that have one. There must be an epoch.
+  /// Returns the address of every member whose address is known. Call it only once this node has an
+  /// epoch.
   [[nodiscard]] std::vector<Address> addresses() const;
   /// Returns the encoded MemberMeta of a node, or no bytes if gossip does not know the node.
   [[nodiscard]] BytesView meta_of(NodeId node) const;
 
-  /// Returns true if gossip considers the node alive or only suspects it.
+  /// Returns true if gossip reports the node as alive or suspect.
   [[nodiscard]] bool is_heard(NodeId node) const;
   /// Returns true if gossip knows that the node is dead or has left.
   [[nodiscard]] bool is_away(NodeId node) const;
-  /// Returns the nodes that gossip calls alive, without those that a change is removing as dead.
-  /// There must be an epoch.
+  /// Returns the nodes that gossip reports as alive, except those that a change is removing as
+  /// dead. Call it only once this node has an epoch.
   [[nodiscard]] std::vector<NodeId> alive() const;
 
  private:

@@ -17,13 +17,13 @@ namespace coterie {
 struct NodeSizes {
   std::uint64_t free_bytes = 0;
   std::uint64_t data_bytes = 0;
-  /// The speed at which this node receives partitions, as measured; 0 if unknown.
+  /// The measured rate at which this node receives partitions; 0 if unknown.
   std::uint64_t stream_bytes_a_second = 0;
   /// The partitions that the node holds, in ascending order. Empty if the node was asked only for
   /// totals.
   std::vector<std::uint32_t> partitions;
-  /// The estimated size of each of these partitions: its number of records times the mean record
-  /// size of its shard.
+  /// The estimated size of each partition in `partitions`: its record count times the mean record
+  /// size in its shard.
   std::vector<std::uint64_t> partition_bytes;
 };
 
@@ -45,10 +45,10 @@ struct NodeFacts {
 };
 
 [[nodiscard]] NodeFacts facts_of(wire::NodeFactsReply reply, std::uint64_t features);
-/// Returns the facts as a message. The message points into `facts`.
+/// Converts `facts` to a reply message, which points into `facts`.
 [[nodiscard]] wire::NodeFactsReply reply_of(const NodeFacts& facts);
 
-/// What an operator has ordered for a node that shall become a member.
+/// The settings that an operator has given for a node that is to join the cluster.
 struct Newcomer {
   Address address;  ///< the gossip door at which the new node was contacted
   std::optional<std::uint32_t> weight;
@@ -56,8 +56,9 @@ struct Newcomer {
   bool replaces = false;  ///< the node replaces another member, perhaps one that has lost its disk
 };
 
-/// Returns the member entry that the node would get in the epoch. It does not repeat the checks of
-/// plan::stage. Returns `refused`, with what to do, if the node cannot become a member.
+/// Returns the member entry that a joining node would get in the epoch. Does not repeat the checks
+/// of plan::stage. If the node cannot join, returns a `refused` error that tells the operator what
+/// to do.
 [[nodiscard]] Result<Member> member_of(const NodeFacts& facts, const Newcomer& wanted,
                                        const Epoch& epoch, const std::string& cluster_name);
 

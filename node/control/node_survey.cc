@@ -61,7 +61,7 @@ void NodeSurvey::ask(const std::vector<Address>& whom, bool with_partitions,
       if (--awaited == 0) std::exchange(done, nullptr)(std::move(facts));
     }
   };
-  // All callbacks share this object. The one that comes last calls `done`.
+  // All reply callbacks share this object. The last one to run calls `done`.
   auto all = std::make_shared<Asking>();
   all->done = std::move(done);
   all->awaited = whom.size() + 1;

@@ -35,16 +35,17 @@ class NodeSurvey {
     /// Measures how much data this node holds. See Control::Environment::sizes.
     std::function<void(bool with_partitions, std::function<void(NodeSizes)>)> sizes;
   };
-  /// `self` has the facts of this node that never change while it runs. The other facts are added
-  /// to each answer.
+  /// `self` holds the facts about this node that stay constant while it runs. The remaining facts
+  /// are filled in for each answer.
   NodeSurvey(Seams seams, NodeFacts self) : seams_(std::move(seams)), self_(std::move(self)) {}
 
   /// Asks the nodes at these addresses to describe themselves (NodeFacts). The result also
   /// describes this node.
   void ask(const std::vector<Address>& whom, bool with_partitions,
            std::function<void(FactsByAddress)> done) const;
-  /// Calls ask() for a node that shall become a member, and for the `old` node that it replaces, if
-  /// there is one. If the new node has another gossip_key, its entry is the error `refused`.
+  /// Calls ask() for the joining node at `door`, and for the `old` node that it replaces, if any.
+  /// If the joining node has a different gossip_key, its entry in the result is the error
+  /// `refused`.
   void ask_newcomer(const Address& door, std::optional<Address> old,
                     std::function<void(FactsByAddress)> done) const;
   /// Answers another node that asks for this node's NodeFacts. Calls `send` with the answer, now or
@@ -56,8 +57,8 @@ class NodeSurvey {
   /// Sets the function that makes this node's activity report (docs/metrics.md).
   void set_activity(std::function<void(OnActivity)> make) { activity_ = std::move(make); }
   void own_activity(OnActivity done) const;
-  /// Asks another node for its activity report. Errors: unsupported_version if the node is too old
-  /// to make one, and those of Calls::call().
+  /// Asks another node for its activity report. Errors: unsupported_version if that node's software
+  /// is too old to produce one, or any error from Calls::call().
   void ask_activity(NodeId node, const Address& door, OnActivity done) const;
 
  private:

@@ -25,7 +25,7 @@
 
 namespace coterie {
 
-/// Carries out operators' orders about the ring, and answers each with the state of the ring.
+/// Executes operators' orders that concern the ring. Each reply describes the ring's current state.
 class Orders {
  public:
   struct Seams {
@@ -40,7 +40,7 @@ class Orders {
     const NodeSurvey& survey;
     /// Stores an epoch and makes it the newest one.
     std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
-    /// Returns the copies that count towards no quorum.
+    /// Returns the unsure copies, which do not count towards any quorum.
     std::function<MarkedCopies()> unsure_copies;
   };
   struct Options {
@@ -53,9 +53,11 @@ class Orders {
 
   /// Reads the changes that earlier runs have staged. Errors: io.
   [[nodiscard]] Result<void> open() { return staging_.open(); }
-  /// Call this with each newer epoch. It drops staged changes that have become impossible.
+  /// Call this whenever the node learns a newer epoch. Drops staged changes that are no longer
+  /// possible.
   void on_epoch();
-  /// Carries out an order. There must be an epoch. See Control::order() for `done` and the errors.
+  /// Executes an order. The node must already have an epoch. See Control::order() for `done` and
+  /// the errors.
   void take(topology::Order order, Answered done);
 
  private:
@@ -67,8 +69,8 @@ class Orders {
   void carry_out(const topology::ForceLineage& order, Answered done);
   void carry_out(const topology::CreateBucket& order, Answered done);
   void carry_out(const topology::DeleteBucket& order, Answered done);
-  /// Carries out the orders that have no overload of their own, such as SetBucket. They only change
-  /// an entry of the next epoch.
+  /// Executes any order that has no overload of its own, such as SetBucket. Such an order just
+  /// changes one entry in the next epoch.
   template <class Entry>
   void carry_out(const Entry& order, Answered done);
   void answer_after(Result<void> result, Answered done);

@@ -25,20 +25,19 @@ class OwnMark {
   /// Reads the file "recovery". Call this after Voting::open(). Errors: those of load_recovery().
   [[nodiscard]] Result<void> open();
 
-  /// Returns true if this is not the first start of this data directory.
+  /// Returns true if a node has been started with this data directory before.
   [[nodiscard]] bool has_started_before() const { return identity_.incarnation > 1; }
 
-  /// Stores how much a shard's log holds. Returns true if that log was not open before.
+  /// Records how far a shard's log has advanced. Returns true if that log was not open before.
   bool note_log(ShardIndex shard, const OwnLog& log);
   [[nodiscard]] bool are_logs_open() const;
 
   /// Returns the mark for other nodes to remember. It counts only what the logs have synced.
   [[nodiscard]] wire::LifeMark synced() const { return mark(false); }
-  /// Returns a mark that also counts what the logs hold but have not synced yet.
+  /// Like synced(), but the mark also includes log writes that have not been synced yet.
   [[nodiscard]] wire::LifeMark written() const;
 
-  /// If this node began anew (--recover-as), returns how far its recovery is. Otherwise returns
-  /// nullopt.
+  /// Returns the progress of this node's recovery (--recover-as), or nullopt if there is none.
   [[nodiscard]] const std::optional<Recovery>& recovery() const { return recovery_; }
   /// Returns true if this node was started with --recover-as and does not know the number of its
   /// new life yet.

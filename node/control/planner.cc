@@ -28,8 +28,8 @@ bool has_answered(const FactsByAddress& answers, NodeId node) {
       answers, [node](const auto& entry) { return entry.second && entry.second->node == node; });
 }
 
-/// If so many voters do not answer that no epoch can be decided, returns a text that names them.
-/// Otherwise returns an empty text.
+/// If too many voters are unreachable for an epoch to be decided, returns a message that lists
+/// them. Otherwise returns an empty string.
 std::string too_many_away(std::span<const NodeId> voters, const FactsByAddress& answers) {
   std::size_t away = 0;
   std::string names;
@@ -42,8 +42,9 @@ std::string too_many_away(std::span<const NodeId> voters, const FactsByAddress& 
          " voters do not answer (" + names + ")";
 }
 
-/// Returns true if there is no reason to carry out the plan: nothing is staged, no partition moves,
-/// and some of the voters in the plan do not answer.
+/// Returns true if the plan is not worth committing. A plan that has no staged changes and moves no
+/// partitions can only change the voters, and that is pointless unless all the planned voters are
+/// reachable.
 bool has_nothing_to_do(const plan::Plan& plan, const FactsByAddress& answers) {
   return plan.staged.empty() && plan.handovers.empty() &&
          !std::ranges::all_of(plan.next.voters(),
@@ -135,7 +136,7 @@ plan::PlanReport Planner::report_on(const plan::Plan& plan, const FactsByAddress
   return report;
 }
 
-/// Returns an error if too few voters answer to decide an epoch.
+/// Returns an error if too few voters are reachable to agree on a new epoch.
 Result<void> Planner::check_voters(const FactsByAddress& answers) const {
   const auto away = too_many_away(seams_.epochs.newest()->voters(), answers);
   if (away.empty()) return {};
@@ -148,7 +149,7 @@ Result<void> Planner::check_voters(const FactsByAddress& answers) const {
 Result<void> Planner::check(const plan::Plan& plan, const FactsByAddress& answers) const {
   if (auto fine = check_voters(answers); !fine) return fine;
   if (auto fine = check_resize(plan, answers); !fine) return fine;
-  // Both the voters during the change and the voters after it must be able to decide epochs.
+  // A majority of the voters must be reachable, both during the change and after it.
   for (const auto& voters : {plan.next.contents().voters, choose_voters(plan.members)}) {
     const auto away = too_many_away(voters, answers);
     if (away.empty()) continue;
@@ -170,7 +171,8 @@ Result<void> Planner::check(const plan::Plan& plan, const FactsByAddress& answer
                                           " is not the one that was staged; stage it again");
     }
     if (found == answers.end() || !found->second) continue;
-    // A linearizable bucket may have been created after the node was staged.
+    // Check again that the new node supports the cluster's features, because a linearizable bucket
+    // may have been created since the join was staged.
     if (auto fine = check_newcomer_knows(*found->second, plan.next); !fine) return fine;
   }
   const auto report = plan::report_of(*seams_.epochs.newest(), plan, {});

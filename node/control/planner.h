@@ -21,7 +21,8 @@
 
 namespace coterie {
 
-/// Makes the plan for the staged changes, and judges it by what the nodes say about themselves.
+/// Builds the plan for the staged changes, and checks it against the facts that the nodes report
+/// about themselves.
 class Planner {
  public:
   struct Seams {
@@ -29,20 +30,21 @@ class Planner {
     const EpochLog& epochs;
     const Membership& members;
     const Staging& staging;
-    /// Returns the copies that count towards no quorum.
+    /// Returns the copies that do not count towards quorums: those damaged or being refilled.
     std::function<MarkedCopies()> unsure_copies;
   };
-  /// `stream_bytes_a_second` is the highest speed at which nodes send partitions to each other.
+  /// `stream_bytes_a_second` is the maximum rate at which nodes stream partitions to each other.
   Planner(Seams seams, std::uint64_t stream_bytes_a_second)
       : seams_(std::move(seams)), stream_bytes_a_second_(stream_bytes_a_second) {}
 
-  /// Returns the plan for the staged changes. If there are none, it only balances the partitions.
+  /// Returns the plan for the staged changes. If nothing is staged, the plan only rebalances the
+  /// partitions.
   [[nodiscard]] const Result<plan::Plan>& current_plan();
-  /// Returns the addresses of all nodes that are members or shall become members. The caller asks
-  /// these nodes for their NodeFacts, and passes the results to the other functions as `answers`.
+  /// Returns the addresses of all current and joining members. The caller asks these nodes for
+  /// their NodeFacts, and passes the results to the other functions as `answers`.
   [[nodiscard]] std::vector<Address> nodes() const;
 
-  /// Writes into `out` the plan and what it would do, or why there is none.
+  /// Fills `out` with the plan and its effects, or with the reason why there is no plan.
   void describe(const FactsByAddress& answers, topology::Answer& out);
   /// Returns the epoch that begins the staged changes, or an error if the order must be refused.
   [[nodiscard]] Result<std::shared_ptr<const Epoch>> commit(const topology::Commit& order,
@@ -61,12 +63,13 @@ class Planner {
   };
   Seams seams_;
   std::uint64_t stream_bytes_a_second_;
-  std::optional<Planned> planned_;  // the latest plan; kept because it takes long to make one
+  std::optional<Planned> planned_;  // the latest plan, cached because planning is slow
 };
 
 /// Returns true if the staged change would remove or replace `node` as dead.
 [[nodiscard]] bool takes_for_dead(const plan::StagedChange& change, NodeId node);
-/// Returns the message for an order that calls `node` dead although it still answers.
+/// Returns the error message for an order that declares `node` dead although the node still
+/// answers.
 [[nodiscard]] std::string still_answers(NodeId node);
 
 }  // namespace coterie

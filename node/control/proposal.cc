@@ -49,8 +49,8 @@ void Proposal::ask_promises(const paxos::Prepare& message) {
       on_promise(voter, ballot, std::move(vote));
     });
   }
-  // This node's own vote is a blocking call. So it comes last, when the requests to the other
-  // voters are already on their way.
+  // Casting this node's own vote blocks, so do it last, once the requests to the other voters are
+  // in flight.
   if (std::ranges::binary_search(proposer_.voters(), options_.self)) {
     on_promise(options_.self, ballot, env_.voting.on_prepare(message));
   }
@@ -96,8 +96,8 @@ void Proposal::note(NodeId voter, const Result<paxos::Vote>& vote) {
     silent_.erase(voter);
   } else {
     silent_.insert(voter);
-    // Keep one voter's error for the final message. Prefer a refusal, because it explains more than
-    // a missing answer.
+    // Keep one voter's error to report if the proposal fails. Prefer a refusal, which is more
+    // informative than a timeout.
     const bool is_said = vote.error().code == ErrorCode::refused;
     if (!is_said && has_refused_) return;
     has_refused_ = is_said;
@@ -146,8 +146,8 @@ void Proposal::further() {
   }
 }
 
-/// Waits for a random time before the next round. If two proposers always waited for the same time,
-/// each would interrupt the other for ever.
+/// Waits a random time before the next voting round. With a fixed delay, two proposers could keep
+/// interrupting each other forever.
 void Proposal::pause() {
   if (pause_timer_ != TimerId{}) return;
   const Duration longest =

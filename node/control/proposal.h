@@ -16,20 +16,21 @@
 
 namespace coterie {
 
-/// Gets one epoch decided by the voters. It drives a paxos::Proposer with calls to the voters, in
-/// rounds with random, growing pauses. It ends with a decision or after
-/// limits::epoch_decision_most. All calls must come from one loop.
+/// Asks the voters to decide one epoch. It sends them the messages of a paxos::Proposer, and
+/// retries failed rounds with randomized backoff. It finishes when an epoch is decided, or times
+/// out after limits::epoch_decision_most. Use it from one event loop only.
 class Proposal : public std::enable_shared_from_this<Proposal> {
  public:
   struct Environment {
     Timers& timers;
     Calls& calls;
-    Voting& voting;  ///< gives this node's own vote, if it is a voter
+    Voting& voting;  ///< casts this node's own vote, if it is a voter
   };
   struct Options {
     NodeId self;
     paxos::Value base;  ///< the newest epoch that this node knows
-    paxos::Value own;   ///< the epoch to propose; nullptr to only finish a proposal of another node
+    /// The epoch to propose, or nullptr to just complete another node's proposal.
+    paxos::Value own;
     /// Returns the address of a node's gossip door.
     std::function<std::optional<Address>(NodeId)> address_of;
   };
@@ -57,7 +58,7 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
   void begin_round();
   void ask_promises(const paxos::Prepare& message);
   void ask_acceptances(const paxos::Accept& message);
-  /// Stores whether the voter answered, so that why_undecided() can name the silent ones.
+  /// Records whether the voter answered, so that why_undecided() can list the voters that did not.
   void note(NodeId voter, const Result<paxos::Vote>& vote);
   void on_promise(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote);
   void on_accepted(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote);

@@ -13,19 +13,19 @@
 
 namespace coterie {
 
-/// The progress of a node that began anew under the id of a lost or restored node (--recover-as).
-/// It is stored in the file "recovery" of the data directory; docs/storage-formats.md has the
-/// format.
+/// The recovery progress of a node that started afresh under the id of a lost or restored node
+/// (--recover-as). It is stored in the file "recovery" in the data directory; see
+/// docs/storage-formats.md for the format.
 struct Recovery {
-  /// Says on which epochs the node may vote. It has forgotten its earlier votes, and must not vote
-  /// differently on the same epoch.
+  /// Limits which epochs a recovering node may vote on. The node has lost its earlier votes, so
+  /// voting on the same epoch again could contradict them.
   enum class Votes : std::uint8_t {
     unknown = 1,  ///< the node may have voted on any epoch, so it does not vote
-    through = 2,  ///< the node may have voted on `through` and earlier epochs, but on no later one
-    over = 3,     ///< the epoch `through` has been decided, so the node votes again
+    through = 2,  ///< the node may have voted on epochs up to `Recovery::through`, but no later
+    over = 3,     ///< the epoch `Recovery::through` is decided, so the node may vote again
   };
-  /// The node's new life. It is higher than every life that other nodes remembered for this node.
-  /// It is 0 until they have answered.
+  /// The node's new life number, higher than any that the other nodes remember for this node. It is
+  /// 0 until they have reported what they remember.
   std::uint64_t life = 0;
   Votes votes = Votes::unknown;
   EpochNumber through;
@@ -33,8 +33,8 @@ struct Recovery {
   bool operator==(const Recovery&) const = default;
 };
 
-/// The name of a file that exists only if the data directory turned out to be an old copy. The file
-/// contains a text for operators that says so.
+/// The name of the marker file that is written when the data directory turns out to be an old copy.
+/// The file explains the problem to operators.
 inline constexpr const char* restored_path = "restored";
 
 /// Decides on which epochs the node may vote, and writes that to `recovery`. `replies` has the
@@ -50,7 +50,7 @@ void further_votes(Recovery& recovery, const Epoch& newest,
                    const std::map<NodeId, wire::LifeMarkReply>& replies);
 
 [[nodiscard]] Bytes encode_recovery(const Recovery& recovery);
-/// Reads the content of the file "recovery". Errors: corrupt, unsupported_version.
+/// Parses the contents of the file "recovery". Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<Recovery> decode_recovery(BytesView bytes);
 
 /// Reads the file "recovery". Returns nullopt if the node was never started with --recover-as.

@@ -24,14 +24,14 @@ std::string what_to_do(const NodeId node, const std::string& what, NodeId from) 
 
 }  // namespace
 
-/// Asks all members which mark they remember for this node. Only a few members store its mark now
-/// (its witnesses), but others may have done so under an older epoch.
+/// Asks all members which mark they remember for this node. Only a few members, its witnesses,
+/// currently store the mark, but other members may have been witnesses in an older epoch.
 void RestoreCheck::begin(bool was_here_before) {
   is_comparing_ = true;
   compare_until_ = seams_.clock.now() + limits::marks_patience;
-  // If this node starts for the first time, other nodes cannot remember it. A missing epoch alone
-  // does not prove a first start, because the directory may be a copy from before the node had its
-  // first epoch.
+  // On a node's very first start, other nodes have no mark for it, so there is no need to ask them.
+  // Having no epoch does not prove a first start: the data directory may be a copy that was made
+  // before the node received its first epoch.
   const bool may_be_old = was_here_before || own_.has_started_before();
   const bool is_remembered = may_be_old && witnesses_ > 0;
   if (seams_.members.is_named() && (is_remembered || own_.recovery())) {
@@ -53,8 +53,8 @@ void RestoreCheck::look_further() {
   look();
 }
 
-/// Repeats the request for this node's mark to the members that have not answered, until all have
-/// answered or the time is up.
+/// Asks the members that have not replied yet which mark they remember for this node. Retries until
+/// all have replied or the deadline passes.
 void RestoreCheck::ask_unanswered() {
   const Duration left = compare_until_ - seams_.clock.now();
   if (left <= Duration{0}) return on_timer();
@@ -68,8 +68,8 @@ void RestoreCheck::on_timer() {
   seams_.on_interval();
 }
 
-/// Returns the nodes that remember how much this node has stored. These are the next members after
-/// it in the order of ids, so that each member is a witness for equally many others.
+/// Returns this node's witnesses: the members that remember its mark. They are the members that
+/// follow it in id order, so every member is a witness for the same number of nodes.
 std::vector<NodeId> RestoreCheck::witnesses() const {
   const auto& members = seams_.members.epoch()->members();
   const auto own = std::ranges::find(members, seams_.members.self(), &Member::id);
@@ -97,13 +97,13 @@ void RestoreCheck::tell_members() {
 
 void RestoreCheck::tell(NodeId node) {
   if (node == seams_.members.self()) return;
-  // Before this node serves, it also asks nodes that gossip calls dead. They may have started at
-  // the same time as this one.
+  // Skip nodes that gossip reports as dead, except during the check at startup: such a node may be
+  // starting up at the same time as this one.
   if (is_compared_ && seams_.members.is_away(node)) return;
   const auto address = seams_.members.address_of(node);
   if (!address) return;
-  // If the node has not answered the last mark yet, wait for that answer. But if gossip now knows
-  // another address of the node, the answer will not come, so ask there.
+  // Do not send `node` another mark while the previous one is unanswered, unless its address has
+  // changed: no reply will come from the old address.
   const auto asked = telling_.find(node);
   if (asked != telling_.end() && asked->second == *address) return;
   telling_.insert_or_assign(node, *address);
@@ -148,8 +148,8 @@ void RestoreCheck::judge_own_state() {
     const auto missing = reply.known ? what_is_missing(own, *reply.known) : std::nullopt;
     if (!missing) continue;
     auto why = what_to_do(seams_.members.self(), *missing, from);
-    // The file tells the next start that this data directory is an old copy. Without the file, a
-    // start with `--recover-as` could continue with the old data.
+    // Write a marker file so that, after a restart, the node still knows that its data directory is
+    // an old copy. Otherwise a start with `--recover-as` could continue with the old data.
     if (auto kept = replace_file(seams_.files, restored_path, why); !kept) {
       seams_.log.error("node", kept.error().message);
     }
@@ -181,8 +181,8 @@ void RestoreCheck::seek_missed_epoch() {
 
 void RestoreCheck::look() {
   if (is_compared_ || restored_ || !is_comparing_) return;
-  // Wait if this node may have missed an epoch. Under that epoch, it may own other partitions or
-  // not be a member any more.
+  // Wait if this node may have missed an epoch, because that epoch may have changed the node's
+  // partitions or removed the node from the cluster.
   const bool is_waiting = who_is_ahead() || !unanswered_.empty();
   if (is_waiting && seams_.clock.now() < compare_until_) return;
   if (own_.is_without_life()) return;
@@ -190,11 +190,11 @@ void RestoreCheck::look() {
   if (seams_.on_compared) seams_.on_compared();
 }
 
-/// Returns the highest life of this node that other nodes remember, or 0 if they remember none.
-/// Returns nullopt while answers are missing. After limits::marks_patience, the answers so far are
-/// enough in two cases:
-/// - One of them names a life.
-/// - There is at least one, and gossip hears none of the nodes that have not answered.
+/// Returns the highest life number that other nodes remember for this node, or 0 if there is none.
+/// Returns nullopt while replies are pending. After the timeout limits::marks_patience, the replies
+/// received so far are enough if:
+/// - one of them contains a life number, or
+/// - at least one node has replied, and gossip has no contact with any of the remaining nodes.
 std::optional<std::uint64_t> RestoreCheck::former_life() const {
   std::optional<std::uint64_t> out;
   for (const auto& [from, reply] : replies_) {
@@ -208,8 +208,8 @@ std::optional<std::uint64_t> RestoreCheck::former_life() const {
   return out || may_be_known ? out : std::optional<std::uint64_t>(0);
 }
 
-/// Continues the recovery of a node that was started with --recover-as: first it gets a new life,
-/// and later it may vote again.
+/// Advances the recovery of a node that was started with --recover-as. The node first gets a new
+/// life number, and later regains the right to vote.
 void RestoreCheck::further_recovery() {
   if (!own_.recovery() || !seams_.members.is_member()) return;
   Recovery next = *own_.recovery();

@@ -22,10 +22,10 @@
 
 namespace coterie {
 
-/// Finds out whether this node runs on an old copy of its data directory (docs/architecture.md,
-/// Restored nodes). It tells other nodes, the witnesses, how much this node has stored, and
-/// compares what they remember with what this node holds. It also lets a node begin anew under the
-/// id of a lost one.
+/// Detects whether this node's data directory was restored from an old state (docs/architecture.md,
+/// Restored nodes). The node tells some other nodes, its witnesses, how much it has stored, and
+/// compares what they remember with what it actually holds. This class also drives --recover-as,
+/// where an empty node takes over the id of a lost one.
 class RestoreCheck {
  public:
   struct Seams {
@@ -40,10 +40,9 @@ class RestoreCheck {
     std::function<void(NodeId)> seek_epoch;
     /// Called once, when this node may begin to serve: is_compared() is true from then on.
     std::function<void()> on_compared;
-    /// Called once if this node must stop serving at once. restored() says why.
+    /// Called once if this node must stop serving immediately. restored() gives the reason.
     std::function<void(const Error&)> on_restored;
-    /// Called once in each limits::marks_interval. The first call comes limits::marks_patience
-    /// after begin().
+    /// Called every limits::marks_interval, starting limits::marks_patience after begin().
     std::function<void()> on_interval;
   };
   /// `witnesses` is the number of other nodes that remember how much this node has stored.
@@ -53,13 +52,13 @@ class RestoreCheck {
   RestoreCheck& operator=(const RestoreCheck&) = delete;
   ~RestoreCheck() { seams_.timers.cancel(timer_); }
 
-  /// Reads the progress of this node's recovery (--recover-as), if there is one. Errors: those of
+  /// Loads the saved progress of a recovery (--recover-as), if any. Errors: the same as
   /// OwnMark::open().
   [[nodiscard]] Result<void> open() { return own_.open(); }
-  /// Begins to ask all members what they remember of this node. `was_here_before` is true if an
-  /// earlier run has stored an epoch. Call this once, when there is an epoch.
+  /// Starts asking all members for the mark that they remember for this node. `was_here_before` is
+  /// true if an earlier run stored an epoch. Call this once, when the node has an epoch.
   void begin(bool was_here_before);
-  /// Call this with each newer epoch. It calls begin() if that has not happened yet.
+  /// Call this whenever the node learns a newer epoch. Calls begin() unless it was already called.
   void on_epoch();
   /// Checks whether this node may serve now. If so, is_compared() becomes true.
   void look();
@@ -71,19 +70,20 @@ class RestoreCheck {
   /// Sends this node's mark to the members that remember it (its witnesses), unless they have the
   /// current mark already.
   void tell_witnesses();
-  /// Normally does the same as tell_witnesses(). But after --recover-as, this node may not know yet
-  /// on which epochs it may vote. It then sends its mark to all members, because it needs their
-  /// answers to find out.
+  /// Usually the same as tell_witnesses(). After --recover-as, however, this node may not know yet
+  /// which epochs it may vote on. It then sends its mark to all members and learns that from their
+  /// replies.
   void tell_members();
-  /// Fetches a newer epoch that another node has reported. Does nothing if this node serves
-  /// already.
+  /// Fetches a newer epoch that another node has reported. Does nothing if this node is already
+  /// serving requests.
   void seek_missed_epoch();
-  /// Ends this node for the reason `why`, because it must not serve.
+  /// Stops this node from serving requests. `why` is the message that restored() then returns.
   void end(std::string why);
 
   /// Returns true once this node may serve. See Control::is_compared().
   [[nodiscard]] bool is_compared() const { return is_compared_; }
-  /// If this node must not serve, says why and what to do. Otherwise returns nullopt.
+  /// Returns a message that explains why this node must not serve requests and what the operator
+  /// should do, or nullopt if no problem was found.
   [[nodiscard]] const std::optional<std::string>& restored() const { return restored_; }
   [[nodiscard]] const OwnMark& own() const { return own_; }
 
@@ -94,8 +94,7 @@ class RestoreCheck {
   void tell(NodeId node);
   void on_reply(NodeId from, const wire::LifeMark& told, const wire::LifeMarkReply& reply);
   void judge_own_state();
-  /// Returns a node that has reported a later epoch than the newest one here, or nullopt if there
-  /// is none.
+  /// Returns a node that has reported a newer epoch than this node has, or nullopt if none has.
   [[nodiscard]] std::optional<NodeId> who_is_ahead() const;
   [[nodiscard]] std::optional<std::uint64_t> former_life() const;
   void further_recovery();
@@ -105,10 +104,9 @@ class RestoreCheck {
   std::size_t witnesses_;
   // For each other node, the last mark that it has received from this node and stored.
   std::map<NodeId, wire::LifeMark> told_;
-  // Nodes that were sent this node's mark and have not answered yet, each with the address that was
-  // used.
+  // The nodes that have not yet acknowledged this node's mark, and the address it was sent to.
   std::map<NodeId, Address> telling_;
-  // Nodes that were asked at the start and have not answered yet.
+  // The nodes that begin() queried and that have not answered yet.
   std::set<NodeId> unanswered_;
   // The latest reply of each node since this process started.
   std::map<NodeId, wire::LifeMarkReply> replies_;

@@ -85,8 +85,8 @@ void RunningChanges::drive() {
 
 void RunningChanges::ask_for_evidence(const std::vector<NodeId>& alive) {
   auto questions = driver_.questions();
-  // This node can ask only a limited number of nodes for their progress at once. Continue after the
-  // question that was sent last, so that none is left out for ever.
+  // Only a limited number of progress queries may be in flight. Resume after the query that was
+  // sent last (round robin), so that every node is eventually asked.
   std::ranges::rotate(questions, std::ranges::upper_bound(questions, last_asked_));
   for (const auto& question : questions) {
     if (asking_.size() >= limits::change_questions) return;
@@ -102,8 +102,7 @@ void RunningChanges::ask_for_evidence(const std::vector<NodeId>& alive) {
     };
     seams_.calls.call(*address, make, limits::change_patience, [this, question](auto reply) {
       asking_.erase(question);
-      // Another node may have this address by now. Its answer says nothing about the node that was
-      // asked.
+      // Ignore a reply from a different node, which may have taken over the address.
       if (!reply || reply->from != question.node) return;
       const auto message = wire::decode<wire::ChangeEvidenceReply>(reply->body);
       if (!message) return;
@@ -132,8 +131,8 @@ void RunningChanges::take_further(std::size_t rank) {
   const auto number = next->number().number;
   seams_.decisions.propose(std::move(next), [this, number](const Result<void>& result) {
     if (result) return;
-    // The proposal failed. Another node or an operator may have been faster; then there is a newer
-    // epoch.
+    // Proposing the epoch failed. If another node or an operator got there first, a newer epoch
+    // already exists.
     seams_.log.info("changes",
                     "epoch " + std::to_string(number) +
                         " was not decided by this node's proposal: " + result.error().message);

@@ -22,10 +22,10 @@
 
 namespace coterie {
 
-/// Moves changes of owners from stage to stage. It collects what the nodes hold durably, asks
-/// ChangeDriver which stage may begin, and proposes the epoch for it. Any node may do this. The
-/// live voter with the lowest id begins at once. Each other node waits longer, depending on how
-/// many nodes come before it.
+/// Advances changes of owners from stage to stage. It collects each node's durable progress, asks
+/// ChangeDriver which stage may begin, and proposes the epoch that begins that stage. Any node may
+/// do this. The live voter with the lowest id acts immediately. The other nodes wait first, each
+/// for longer than the node before it.
 class RunningChanges {
  public:
   struct Seams {
@@ -42,9 +42,10 @@ class RunningChanges {
   RunningChanges& operator=(const RunningChanges&) = delete;
   ~RunningChanges() { seams_.timers.cancel(timer_); }
 
-  /// Call this with each newer epoch.
+  /// Call this whenever this node adopts a newer epoch.
   void on_epoch();
-  /// Takes a local shard's report about what it has stored durably for the moving partitions.
+  /// Records a local shard's report of its durable progress on the partitions that are changing
+  /// owners.
   void note(const ShardEvidence& evidence);
   [[nodiscard]] std::vector<ChangeProgress> progress() const { return driver_.progress(); }
   /// Answers another node that asks what this node has stored durably for one change of owners.
@@ -53,8 +54,8 @@ class RunningChanges {
  private:
   void note_partition(const wire::PartitionEvidence& evidence);
   void note_hints();
-  /// Returns true if this node leaves the cluster in this change and keeps no more hints with
-  /// records for other nodes.
+  /// Returns true if this node is leaving and, as of the epoch that opened `change` or a later one,
+  /// none of its hints holds a record for another node.
   [[nodiscard]] bool holds_nothing_for_others(std::uint64_t change) const;
   void drive_in(Duration pause);
   void drive();
@@ -66,15 +67,17 @@ class RunningChanges {
   ChangeDriver driver_;
   // What this node's own shards have stored durably for each moving partition.
   std::map<PartitionId, wire::PartitionEvidence> held_;
-  // While this node leaves the cluster: the hints that each shard still keeps for other nodes.
+  // The hints that each shard still holds for other nodes. Used while this node is leaving the
+  // cluster.
   std::map<ShardIndex, ShardEvidence::Keeps> kept_hints_;
   std::set<ChangeDriver::Question> asking_;
   ChangeDriver::Question last_asked_;
-  // The time since which a change has been ready for its next stage.
+  // When a change became ready for its next stage, or when the last attempt to propose that stage
+  // failed.
   std::optional<Instant> ready_since_;
-  unsigned failures_ = 0;  // how many proposals have failed since the last success
+  unsigned failures_ = 0;  // consecutive failed attempts to propose an epoch
   TimerId timer_;
-  std::optional<Instant> drive_at_;  // when timer_ fires; empty if it does not run
+  std::optional<Instant> drive_at_;  // when timer_ fires; nullopt if it is not set
 };
 
 }  // namespace coterie

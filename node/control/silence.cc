@@ -5,7 +5,7 @@
 namespace coterie {
 namespace {
 
-/// Joins the names to "a", "a and b", or "a, b and c".
+/// Formats the addresses as "a", "a and b", or "a, b and c".
 std::string listed(const std::vector<std::string>& doors) {
   std::string out = doors.front();
   for (std::size_t i = 1; i < doors.size(); ++i) {
@@ -14,8 +14,8 @@ std::string listed(const std::vector<std::string>& doors) {
   return out;
 }
 
-/// Returns the rest of a sentence that begins with the nodes' addresses. It says what is wrong with
-/// them and what to do.
+/// Returns the second half of an error message about nodes that do not answer: what is wrong and
+/// how to fix it. The caller puts the nodes' addresses in front.
 std::string verb_and_advice(Silence why, bool is_one) {
   const auto verb = [is_one](const char* word) { return word + std::string(is_one ? "s" : ""); };
   switch (why) {

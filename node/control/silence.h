@@ -7,7 +7,7 @@
 
 namespace coterie {
 
-/// Reasons why gossip does not hear a node although the node runs.
+/// The reasons why no gossip may arrive from a node even though it is running.
 enum class Silence : std::uint8_t {
   other_key,      ///< the node uses another gossip key
   other_cluster,  ///< the node has another cluster.name or belongs to another cluster
@@ -19,11 +19,10 @@ enum class Silence : std::uint8_t {
 /// versions send and recognize these words, so they must not change.
 inline constexpr std::string_view of_another_cluster = "this node belongs to another cluster";
 
-/// Returns a message for the log, the status and commands. It says what is wrong and what to do.
-/// `doors` has the gossip doors of all nodes with this problem, at least one.
+/// Explains why no gossip arrives from some nodes and what to do about it, for logs, status and
+/// command output. `doors` lists the gossip addresses of these nodes and must not be empty.
 [[nodiscard]] std::string words(Silence why, const std::vector<std::string>& doors);
-/// Returns the same message for one node, without its address at the beginning. The caller writes
-/// the address.
+/// Like words() for a single node, but omits the leading address, which the caller prints itself.
 [[nodiscard]] std::string words_after_door(Silence why);
 
 }  // namespace coterie

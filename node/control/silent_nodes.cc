@@ -11,9 +11,9 @@ namespace {
 
 constexpr auto pause = std::chrono::seconds(1);
 constexpr auto patience = std::chrono::seconds(2);
-/// UDP counts as blocked if gossip still does not hear a node after this many positive answers over
-/// TCP. One or two are not enough, because a node that has just started takes that long to be
-/// heard.
+/// UDP is considered blocked if no gossip arrives from a node even after this many successful TCP
+/// probes. One or two are not enough, because gossip from a newly started node can take that long
+/// to arrive.
 constexpr unsigned well_most = 5;
 
 }  // namespace
@@ -46,8 +46,8 @@ void SilentNodes::ask_next() {
   if (next == silent.end()) next = silent.begin();
   last_asked_ = next->address;
   seams_.calls.call(next->address, seams_.question, patience, [this, door = *next](auto reply) {
-    // A node always answers this test request with an error, and the error says whether it would
-    // accept this node's gossip. Any other reply is ignored.
+    // A node always answers the probe with an error, which tells whether that node would accept
+    // this node's gossip. Any other reply is ignored.
     if (reply) return;
     const NodeId there = seams_.calls.node_at(door.address);
     const bool is_other = !there.is_zero() && !door.node.is_zero() && there != door.node;

@@ -14,8 +14,8 @@
 
 namespace coterie {
 
-/// Finds out why gossip does not hear some nodes. Once a second, it asks one of them over TCP
-/// whether that node would accept this node's packets.
+/// Finds out why no gossip packets arrive from some nodes. Once a second, it asks one of them over
+/// TCP whether that node would accept this node's packets.
 class SilentNodes {
  public:
   struct Door {
@@ -26,7 +26,7 @@ class SilentNodes {
     Timers& timers;
     Log& log;
     Calls& calls;
-    /// Returns the nodes that gossip does not hear, ordered by address.
+    /// Returns the nodes from which no gossip packets arrive, sorted by address.
     std::function<std::vector<Door>()> silent;
     /// Makes the frame that asks another node whether it would accept this node's gossip packets.
     Calls::MakeFrame question;
@@ -38,8 +38,8 @@ class SilentNodes {
   ~SilentNodes() { seams_.timers.cancel(timer_); }
 
   void start();
-  /// Returns the nodes that run although gossip does not hear them, each with the reason. A new
-  /// reason is logged at once.
+  /// Returns the nodes that are running but whose gossip does not arrive, each with the reason. A
+  /// new reason is also logged as soon as it is found.
   [[nodiscard]] const std::map<Address, Silence>& known() const { return known_; }
 
  private:
@@ -50,15 +50,14 @@ class SilentNodes {
   TimerId timer_;
   Address last_asked_;
   std::map<Address, Silence> known_;
-  /// For each node, how many times in a row it has answered that it would accept this node's
-  /// gossip. If this number is high and gossip still does not hear the node, UDP packets must be
-  /// blocked.
+  /// How many times in a row each node has answered that it would accept this node's gossip. If the
+  /// count is high and still no gossip arrives from that node, something is blocking UDP.
   std::map<Address, unsigned> well_;
 };
 
-/// Returns the reason why gossip does not hear a node. `answer` is the error that the node sent
-/// when it was asked whether it would accept this node's gossip packets. Returns nullopt if the
-/// node would accept them or does not run.
+/// Returns the reason why no gossip arrives from a node. `answer` is the error that the node sent
+/// when asked whether it would accept this node's gossip packets. Returns nullopt if the node would
+/// accept them or is not running.
 [[nodiscard]] std::optional<Silence> silence_in(const Error& answer);
 
 }  // namespace coterie

@@ -48,7 +48,8 @@ void StageOrders::replace(const topology::ReplaceBy& order, Done done) {
     const auto member = newcomer(facts, {.address = order.by, .replaces = true});
     if (!member) return (*ended)(std::unexpected(member.error()));
     plan::Replace change{.node = order.node, .by = *member, .is_dead = order.is_dead};
-    // The new node has the address of the old one but not its data, so the old one counts as dead.
+    // If the new node has taken over the old node's address, the old node's data is unreachable, so
+    // treat the old node as dead.
     if (old && *old == order.by) change.is_dead = true;
     const auto known = old ? facts.find(old->text()) : facts.end();
     if (change.is_dead && known != facts.end() && known->second &&

@@ -13,8 +13,8 @@
 
 namespace coterie {
 
-/// Carries out operators' orders to stage a change. First it asks the nodes that the change
-/// concerns: a new one whether it can become a member, and a dead one whether it is really silent.
+/// Carries out operators' orders to stage a ring change. It first contacts the affected nodes, to
+/// check that a new node is able to join, or that a node believed dead really does not answer.
 class StageOrders {
  public:
   struct Seams {
@@ -29,7 +29,7 @@ class StageOrders {
   StageOrders(Seams seams, std::string cluster_name)
       : seams_(seams), cluster_name_(std::move(cluster_name)) {}
 
-  /// Calls `done` once the change is staged, or with the reason why it is not.
+  /// Stages a change of the ring, and calls `done` with success or an error.
   void stage(const topology::Stage& order, Done done);
 
  private:

@@ -21,8 +21,8 @@ constexpr std::size_t checksum_bytes = 8;
 
 using plan::StagedChange;
 
-/// Writes one staged change to the file. StagedChange is a variant, and the file contains the index
-/// of its alternative. So the order of the alternatives must not change.
+/// Encodes one staged change for the file "staged". The file stores the variant index of each
+/// StagedChange, so the alternatives of that variant must never be reordered.
 struct StagedWriter {
   ByteWriter& writer;
 
@@ -103,8 +103,7 @@ bool leaves(const Epoch& epoch, NodeId node) {
   return epoch.member(node) == nullptr || epoch.is_leaving(node);
 }
 
-/// Returns true if the epoch already contains the result of the staged change, or a running change
-/// that leads to it.
+/// A visitor that returns true if a staged change is already complete or in progress in the epoch.
 struct IsDoneBy {
   const Epoch& epoch;
 

@@ -18,8 +18,8 @@ class Staging {
  public:
   explicit Staging(FileSystem& files) : files_(files) {}
 
-  /// Reads the changes that earlier runs stored. If the file is damaged, the call succeeds, and
-  /// dropped() says that the changes are lost. Errors: io.
+  /// Loads the staged changes that earlier runs stored. If the file is damaged, the call still
+  /// succeeds, and dropped() reports the loss. Errors: io.
   [[nodiscard]] Result<void> open();
 
   /// Stages a change. After an error, the change is not staged. Errors: those of plan::stage, io.
@@ -29,15 +29,15 @@ class Staging {
   [[nodiscard]] Result<void> remove(NodeId node);
   /// Removes all staged changes, and empties dropped(). Errors: io.
   [[nodiscard]] Result<void> clear();
-  /// Call this with each newer epoch. It removes the changes that the epoch already contains. It
-  /// also removes those that have become impossible, and lists them in dropped(). Errors: io (the
-  /// changes are then removed in memory, but not from the file).
+  /// Removes the staged changes that `epoch` already contains. Also removes those that are no
+  /// longer possible, and lists them in dropped(). Call this for each new epoch. Errors: io (the
+  /// changes are then removed from memory, but not from the file).
   [[nodiscard]] Result<void> settle(const Epoch& epoch, std::span<const NodeId> former);
 
   /// The staged changes in the order in which they were staged.
   [[nodiscard]] const std::vector<plan::StagedChange>& staged() const { return kept_.staged; }
-  /// Returns the staged changes that have become impossible, and why, in words. They stay in this
-  /// list until clear().
+  /// Returns a message for each staged change that was dropped because it is no longer possible,
+  /// with the reason. The messages are kept until clear().
   [[nodiscard]] const std::vector<std::string>& dropped() const { return kept_.dropped; }
 
  private:

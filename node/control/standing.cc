@@ -6,8 +6,8 @@
 namespace coterie {
 namespace {
 
-/// Returns a text for the case that this node runs at the address of another member. It says what
-/// to do.
+/// Returns the message that tells the operator what to do when this node has no data but uses the
+/// address of an existing member.
 std::string wiped(const Member& member) {
   const auto id = to_hex(member.id);
   return "this node has no data and a new id, but the cluster has a member " + id +
@@ -78,8 +78,8 @@ std::vector<std::string> Standing::blockers_of_member() const {
       options_.address + "` at a member"};
 }
 
-/// Returns a line for each node that runs although gossip does not hear it, and then the reasons
-/// why the cluster has not formed yet.
+/// Returns the reasons why the cluster has not formed yet. The list starts with one line for each
+/// node that is running but whose gossip does not arrive.
 std::vector<std::string> Standing::missing_founders() const {
   std::vector<std::string> out;
   for (const auto& [door, why] : seams_.silent_nodes.known()) {

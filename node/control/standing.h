@@ -14,7 +14,7 @@
 
 namespace coterie {
 
-/// Says whether this node belongs to a cluster. If it does not, says why and what to do.
+/// Reports whether this node belongs to a cluster and, if not, why and what the operator can do.
 class Standing {
  public:
   struct Seams {
@@ -28,7 +28,7 @@ class Standing {
     std::string address;  ///< the address at which other nodes reach this node's gossip door
     /// True if the data directory holds files of a shard.
     bool has_data = false;
-    /// True if cluster.initial_members names the nodes of a new cluster.
+    /// True if the setting cluster.initial_members lists the nodes that form a new cluster.
     bool has_initial_members = false;
   };
   Standing(Seams seams, Options options) : seams_(seams), options_(std::move(options)) {}
@@ -49,7 +49,7 @@ class Standing {
 
   Seams seams_;
   Options options_;
-  // The newest epoch of a cluster that does not have this node as a member.
+  // The newest epoch seen so far that does not list this node as a member.
   std::shared_ptr<const Epoch> foreign_;
   std::vector<std::string> reported_;
 };

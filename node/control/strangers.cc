@@ -33,8 +33,8 @@ Strangers::Strangers(const Seams& seams, const Options& options)
                 .door = gossip_.self().address,
                 .is_bound_there = options.is_bound_at_door}) {}
 
-/// Returns the nodes that gossip does not hear. They are members of the epoch or, before the first
-/// epoch, nodes that shall form the cluster together with this one.
+/// Returns the nodes from which gossip is expected but does not arrive. Gossip is expected from all
+/// members or, before the first epoch, from the nodes that are to form the new cluster.
 std::vector<SilentNodes::Door> Strangers::unheard() const {
   std::set<Address> heard = {gossip_.self().address};
   for (const auto* member : gossip_.members()) {

@@ -19,8 +19,8 @@
 
 namespace coterie {
 
-/// Deals with nodes that gossip should hear but does not, and with other processes that use this
-/// node's id.
+/// Handles two problems: nodes whose gossip does not reach this node, and other processes that use
+/// this node's id.
 class Strangers {
  public:
   struct Seams {
@@ -31,7 +31,8 @@ class Strangers {
     const EpochLog& epochs;
     const Membership& members;
     const GossipDriver& gossip;
-    /// Called when this process runs on a copy of another one's data directory. It must stop.
+    /// Called when this process turns out to be running on a duplicate of another process's data
+    /// directory. This process must then stop.
     std::function<void(std::string why)> on_copy;
   };
   struct Options {

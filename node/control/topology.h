@@ -17,22 +17,22 @@
 #include "ring/plan/report.h"
 #include "ring/plan/staged.h"
 
-/// The orders that operators give about the ring, and the answers. All types are plain data. Any
-/// node accepts the orders. A staged change is stored only at the node that received the order. It
-/// stays there, even across restarts, until the order `Commit` begins it or an operator removes it.
+/// The orders with which operators change the ring, and the answers to them. All types are plain
+/// data. Any node accepts orders. A staged change is stored only on the node that received the
+/// order. It stays there, even across restarts, until an operator commits or removes it.
 namespace coterie::topology {
 
-/// Orders that the node with this gossip door shall join. The node that receives the order asks the
-/// new node for its id and settings.
+/// An order to add the node at the given gossip address to the cluster. The node that receives the
+/// order asks the new node for its id and settings.
 struct JoinAt {
   Address gossip;
-  /// The new node's weight. If empty, the one in its configuration is used.
+  /// The new node's weight. If not set, the new node's own setting is used.
   std::optional<std::uint32_t> weight;
-  /// The new node's zone. If empty, the one in its configuration is used.
+  /// The new node's zone. If not set, the new node's own setting is used.
   std::optional<std::string> zone;
 };
 
-/// Orders that the node with the gossip door `by` shall take over all partitions of `node`.
+/// An order to replace `node`. The node whose gossip address is `by` takes over all its partitions.
 struct ReplaceBy {
   NodeId node;
   Address by;
@@ -56,8 +56,8 @@ struct Clear {};
 /// Asks for the current state, and changes nothing.
 struct Look {};
 
-/// Begins the staged changes, if the hash of their plan is still `hash` and the plan has no
-/// problems. If `is_forced` is true, they begin in spite of the problems in Answer::report.
+/// Starts the staged changes, provided that their plan still has the hash `hash` and Answer::report
+/// lists no problems. If `is_forced` is true, such problems are ignored.
 struct Commit {
   std::uint64_t hash = 0;
   bool is_forced = false;
@@ -99,10 +99,10 @@ struct FinishRestore {
 /// (transition::open_fence). When this change has finished, the W of a bucket may be lowered.
 struct FenceBuckets {};
 
-/// Makes a new lineage when most voters are gone for good. The node that receives this order makes
-/// the next epoch alone, with voters that are not in `lost`. Send the order to only one node, and
-/// only once. None of the lost nodes may still run. Without `is_confirmed`, the order is refused,
-/// and the error says what may be lost.
+/// Starts a new lineage after a majority of the voters is permanently lost. The node that receives
+/// this order creates the next epoch on its own, choosing voters that are not in `lost`. Send the
+/// order once, to a single node, and only when none of the lost nodes is running. Without
+/// `is_confirmed`, the order is refused with an error that explains the risks.
 struct ForceLineage {
   std::vector<NodeId> lost;
   bool is_confirmed = false;
@@ -116,14 +116,15 @@ struct Answer {
   std::shared_ptr<const Epoch> epoch;  ///< the newest epoch that the answering node knows
   std::vector<plan::StagedChange> staged;
   std::optional<plan::Plan> plan;  ///< the plan for the staged changes
-  plan::PlanReport report;         ///< what `plan` would do, according to the nodes that answered
+  /// The expected effects of `plan`, based on data from the nodes that could be reached.
+  plan::PlanReport report;
   /// why there is no plan for the staged changes; empty if there is one
   std::string why_no_plan;
   std::vector<ChangeProgress> changes;
-  /// The id of the change that the order `Commit` has begun; empty if no partitions move.
+  /// The id of the change that a `Commit` order started, or nullopt if no partitions move.
   std::optional<std::uint64_t> begun;
-  /// Staged changes that have become impossible because the ring has changed, with the reasons.
-  /// They stay in this list until the next order `Clear`.
+  /// The staged changes that were dropped because the ring has since changed, each with the reason.
+  /// They stay in this list until the next `Clear` order.
   std::vector<std::string> dropped;
 };
 

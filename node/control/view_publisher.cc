@@ -9,7 +9,7 @@
 namespace coterie {
 namespace {
 
-// Every node should have fetched a new epoch within this time.
+// A peer is reported as late once its epoch has differed from ours for this long.
 constexpr auto epochs_differ_most = std::chrono::seconds(3);
 
 wire::Liveness liveness_of(gossip::MemberState state) {
@@ -36,7 +36,7 @@ std::shared_ptr<const RingView> ViewPublisher::look() const {
   view->epoch = epoch;
   view->clock = clock_.bounds();
   for (const auto* member : gossip_.members()) {
-    // Leave out nodes that have stopped and are not members.
+    // Omit a stopped node from the view, unless the epoch still lists it as a member.
     const bool has_stopped =
         member->state == gossip::MemberState::dead || member->state == gossip::MemberState::left;
     const bool counts = epoch->member(member->id) != nullptr || member->id == self;

@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// Combines the newest epoch, the news from gossip and the comparison of the clocks into RingViews,
-/// and publishes them.
+/// Builds and publishes RingViews. Each combines the newest epoch, the member states from gossip,
+/// and how this node's clock compares with those of its peers.
 class ViewPublisher {
  public:
   using OnView = std::function<void(std::shared_ptr<const RingView>)>;
@@ -26,12 +26,13 @@ class ViewPublisher {
   /// Publishes a new view if something has changed since the last one. Does nothing before the
   /// first epoch.
   void publish();
-  /// Call this after each step of gossip. It publishes a new view if there were events, or if the
-  /// comparison of the clocks has a new result.
+  /// Call this each time gossip has processed an input. Publishes a new view if gossip reported
+  /// events, or if the result of comparing this node's clock with its peers' has changed.
   void on_step(bool has_events);
   /// Returns the last published view, or nullptr before the first one.
   [[nodiscard]] const std::shared_ptr<const RingView>& last() const { return view_; }
-  /// Returns a view of this moment, or nullptr before the first epoch.
+  /// Builds a view of the current state without publishing it. Returns nullptr before the first
+  /// epoch.
   [[nodiscard]] std::shared_ptr<const RingView> look() const;
   [[nodiscard]] ClockWatch& clock() { return clock_; }
   [[nodiscard]] const ClockWatch& clock() const { return clock_; }

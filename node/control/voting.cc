@@ -39,8 +39,8 @@ void Voting::on_epoch() {
   if (newest->number() <= acceptor_->newest()->number()) return;
   acceptor_.emplace(self_, newest, kept_);
   if (!is_damaged_) return;
-  // The votes in the damaged file were about an epoch that is decided now, so they no longer
-  // matter. Replace the damaged file, so that the next start does not find it.
+  // The vote file is damaged, but its votes were for an epoch that has now been decided, so they no
+  // longer matter. Replace the file, so that it is intact at the next restart.
   const auto& fresh = acceptor_->state();
   if (auto kept = replace_file(files_, vote_path, paxos::encode_acceptor(fresh)); !kept) {
     log_.error("epochs", kept.error().message);
@@ -92,7 +92,7 @@ Result<paxos::Vote> Voting::settle(Result<paxos::Acceptor::Answer> answer, Epoch
     }
     kept_ = state;
   }
-  // A proposer that asks about an older epoch number gets the epoch that was decided for it.
+  // If the proposer asks about an epoch number that is already decided, reply with that epoch.
   if (answer->vote.verdict == paxos::Verdict::decided) {
     if (const auto exact = epochs_.find(slot)) answer->vote.epoch = exact;
   }

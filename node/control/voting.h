@@ -10,16 +10,16 @@
 
 namespace coterie {
 
-/// Gives this node's votes on the next epoch. Before the node answers, everything that it must
-/// remember is stored in the file "vote" of the data directory.
+/// Casts this node's votes on the next epoch. Each vote is persisted in the file "vote" in the data
+/// directory before it is sent.
 class Voting {
  public:
   /// `epochs` must be open and must outlive this object.
   Voting(NodeId self, FileSystem& files, const EpochLog& epochs, Log& log)
       : self_(self), files_(files), epochs_(epochs), log_(log) {}
 
-  /// Reads the votes that earlier runs stored. If the file is damaged, the call succeeds. But the
-  /// node may have forgotten a promise then, so it does not vote until others have decided the next
+  /// Loads the votes stored before the last restart. A damaged file is not an error, but the node
+  /// may then have forgotten a promise, so it abstains until the other voters have decided the next
   /// epoch. Errors: io.
   [[nodiscard]] Result<void> open();
   /// Call this when epochs.newest() has changed.
@@ -31,10 +31,10 @@ class Voting {
   /// Answers a proposer that asks this node to accept an epoch. Errors: those of on_prepare().
   [[nodiscard]] Result<paxos::Vote> on_accept(const paxos::Accept& message);
 
-  /// If `abstains` is true, this node gives no votes until the next call, because it may have
-  /// forgotten earlier ones.
+  /// Turns abstention on or off. A node abstains from voting while it may have forgotten its
+  /// earlier votes.
   void abstain(bool abstains) { abstains_ = abstains; }
-  /// Returns an error if this node gives no votes now. The error says why.
+  /// Returns an error with the reason if this node currently cannot vote.
   [[nodiscard]] Result<void> may_vote() const;
   /// Returns the last vote as it is on disk, or nullptr if the file is damaged.
   [[nodiscard]] const paxos::AcceptorState* kept() const { return is_damaged_ ? nullptr : &kept_; }

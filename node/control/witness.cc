@@ -19,7 +19,7 @@ Result<void> Witness::open() {
   if (!*bytes) return {};
   const auto decoded = marks_.decode(**bytes);
   if (decoded || decoded.error().code != ErrorCode::corrupt) return decoded;
-  // A damaged file "marks" is not fatal, because other nodes remember the same marks.
+  // A corrupt "marks" file is not fatal, because other nodes remember the same marks.
   seams_.log.error("marks", decoded.error().message + "; the node makes a new one");
   return {};
 }
@@ -46,7 +46,7 @@ void Witness::keep(bool at_once) {
     return complain(replace_file(seams_.files, marks_path, bytes));
   }
   is_keeping_ = true;
-  // Another thread writes the file, and this loop reads the result. Both share this object.
+  // Passes the result from the worker thread that writes the file back to the control loop.
   const auto kept = std::make_shared<Result<void>>();
   seams_.worker->submit(
       [&files = seams_.files, kept, bytes = std::move(bytes)] {

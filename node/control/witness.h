@@ -13,42 +13,41 @@
 
 namespace coterie {
 
-/// Remembers for other nodes how much they have stored, and keeps that in the file "marks" of the
-/// data directory.
+/// Remembers the marks of other nodes, so that a node can find out whether its disk was restored to
+/// an older state. Saves them in the file "marks" in the data directory.
 class Witness {
  public:
   struct Seams {
     FileSystem& files;
     Log& log;
-    /// The thread for writes to the file that need not be durable at once. If this is nullptr, the
-    /// control loop does them.
+    /// The background thread that saves the marks file when saving is not urgent. If nullptr, the
+    /// control loop saves the file itself.
     Worker* worker = nullptr;
-    /// If false, this node remembers nothing about other nodes.
+    /// If false, this node does not record the marks of other nodes.
     bool takes_marks = true;
   };
   explicit Witness(Seams seams) : seams_(seams) {}
 
-  /// Reads the file. If it is damaged, the call succeeds and no marks are known. Errors:
-  /// unsupported_version, io.
+  /// Loads the marks file. A damaged file is treated as empty. Errors: unsupported_version, io.
   [[nodiscard]] Result<void> open();
-  /// Remembers what another node says that it has stored. Nothing changes if the message has
-  /// `is_recovering`, or if a higher mark of the node is known. Returns the mark that is remembered
-  /// for the node now, or nullopt if there is none.
+  /// Records the mark that another node has reported, unless `told.is_recovering` is set or a
+  /// higher mark is already known for that node. Returns the mark now recorded for the node, or
+  /// nullopt if there is none.
   [[nodiscard]] std::optional<wire::LifeMark> take(const wire::LifeMark& told);
   void forget_others(const std::set<NodeId>& members) { marks_.forget_others(members); }
 
-  /// Call this once in each limits::marks_interval. Every limits::marks_kept_every calls, it writes
-  /// the file if a mark has changed.
+  /// Call this every limits::marks_interval. Once every limits::marks_kept_every calls, it saves
+  /// the marks file if any mark has changed.
   void on_interval();
-  /// Writes the file if a mark has changed. With `at_once`, it is durable before the function
-  /// returns.
+  /// Saves the marks file if any mark has changed. If `at_once` is true, the file is durable when
+  /// the function returns.
   void keep(bool at_once);
 
  private:
   Seams seams_;
   LifeMarks marks_;
   unsigned intervals_ = 0;
-  bool is_keeping_ = false;  // the worker is writing the file
+  bool is_keeping_ = false;  // true while the worker thread is saving the marks file
 };
 
 }  // namespace coterie

@@ -44,10 +44,10 @@ void Admission::finish(Connection& connection, std::size_t bytes) {
   bytes_ -= bytes;
 }
 
-/// Decides whether requests queue up permanently (a standing queue). This is CoDel for servers
-/// (Nichols, Jacobson, "Controlling Queue Delay", 2012; Maurer, "Fail at Scale", 2015). If even the
-/// shortest delay within an interval is above the target, the queue does not drain by itself. Then
-/// it counts as standing until the end of an interval with a shorter delay.
+/// Detects a standing queue, that is, a request queue that never drains. This is CoDel for servers
+/// (Nichols, Jacobson, "Controlling Queue Delay", 2012; Maurer, "Fail at Scale", 2015). The queue
+/// counts as standing if even the shortest delay in an interval exceeds the target delay. This is
+/// checked again at the end of each interval.
 void Admission::look_at_queue(Duration delay, Instant now) {
   if (now >= interval_end_) {
     const bool is_recent = now - interval_end_ < limits_.delay_interval;

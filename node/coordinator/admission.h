@@ -10,18 +10,17 @@
 
 namespace coterie::coordinator {
 
-/// The time when a request came in. An event loop does not know the exact time, only that it lies
-/// between `earliest` and `latest`.
+/// A request's arrival time. The event loop knows only that the request arrived between `earliest`
+/// and `latest`.
 struct Arrival {
   Instant earliest;
   Instant latest;
 };
 
-/// Decides which client requests a shard accepts. It limits the number and size of unanswered
-/// requests, for each connection and for the shard. While there is a standing queue, it also
-/// refuses requests that have waited too long. A standing queue means that every request of a whole
-/// interval has waited longer than `delay_target`. This class does no I/O. It is used on the
-/// shard's loop.
+/// Decides which client requests a shard accepts. It limits the number and total size of the
+/// requests in flight, per connection and per shard. While the shard is overloaded (see
+/// is_under_pressure()), it also refuses requests that have been queued for too long. This class
+/// does no I/O, and is used on the shard's event loop.
 class Admission {
  public:
   struct Limits {
@@ -36,8 +35,7 @@ class Admission {
     Duration delay_interval = limits::queue_delay_interval;
   };
 
-  /// The number and size of the unanswered requests of one connection. The shard keeps one such
-  /// object for each connection.
+  /// The number and total size of the requests in flight on one connection.
   struct Connection {
     std::size_t requests = 0;
     std::size_t bytes = 0;
@@ -46,19 +44,20 @@ class Admission {
   Admission() : Admission(Limits{}) {}
   explicit Admission(const Limits& limits) : limits_(limits) {}
 
-  /// Counts a request of `bytes` that came in at `arrived` and is about to start. If the request is
-  /// refused, returns `overloaded` with a time after which to retry. A request that is alone on its
-  /// connection is not refused for its size. The wait since Arrival::earliest decides whether the
-  /// shard counts as overloaded. The wait since Arrival::latest decides whether this request is
-  /// refused. So only requests that have certainly waited too long are refused, and even a slow
-  /// event loop still serves some.
+  /// Admits a request of size `bytes`, or returns `overloaded` with a suggested retry delay. The
+  /// size limit of a connection or shard does not apply while it has no other request in flight.
+  ///
+  /// To detect overload, the queueing delay is measured from Arrival::earliest. To decide whether
+  /// to refuse this request, it is measured from Arrival::latest. So only requests that have
+  /// definitely waited too long are refused, and even a slow event loop still serves some requests.
   [[nodiscard]] Result<void> start(Connection& connection, std::size_t bytes,
                                    const Arrival& arrived, Instant now);
-  /// Removes a started request from the counts. Call this when the reply is on its way.
+  /// Releases the capacity that start() reserved for a request. Call this when the reply is sent.
   void finish(Connection& connection, std::size_t bytes);
 
-  /// Returns true while the shard is overloaded: all requests of an interval have waited longer
-  /// than `delay_target`. Reads then ask no extra owners, and repairs and transfers wait.
+  /// Returns true while the shard is overloaded, meaning that for a whole `delay_interval` every
+  /// request was queued for longer than `delay_target`. In this state, reads contact no more owners
+  /// than necessary, and repairs and transfers are postponed.
   [[nodiscard]] bool is_under_pressure() const { return is_standing_; }
   [[nodiscard]] std::size_t requests() const { return requests_; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }

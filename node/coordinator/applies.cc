@@ -132,7 +132,8 @@ void Applies::look_at_watches(const Now& now) {
 }
 
 void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
-  // Limit the running repairs. Anti-entropy or the next purge finds a skipped register again.
+  // Limit the number of concurrent repairs. If a register is skipped here, anti-entropy or the next
+  // purge will find it again.
   if (repairs_ >= limits::scan_page_records) return;
   add(partition, key, {.deadline = now.time + limits::request_deadline_default},
       {.only_reads = true, .repairs = true}, now);
@@ -293,7 +294,7 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
   return orders.ask == Ask::store ? proposer.on_stored(self, page) : proposer.on_accepted(self);
 }
 
-/// Returns the register that waits for this answer, or null if the answer comes too late.
+/// Returns the register that is waiting for this answer, or null if the answer came too late.
 Applies::Active* Applies::find(const TagParts& tag, NodeId from) {
   const Order* order = orders_.find(tag.operation);
   if (order == nullptr) return nullptr;
@@ -356,9 +357,9 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
     parts_.outbox.seek_epoch(from, error.epoch);
   }
-  // An owner refuses a request whose generation is below that of its last purge, and names the
-  // purge's generation. Keep that number for the next attempt, which reads the register again. If
-  // this node cannot read its own copy, it has no other way to learn the number.
+  // An owner refuses a request whose generation is older than its last purge, and reports that
+  // purge's generation in the error. Remember it for the retry, which reads the register again. If
+  // this node cannot read its own copy, it has no other way to learn the generation.
   if (error.code == ErrorCode::stale_configuration) {
     active->heard = std::max(active->heard, Generation{error.generation});
   }

@@ -30,7 +30,7 @@ class Applies {
     const wire::Apply& apply;
   };
   void start(const Start& start, const Now& now);
-  /// Brings all owners of a register to its newest contents. Call this when their copies differ.
+  /// Updates all copies of a register to the newest contents. Call this when the copies differ.
   void repair(PartitionId partition, BytesView key, const Now& now);
 
   void on_promise(const TagParts& tag, NodeId from, const wire::RegisterPrepareReply& reply,
@@ -46,10 +46,10 @@ class Applies {
   void on_late(std::uint64_t id, const Now& now);
   void on_ring(const Now& now);
 
-  /// Call this when this node's copy of a register has changed. It may be called within a call of
-  /// LocalReplica.
+  /// Call this when this node's copy of a register has changed. It is safe to call from inside a
+  /// LocalReplica method.
   void on_changed(BytesView key) { watches_.on_changed(key); }
-  /// Returns when look_at_watches() should be called next.
+  /// Returns the time at which look_at_watches() should be called next.
   [[nodiscard]] Instant next_watch() const { return watches_.next(); }
   void look_at_watches(const Now& now);
 
@@ -62,7 +62,7 @@ class Applies {
     registers::RequestNumber request = 0;
     std::optional<ClientHandle> client;  // a repair has no client
     Instant deadline;
-    // The client waits until the register has this revision. 0 if it does not wait.
+    // The client waits until the register reaches this revision. 0 means that it does not wait.
     std::uint64_t until_revision = 0;
     // The function to run again when the register has changed. Used only if `until_revision` is
     // set.
@@ -79,15 +79,15 @@ class Applies {
     Owners owners;
     ConfigurationNumber configuration;
     Generation generation;  // the purge generation in the messages of the current Paxos round
-    Generation heard;       // the highest generation that an owner has named in a refusal
-    // The ids (in orders_) of the messages that wait for the owners' answers.
+    Generation heard;       // the highest generation reported in an owner's refusal
+    // The ids (in orders_) of the messages that were sent to the owners and await replies.
     std::vector<std::uint64_t> orders;
     Orders::Ask asked = Orders::Ask::nothing;
     transition::Places awaited = 0;  // the owners that have not answered the last request
     // This node's own answer to a prepare or a read. It is held here until its data is durable.
     Bytes own_record;
     std::uint64_t own_digest = 0;
-    // When the running Paxos round times out. If no round is running, when the next one may start.
+    // The deadline of the running Paxos round. Between rounds, the earliest start of the next one.
     Instant late_at;
     unsigned rounds_lost = 0;  // how many Paxos rounds have failed since the last success
     std::string last_error;

@@ -9,20 +9,21 @@
 #include "node/coordinator/parts.h"
 #include "ring/transition/resize.h"
 
-/// These functions compute from a request's R or W how many owners must answer. During a change,
-/// they count the old and the new owners separately.
+/// These functions convert a request's R or W into the number of owners that must answer. During a
+/// change of owners, they count the old and the new owners separately.
 namespace coterie::coordinator {
 
 using transition::Needed;
 
-/// Returns the bucket's R and W for the new owners in a change. A resize may alter both.
+/// Returns the bucket's R and W as they apply to the new owners during a change of owners. A resize
+/// may alter both.
 [[nodiscard]] inline transition::Quorums among_new(transition::Quorums bucket,
                                                    const Owners& owners) {
   if (!owners.is_resizing()) return bucket;
   return transition::resized(bucket, {owners.replicas, owners.new_replicas});
 }
 
-/// Returns the R and W that the bucket has among the owners that answer reads.
+/// Returns the bucket's R and W as they apply to the owners that currently answer reads.
 [[nodiscard]] inline transition::Quorums among_readers(transition::Quorums bucket,
                                                        const Owners& owners) {
   return owners.groups.stage == Stage::cut_over ? among_new(bucket, owners) : bucket;
@@ -44,8 +45,8 @@ using transition::Needed;
                      std::to_string(owners.replicas) + " owners; ask for fewer"};
 }
 
-/// Returns how many of a group of `owners` must answer. This is the number that the request asks
-/// for, or else the bucket's. If a resize has made the group smaller than that, all must answer.
+/// Returns how many out of `owners` nodes must answer: the request's R or W, or by default the
+/// bucket's. If the request asks for more owners than a resize has left, all must answer.
 [[nodiscard]] inline std::uint32_t resolve(wire::Quorum asked, std::uint32_t of_bucket,
                                            std::uint32_t owners) {
   if (asked.count == wire::Quorum::bucket_default) return of_bucket;

@@ -63,8 +63,8 @@ ItemValue item_of(const wire::BackupScan& scan, BytesView key, std::span<const B
   return register_item(key, records, owners);
 }
 
-/// Finds the lowest key in the owners' pages, moves its records to `records`, and returns the key.
-/// Returns an empty key if all pages are empty.
+/// Finds the lowest key in the scan pages that the owners returned, moves that key's records to
+/// `records`, and returns the key. Returns an empty key if all pages are empty.
 BytesView take_lowest(std::vector<OwnerPage>& pages, std::vector<BytesView>& records) {
   BytesView key;
   for (const OwnerPage& page : pages) {

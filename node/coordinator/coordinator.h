@@ -20,25 +20,25 @@
 
 namespace coterie::coordinator {
 
-/// Serves the client requests of one shard for the partitions that this node owns
-/// (docs/architecture.md, A put and A get). It does no I/O. The shard passes each event to it with
-/// the time when it happened. Within the same call, the coordinator calls the Outbox and the
-/// LocalReplica. It is used on the shard's loop. Arguments of events are valid only during the
-/// call, so the coordinator copies the data that it needs later.
+/// Serves one shard's client requests for the partitions that this node owns (docs/architecture.md,
+/// A put and A get). It runs on the shard's event loop and does no I/O. The shard passes in each
+/// event with the current time, and the coordinator calls the Outbox and the LocalReplica
+/// synchronously. An event's arguments are valid only during the call, so the coordinator copies
+/// any data that it needs later.
 ///
-/// A put gets its dot here, is sent to all other owners at once, and is answered when W owners hold
-/// it durably. If a put fails before it has a dot, the error says "not executed". If it fails
-/// later, the error is `unknown_outcome`. Owners that did not take the write get a hint.
+/// A put gets its dot here, is sent to all other owners in parallel, and is answered when W owners
+/// hold it durably. If a put fails before it has a dot, the error says "not executed". If it fails
+/// later, the error is `unknown_outcome`. A hint is stored for each owner that missed the write.
 ///
-/// A get asks one owner for the record and R-1 others for its digest. If the digests differ, it
-/// fetches the records and merges them. It repairs the owners that it has asked before it answers
-/// the client, and the other owners after that.
+/// A get asks one owner for the record and R-1 others for its digest. If the digests differ, the
+/// coordinator fetches the records and merges them. The owners that were asked are repaired before
+/// the client gets its answer, and the other owners afterwards.
 class Coordinator {
  public:
   /// All arguments that are passed by reference must outlive the coordinator.
   Coordinator(NodeId self, LocalReplica& local, Outbox& outbox, const Options& options = {});
 
-  /// A client's request, already checked: the key is well formed and lies in the partition.
+  /// A validated client request: its key is well formed and belongs to the partition.
   struct Request {
     ClientHandle client;
     Instant deadline;
@@ -60,25 +60,24 @@ class Coordinator {
   /// Runs a function on the records of one partition key in a linearizable bucket. `key` is the
   /// stored key with an empty sort key.
   void apply(const Request& request, BytesView key, const wire::Apply& apply, const Now& now);
-  /// Brings all owners of a partition key in a linearizable bucket to its newest contents.
+  /// Brings all owners of a register up to date with its newest contents.
   void repair(PartitionId partition, BytesView key, const Now& now) {
     applies_.repair(partition, key, now);
   }
 
-  /// Call this when this node's copy of a partition key in a linearizable bucket has changed. This
-  /// function may be called within a call of LocalReplica.
+  /// Call this when this node's copy of a register has changed. It is safe to call this from inside
+  /// a LocalReplica function.
   void on_register_changed(BytesView key) { applies_.on_changed(key); }
 
   /// Returns true if this shard has created the dot for a put with this request id. Such a put must
   /// not be passed on to another owner, which does not know the id and would execute the put again.
   [[nodiscard]] bool remembers(RequestId id, const Now& now);
 
-  /// Call this when LocalReplica has answered with data that was not durable yet, and that data is
-  /// durable now.
+  /// Call this when data that LocalReplica reported as not yet durable has become durable.
   void on_local_durable(Tag tag, const Now& now);
-  /// These functions take the answers of peers. `tag` is the request id of their frame. An answer
-  /// is ignored if the operation has ended, if the answer comes twice, or if it comes from another
-  /// node than the one that was asked.
+  /// These functions handle replies from peers. `tag` is the request id in the reply's frame. A
+  /// reply is ignored if the operation has ended, if it is a duplicate, or if it does not come from
+  /// the node that was asked.
   void on_reply(Tag tag, NodeId from, const wire::ReplicaWriteReply& reply, const Now& now);
   void on_reply(Tag tag, NodeId from, const wire::ReplicaReadReply& reply, const Now& now);
   void on_reply(Tag tag, NodeId from, const wire::ReplicaScanReply& reply, const Now& now);
@@ -88,9 +87,9 @@ class Coordinator {
   /// answered.
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
 
-  /// Call this when the ring has changed. Requests that were refused for an outdated configuration
-  /// continue under the new one. A put keeps its dot and sends its record again, because votes from
-  /// the old configuration no longer count.
+  /// Call this when the ring has changed. Requests that were refused because their configuration
+  /// was outdated are retried under the new one. A put keeps its dot and resends its record,
+  /// because acknowledgements under the old configuration no longer count.
   void on_ring(const Now& now);
 
   /// Returns when on_time() should be called next, or nullopt if there is no need. The time may be
@@ -98,8 +97,8 @@ class Coordinator {
   [[nodiscard]] std::optional<Instant> next_wakeup() const;
   void on_time(const Now& now);
 
-  /// Says whether the shard is overloaded. While it is, reads ask no extra owners in place of slow
-  /// ones.
+  /// Tells the coordinator whether the shard is overloaded. Under overload, a read does not ask an
+  /// additional owner when one is slow.
   void set_under_pressure(bool is) { parts_.under_pressure = is; }
   [[nodiscard]] const Counters& counters() const { return parts_.counters; }
   [[nodiscard]] const OwnerTimes& owner_times() const { return parts_.owner_times; }
@@ -107,8 +106,8 @@ class Coordinator {
   /// nodes. Call this only within Outbox::reply() or Outbox::fail(). Returns null if the request
   /// was refused before it began.
   [[nodiscard]] const Waits* answered_waits() const { return parts_.answered_waits; }
-  /// Returns the number of operations in memory. Some of them are answered already, but still wait
-  /// for slow owners.
+  /// Returns the number of operations in memory, including those that have already answered the
+  /// client but are still waiting for slow owners.
   [[nodiscard]] std::size_t operations() const;
 
  private:

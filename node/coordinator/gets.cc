@@ -28,8 +28,7 @@ void Gets::Operation::reset() {
   generation = Generation{UINT64_MAX};
   purged = Generation{0};
   restarts = 0;
-  // Only the answers of nodes that this operation could ask are cleared. The others still have
-  // their initial values.
+  // The operation used only the first `owners.total` entries, so the rest need no reset.
   std::fill_n(answers.begin(), owners.total, Answer{});
   is_repairing = false;
   differed = false;
@@ -113,14 +112,14 @@ void Gets::start(const Start& start, const Now& now) {
   operation.wants_evidence = start.get.want_evidence;
   parts_.hedges.earn();
   advance(*id, operation, now);
-  // Most reads with R = 1 have ended by now, so they need no timers.
+  // If the read has already finished, as most do with R = 1, it needs no timers.
   if (operations_.find(*id) == nullptr) return;
   parts_.watch(make_tag({.operation = *id, .kind = Kind::get, .purpose = Purpose::deadline}),
                start.deadline, now.time);
   add_hedge_timer(*id, operation, now);
 }
 
-/// Takes all steps of a read that are possible with the answers so far. This may end the read.
+/// Advances a read as far as the answers received so far allow. This may finish the read.
 void Gets::advance(std::uint64_t id, Operation& operation, const Now& now) {
   if (operation.is_repairing) return advance_repair(id, operation, now);
   for (;;) {
@@ -140,8 +139,9 @@ void Gets::fetch_unsettled(std::uint64_t id, Operation& operation, const Now& no
     return std::any_of(operation.answers.begin(),
                        operation.answers.begin() + operation.owners.total, [&](const Answer& a) {
                          if (a.read != Read::full) return false;
-                         // An owner that was asked for its record at the start has no digest yet.
-                         // Assume that it will send the wanted version, unless it is late.
+                         // An owner that was asked for the full record first has not reported a
+                         // digest yet. Assume that it will send this version, unless its reply is
+                         // overdue.
                          return a.digest == digest || (a.digest == 0 && !operation.is_hedged);
                        });
   };
@@ -201,8 +201,8 @@ void Gets::read_local(std::uint64_t id, Operation& operation) {
   if (!local) return drop(operation, operation.owners.self, local.error());
   note_generations(operation, answer, local->generation, local->purged);
   if (operation.result.record.empty() && !local->record.empty()) {
-    // The store has checked this record already, so it is not checked again. The read keeps the
-    // record until it ends, so a small record is copied to avoid holding a large buffer.
+    // The store has already validated this record. It stays in memory for the rest of the get, so a
+    // small record is copied to avoid tying up a large buffer.
     const bool is_large = local->record.size() > limits::spare_buffer_bytes;
     if (is_large) {
       operation.result.record = std::move(local->record);
@@ -240,8 +240,8 @@ void Gets::take_record(Operation& operation, Answer& answer, const wire::Replica
   settle(operation, answer, *digest);
 }
 
-/// Notes that an owner's answer now counts towards R: its record, which has this digest, is merged
-/// into the read's result, or the owner has no record.
+/// Counts an owner's answer towards R. Either the owner has no record, or its record (identified by
+/// `digest`) is already merged into the result.
 void Gets::settle(Operation& operation, Answer& answer, std::uint64_t digest) {
   answer.read = Read::answered;
   answer.digest = digest;
@@ -361,8 +361,8 @@ void Gets::on_deadline(std::uint64_t id, const Now& now) {
   fail(id, *operation, ErrorCode::expired, "the deadline passed before enough owners answered");
 }
 
-/// Call this when the owners that were asked take longer than reads usually do. Asks one more
-/// owner, if the budget for such extra requests (hedges) allows it.
+/// Call this when a read has waited longer than usual for its owners. Sends an extra request (a
+/// hedge) to one more owner, if the hedge budget allows it.
 void Gets::on_hedge(std::uint64_t id, const Now& now) {
   Operation* operation = operations_.find(id);
   if (operation == nullptr || parts_.under_pressure) return;

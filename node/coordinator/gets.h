@@ -13,17 +13,17 @@
 
 namespace coterie::coordinator {
 
-/// The gets that this shard coordinates; see Coordinator.
+/// Runs the get requests that this shard coordinates; see Coordinator.
 ///
-/// One owner is asked for its record, and R-1 others for the digest of theirs. An answer is
-/// *settled* if the record with its digest has been merged into the result, or if the owner has no
-/// record. If an answer has another digest, its owner is then asked for the record. Once R answers
-/// are settled, the result is complete. First, the owners that gave one of these answers but lack a
-/// part of the result are repaired. Then the client is answered. Last, if the answers differed, the
-/// owners that were not asked are repaired, too.
+/// A get asks one owner for its record and R-1 others for a digest. An answer is *settled* once a
+/// record with that digest has been merged into the result, or if the owner has no record. An owner
+/// that reports a different digest is asked for its full record. The result is complete when R
+/// answers are settled. The get then repairs any of those R owners that lack part of the result,
+/// and answers the client. Finally, if the answers differed, it also repairs the owners that it did
+/// not ask.
 ///
-/// An owner that fails or is late is replaced by another one. A sloppy read may also ask fallbacks,
-/// after the owners. They answer from their hints, and are not repaired.
+/// If an owner fails or is slow, the get asks another one. A sloppy read that runs out of owners
+/// may also ask fallbacks. Fallbacks answer from their hints and are not repaired.
 class Gets {
  public:
   explicit Gets(Parts& parts) : parts_(parts) {}
@@ -46,8 +46,8 @@ class Gets {
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
   void on_hedge(std::uint64_t id, const Now& now);
-  /// Call this when the ring has changed. Reads that were refused for an outdated configuration
-  /// begin again.
+  /// Call this when the ring has changed. Retries the reads that were refused because of an
+  /// outdated configuration.
   void on_ring(const Now& now);
 
   [[nodiscard]] std::size_t size() const { return operations_.size(); }
@@ -66,21 +66,21 @@ class Gets {
   struct Answer {
     Read read = Read::idle;
     Repair repair = Repair::none;
-    bool is_counted = false;  // true while the read request is included in PeerLoad's counts
+    bool is_counted = false;  // true while PeerLoad counts the read or repair as in flight
     bool is_settled = false;  // the record with `digest` has been merged, or there is no record
-    // The owner's copy is damaged or may lack data, so it is repaired after the client has its
-    // answer.
+    // True if the owner's copy is damaged or may lack data. Such a copy is repaired after the
+    // client has been answered.
     bool may_be_bare = false;
-    std::uint64_t digest = 0;  // 0 if it is not known yet, or if there is no record
+    std::uint64_t digest = 0;  // 0 if the digest is not known yet or the owner has no record
     Generation generation;     // the generation of the owner's copy when it was read
     Instant asked;
   };
 
-  /// What the client asked for. It is copied as a whole when the read begins again.
+  /// The client's request. This part of an operation is copied when the read is retried.
   struct Asked : AskedRead {
     Bytes key;
-    // The bucket's W. A read may replace a damaged record only if it has read enough owners to
-    // overlap with every W owners.
+    // The bucket's W. A read may replace a damaged record only if the owners that answered overlap
+    // with every possible write quorum.
     std::uint8_t w = 0;
     Durability durability = Durability::commit;
     bool wants_evidence = false;
@@ -103,10 +103,11 @@ class Gets {
     void reset();
     /// Records the time up to `now` as spent waiting for a node that has not answered.
     void note_silence(Instant now);
-    /// Returns the answers of all nodes that may be asked. The rest of the array is unused.
+    /// Returns the part of `answers` that is in use: one entry per node that the read may ask.
     [[nodiscard]] std::span<Answer> asked() { return std::span(answers).first(owners.total); }
     [[nodiscard]] bool holds_result(std::size_t owner) const;
-    /// Returns the nodes whose records are merged into `result`, or that said that they have none.
+    /// Returns the nodes whose record has been merged into `result` or that reported having no
+    /// record.
     [[nodiscard]] transition::Places settled() const;
     /// Returns the nodes that have answered or may still answer.
     [[nodiscard]] transition::Places hoped_for() const;

@@ -20,10 +20,10 @@ bool Gets::mixes_purges(const Operation& operation) const {
   return differs && is_old;
 }
 
-/// Repeats a read that overlapped with a purge. It becomes a new operation, so that late answers to
-/// the old one do not count. An owner that answers a repeated read with a generation below the
-/// purge's is left out. It must have been restored from an old state, because all owners reach that
-/// generation before any of them purges.
+/// Retries a read that overlapped with a purge. The retry is a new operation, so late answers to
+/// the old one are ignored. If an owner answers even a retry with a generation below the purge's,
+/// the next retry leaves it out. Such an owner must have been restored to an older state, because
+/// all owners reach that generation before any of them purges.
 void Gets::restart(std::uint64_t id, Operation& operation, const Now& now) {
   if (operation.restarts >= limits::restarts_a_read) {
     return fail(id, operation, ErrorCode::unavailable,
@@ -55,9 +55,9 @@ void Gets::restart(std::uint64_t id, Operation& operation, const Now& now) {
 bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
     again.renew_r(parts_.outbox, later.owners);
-    // A read may replace a damaged record only if its owners overlap with every W owners. The
-    // bucket's W may have been lowered since the read began. Other reads then raise their R, but a
-    // weak read does not. So assume the lowest possible W.
+    // A read may replace a damaged record only if the owners that it asked overlap every write
+    // quorum. The bucket's W may have been lowered since the read began. A normal read raises its R
+    // to make up for that. A weak read does not, so it must assume the lowest possible W.
     if (again.is_weak) again.w = 1;
     again.plan(later.placement, later.owners, again.r, parts_.load);
     release(id, operation);
@@ -68,7 +68,7 @@ bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   });
 }
 
-/// Starts the new operation of a read that is repeated. No earlier answer is used again.
+/// Starts the retry of a read. Answers to earlier attempts are not reused.
 void Gets::begin(std::uint64_t id, Operation& operation, const Now& now) {
   parts_.watch(make_tag({.operation = id, .kind = Kind::get, .purpose = Purpose::deadline}),
                operation.deadline, now.time);
@@ -93,9 +93,9 @@ void Gets::begin_repair(std::uint64_t id, Operation& operation, const Now& now) 
   advance_repair(id, operation, now);
 }
 
-/// Answers the client once R owners hold the result. If the repair reaches fewer owners, the client
-/// is answered all the same: the result is up to date, because R owners were read. The repair only
-/// keeps later reads from returning something older.
+/// Answers the client once R owners hold the merged record. If read repair cannot reach that many,
+/// the client still gets the record, which is up to date because R owners were read. The repair
+/// only keeps later reads from returning an older version.
 void Gets::advance_repair(std::uint64_t id, Operation& operation, const Now& now) {
   for (;;) {
     transition::Places holders = 0;
@@ -106,8 +106,8 @@ void Gets::advance_repair(std::uint64_t id, Operation& operation, const Now& now
       if (operation.answers[owner].repair == Repair::sent) hoped_for |= bit;
     }
     if (operation.quorum.is_reached(holders)) return answer(id, operation, now);
-    // An owner has purged since it was read. Repairing it with the merged record could bring back
-    // deleted values, so the read must begin again.
+    // An owner has run a purge since it answered this read. Repairing that owner with the merged
+    // record could bring back deleted values, so restart the read.
     if (operation.generation < operation.purged && operation.differed) {
       return restart(id, operation, now);
     }
@@ -134,10 +134,10 @@ bool Gets::repair_another(std::uint64_t id, Operation& operation) {
   return false;
 }
 
-/// Returns true if the answers together hold every acknowledged write. Only then may the result
-/// replace a damaged record. The result of a weak read may lack an acknowledged write. If it
-/// replaced a damaged record, the copy would count as complete, and a later read of R owners could
-/// miss that write.
+/// Returns true if the owners' answers together are certain to include every acknowledged write.
+/// Only then may the merged record replace a damaged one. A weak read may miss an acknowledged
+/// write. If its result replaced a damaged record, the copy would count as complete, and a later
+/// read of R owners could miss that write too.
 bool Gets::may_replace_damaged(const Operation& operation) {
   std::size_t answered = 0;
   for (std::size_t owner = 0; owner < operation.owners.count; ++owner) {
@@ -183,9 +183,9 @@ void Gets::repair(std::uint64_t id, Operation& operation, std::uint8_t owner) {
   parts_.load.sent(target.node);
 }
 
-/// Sends more repairs after the client was answered. Nobody waits for them. They go to owners that
-/// lack a part of the result, and to owners whose copies may lack data. If the answers differed,
-/// they also go to the owners that were not asked.
+/// Sends the remaining read repairs in the background, after the client has its answer. They go to
+/// owners that lack part of the merged record, and to owners whose copies may be incomplete. If the
+/// owners' answers differed, repairs also go to the owners that were not asked.
 void Gets::repair_rest(std::uint64_t id, Operation& operation) {
   if (operation.result.record.empty()) return;
   for (std::uint8_t owner = 0; owner < operation.owners.count; ++owner) {

@@ -9,8 +9,8 @@ namespace {
 
 constexpr std::uint32_t octave_bits = 3;  // the base-2 logarithm of steps_an_octave
 
-/// Returns the index of the histogram step into which a latency falls. Below 8 us each microsecond
-/// has its own step. Above that, each doubling of the latency (an octave) has eight steps.
+/// Returns the index of the histogram bin ("step") for a latency. Below 8 us, there is one bin per
+/// microsecond. Above that, there are eight bins per doubling of the latency (an octave).
 std::size_t step_of(std::uint64_t us, std::size_t steps) {
   if (us < 1U << octave_bits) return us;
   const auto octave = static_cast<std::uint32_t>(std::bit_width(us)) - 1 - octave_bits;
@@ -18,8 +18,7 @@ std::size_t step_of(std::uint64_t us, std::size_t steps) {
   return std::min<std::uint64_t>(step, steps - 1);
 }
 
-/// Returns the upper end of a histogram step, in microseconds. This value itself belongs to the
-/// next step.
+/// Returns the exclusive upper bound of a histogram bin, in microseconds.
 std::uint64_t end_of(std::size_t step) {
   if (step < 1U << octave_bits) return step + 1;
   const std::size_t octave = (step >> octave_bits) - 1;

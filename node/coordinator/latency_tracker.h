@@ -21,7 +21,7 @@ class LatencyTracker {
  private:
   static constexpr std::uint32_t steps_an_octave = 8;
   static constexpr std::uint32_t samples_most = 4096;
-  // The percentile is estimated anew after this many samples.
+  // The percentile is recomputed each time this many new samples have arrived.
   static constexpr std::uint32_t samples_between = 64;
 
   void work_out();
@@ -32,8 +32,8 @@ class LatencyTracker {
   Duration p95_ = unknown;
 };
 
-/// Limits how often a read asks an extra owner because another one is late (a hedge). One read in
-/// twenty may do so. Up to ten unused hedges are saved for later.
+/// Limits hedged reads, in which the coordinator asks an extra owner because another is slow. One
+/// read in twenty may be hedged, with bursts of up to ten.
 class HedgeBudget {
  public:
   void earn() { twentieths_ = twentieths_ < most ? twentieths_ + 1 : most; }

@@ -9,12 +9,12 @@
 
 namespace coterie::coordinator {
 
-/// Remembers the registers that this coordinator has changed last, with the ballot of each change.
-/// The coordinator may change such a register again without asking the owners for promises first.
-/// The memory is limited: a key is forgotten when another key hashes to the same slot.
+/// Remembers the registers that this coordinator changed recently, with the ballot of each change.
+/// The coordinator may change such a register again without first asking the owners for Paxos
+/// promises. Memory use is bounded: a key is forgotten when another key hashes to the same slot.
 class Leases {
  public:
-  /// Returns the ballot of the last change of this key, or none if it is not remembered.
+  /// Returns the ballot of this key's last change, or an empty Ballot if it is not known.
   [[nodiscard]] Ballot of(BytesView key) const {
     if (places_.empty()) return {};
     const Place& place = places_[hash64(key) % places_.size()];
@@ -26,9 +26,9 @@ class Leases {
     place.key = key;
     place.ballot = ballot;
   }
-  /// Forgets the last ballot of a register. Call this before proposing under the ballot that
-  /// follows it. Otherwise, after a failed attempt that left this node's copy unchanged, a second
-  /// attempt would propose other contents under the same ballot.
+  /// Forgets a register's last ballot. Call this before proposing a change with the next ballot.
+  /// Otherwise, if the attempt fails and leaves this node's copy unchanged, a retry could propose
+  /// different contents with the same ballot.
   void forget(BytesView key) {
     if (!of(key).is_none()) note(key, {});
   }

@@ -16,17 +16,17 @@
 
 namespace coterie::coordinator {
 
-/// Names one answer that an operation waits for. Messages to peers carry it as the frame's request
-/// id. It is unique among all requests of this coordinator that are not answered yet.
+/// Identifies one reply that an operation is waiting for. Messages to peers carry the tag as the
+/// frame's request id. Tags are unique among this coordinator's requests in flight.
 using Tag = Id<struct OperationTag, std::uint64_t>;
 
-/// Every local answer says whether its data is durable already. The durability setting of the
-/// bucket or of the put decides what that means. If the data is not durable yet, the shard calls
-/// Coordinator::on_local_durable(tag) later. It must not do so before the function that got the tag
-/// has returned.
+/// The result of LocalReplica::mint(). Like the other Local* results, it says whether its data is
+/// already durable, as defined by the durability setting of the bucket or the put. If not, the
+/// shard calls Coordinator::on_local_durable(tag) later, but never before the LocalReplica call has
+/// returned.
 struct LocalMinted {
-  /// The record to send to the other owners. It holds the new dot. If the same request was minted
-  /// before, this is the record as it is stored now. Valid until the next call of this
+  /// The record to send to the other owners, including the new dot. If the put is a retry and
+  /// already has a dot, this is the currently stored record. Valid until the next call on this
   /// LocalReplica.
   BytesView record;
   /// The context for the client's reply.
@@ -62,11 +62,11 @@ struct LocalScan {
   bool is_durable = false;
 };
 
-/// A put, with all data that is needed to mint it.
+/// A put, with everything needed to mint its dot.
 struct LocalPut {
   BytesView key;
   const wire::Put& put;
-  /// In milliseconds of the wall clock; 0 if the value never expires.
+  /// The expiry time in wall-clock milliseconds; 0 if the value never expires.
   std::uint64_t expires_ms = 0;
   Resolver resolver = Resolver::siblings;
   Durability durability = Durability::commit;
@@ -94,15 +94,16 @@ class LocalReplica {
   /// Merges a record for read repair. May replace a damaged local record (MergeOptions).
   [[nodiscard]] virtual Result<LocalMerged> merge(const wire::ReplicaScope& scope, BytesView key,
                                                   BytesView record, Resolver resolver, Tag tag) = 0;
-  /// `durability` says when the answer counts as durable. If it is not given, the setting of the
-  /// key's bucket decides.
+  /// Reads a key from this node's copy. `durability` determines when the record counts as durable;
+  /// it defaults to the bucket's setting.
   [[nodiscard]] virtual Result<LocalRead> read(const wire::ReplicaScope& scope, BytesView key,
                                                std::optional<Durability> durability, Tag tag) = 0;
-  /// Answers as a peer would answer the same message: with at most `limit_records` records and
-  /// limits::scan_page_bytes, but with at least one record if there is any.
+  /// Scans this node's copy just as a peer would for the same message. Returns at most
+  /// `limit_records` records and limits::scan_page_bytes bytes, but always at least one record if
+  /// any match.
   [[nodiscard]] virtual Result<LocalScan> scan(const wire::ReplicaScan& message, Tag tag) = 0;
-  /// The next two functions give this node's own vote on a register
-  /// (node/replica/register_votes.h).
+  /// The result of promise(). Both promise() and accept() cast this node's own vote on a change to
+  /// a register (node/replica/register_votes.h).
   struct Promised {
     bool is_granted = false;
     std::uint64_t promised = 0;
@@ -121,16 +122,17 @@ class LocalReplica {
   /// Returns the stored bytes of a page of a register, or empty bytes. The caller checks the page's
   /// version, so even a filling or unsure copy may answer.
   [[nodiscard]] virtual Bytes stored_page(BytesView /*key*/) { return {}; }
-  /// Reads a key from a partition that this node no longer owns but has not erased yet. A put needs
-  /// this if it began while this node was an owner. The result has the generation of this copy's
-  /// last purge, so an owner that has purged since then refuses the record. Errors: not_owner, and
-  /// those of the store.
+  /// Reads a key from a partition that this node no longer owns but has not erased yet. This serves
+  /// puts that began while the node was still an owner. The result carries the generation of this
+  /// copy's last purge, so any owner that has purged since then will refuse the record. Errors:
+  /// not_owner, and store errors.
   [[nodiscard]] virtual Result<LocalRead> read_left(PartitionId partition, BytesView /*key*/) {
     return fail(ErrorCode::not_owner,
                 "this node has left partition " + std::to_string(partition.value));
   }
-  /// Call this when some owner has applied a purge of generation `purged`. If this node's copy has
-  /// a lower generation, it was restored from an old state and has forgotten what it had promised.
+  /// Call this on learning that an owner has applied a purge of generation `purged`. All owners
+  /// reach that generation before any of them purges, so a local copy with a lower one must have
+  /// been restored to an older state.
   virtual void heard_of_purge(PartitionId partition, Generation purged) = 0;
 };
 

@@ -24,7 +24,7 @@ Result<std::uint64_t> MergedRecord::add(BytesView key, BytesView theirs, Resolve
     digest = their_digest;
     return their_digest;
   }
-#ifdef COTERIE_PLANT_NO_MERGE  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_NO_MERGE  // A deliberate bug, used to check that the tests detect it.
   return their_digest;
 #endif
   if (auto admitted = admits_sync(*ours, *other); !admitted) {

@@ -7,12 +7,13 @@
 
 namespace coterie::coordinator {
 
-/// Continues an operation that an owner has refused for an outdated configuration. Returns false if
-/// this node does not know a newer configuration yet.
+/// Retries an operation that an owner refused because its configuration was outdated. Returns false
+/// if this node does not know a newer configuration yet.
 ///
-/// A new operation replaces the old one, so that answers under the old configuration do not count.
-/// `go_on(id, again, later)` gets the new operation, with a copy of the client's request. If there
-/// is no room for a new one, `give_up()` is called instead. Both must end the old operation.
+/// The retry is a new operation, so that answers from the old configuration do not count. It gets a
+/// copy of the client's request and is passed to `go_on(id, again, later)` as `again`. If the limit
+/// on operations has been reached, `give_up()` is called instead. Either callback must end the old
+/// operation.
 template <class Operation, class GoOn, class GiveUp>
 [[nodiscard]] bool move_on(Parts& parts, Slab<Operation>& operations, const Operation& operation,
                            Kind kind, const GoOn& go_on, const GiveUp& give_up) {

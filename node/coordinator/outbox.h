@@ -14,7 +14,7 @@
 
 namespace coterie::coordinator {
 
-/// Names the client request to answer. The shard chooses the number.
+/// Identifies the client request that an answer belongs to. The shard assigns the handle.
 using ClientHandle = Id<struct ClientTag, std::uint64_t>;
 
 struct Target {
@@ -23,17 +23,17 @@ struct Target {
   Tag tag;
 };
 
-/// Sends messages and stores hints for the coordinator, which does no I/O itself. All arguments are
-/// valid only during the call, so the implementation must encode and queue messages within it. It
-/// must not call the coordinator from within these functions.
+/// Sends messages and stores hints for the coordinator, which does no I/O itself. Arguments are
+/// valid only during a call, so an implementation must encode and queue each message before
+/// returning. These methods must not call back into the coordinator.
 class Outbox {
  public:
   virtual ~Outbox() = default;
 
-  /// Sends one message to several nodes, and encodes it only once. Bit i of the result is set if
-  /// targets[i] cannot get the message, because its queue is full, or because there is no
-  /// connection and none is being opened. For every other target, the coordinator later gets a
-  /// reply, an error, or on_peer_lost() when the connection ends.
+  /// Sends one message to several nodes, encoding it only once. Bit i of the result is set if the
+  /// message could not be queued for targets[i]: the queue is full, or no connection is open or
+  /// being opened. For every other target, the coordinator later gets a reply, an error, or
+  /// on_peer_lost() when the connection closes.
   [[nodiscard]] virtual std::uint32_t send(std::span<const Target> targets,
                                            const wire::ReplicaWrite& message, Instant deadline) = 0;
   [[nodiscard]] virtual std::uint32_t send(std::span<const Target> targets,
@@ -51,7 +51,7 @@ class Outbox {
   virtual void reply(ClientHandle client, const wire::ApplyReply& reply) = 0;
   virtual void fail(ClientHandle client, const Error& error) = 0;
 
-  /// Says that `from` refuses requests because it knows a later configuration, which is part of
+  /// Reports that node `from` refused a request because it knows a later configuration, from
   /// `epoch`. The shard fetches that epoch, and then calls Coordinator::on_ring().
   virtual void seek_epoch(NodeId from, EpochNumber epoch) = 0;
   /// Returns the partition's current owners and configuration, for a request that continues after a

@@ -101,8 +101,8 @@ PlaceOrder read_order(const Placement& placement, const Owners& owners, const Pe
   std::array<std::uint64_t, places_most> costs;
   PlaceOrder order{};
   std::size_t end = 0;
-  // There are only a few owners. Insertion sort keeps equally good owners in the ring's order, and
-  // allocates nothing.
+  // Insertion sort is fast enough for so few owners. It does not allocate, and it keeps owners of
+  // equal cost in ring order.
   for (std::uint8_t place = 0; place < owners.count; ++place) {
     if ((owners.groups.readers() >> place & 1) == 0) continue;
     const auto reach = static_cast<std::uint64_t>(placement.owners[place].reach);

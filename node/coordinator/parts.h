@@ -29,31 +29,31 @@ struct Options {
   RunId run;  ///< the id of this run, which is part of each ballot
 };
 
-/// Numbers of events since the coordinator was created, for metrics.
+/// Event counts since the coordinator was created, for metrics.
 struct Counters {
   std::uint64_t puts = 0;
   std::uint64_t gets = 0;
   std::uint64_t scans = 0;
   std::uint64_t failed = 0;   ///< requests answered with an error
-  std::uint64_t unknown = 0;  ///< failed puts that may have been executed all the same
+  std::uint64_t unknown = 0;  ///< failed puts that may still have taken effect
   std::uint64_t weak = 0;     ///< requests that asked fewer owners than the bucket's R or W
   std::uint64_t recognised = 0;
   std::uint64_t hints = 0;
   std::uint64_t stood_in = 0;  ///< how often a fallback was asked to take an owner's place
-  /// How often a record was sent again or a read began again, after a purge or a change of owners.
+  /// The number of writes resent and reads restarted because of a purge or a change of owners.
   std::uint64_t resends = 0;
   std::uint64_t mismatches = 0;  ///< reads for which the owners' answers differed
   std::uint64_t repairs = 0;     ///< records that read repair sent to outdated owners
   std::uint64_t hedges = 0;
   std::uint64_t bad_answers = 0;  ///< records from other nodes that could not be decoded
   std::uint64_t applies = 0;      ///< requests on registers
-  /// How often a Paxos round on a register failed, because another coordinator had a higher ballot
-  /// or too few owners answered.
+  /// The number of Paxos rounds on registers that failed because another coordinator had a higher
+  /// ballot or too few owners answered.
   std::uint64_t rounds_lost = 0;
 };
 
-/// Returns true if the connection that ended carried the requests for this partition. A peer may
-/// have one connection for each of its shards.
+/// A predicate that tells whether a lost connection carried the requests for a given partition.
+/// There may be a separate connection to each shard of a peer.
 using Carried = std::function<bool(PartitionId)>;
 
 /// If too few owners can be reached, the client is told to retry after this time.
@@ -73,17 +73,18 @@ struct Parts {
   HedgeBudget hedges;
   Counters counters;
   bool under_pressure = false;
-  /// Bytes of all records that unfinished reads hold. A small request may ask for large records, so
-  /// no read begins while this is above Options::held_bytes.
+  /// The total size of the records held by reads in progress. Even a small request may fetch large
+  /// records, so no new read starts once this reaches Options::held_bytes.
   std::size_t held_bytes = 0;
   OwnerTimes owner_times;
-  /// The waiting times of the request that is being answered. Class Answering sets this.
+  /// Where the request that is now being answered spent its time waiting. Set by the `Answering`
+  /// class.
   const Waits* answered_waits = nullptr;
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
-  /// Sets a timer for the operation of `tag` to check its deadline. The timer may end before the
-  /// deadline; the operation then calls watch() again. Such short timers keep the wheel small,
-  /// because most operations end long before their deadline.
+  /// Sets a timer that makes the operation identified by `tag` check its deadline. The timer may
+  /// fire before the deadline; the operation then calls watch() again. Most operations finish long
+  /// before their deadline, so long timers would only pile up in the timer wheel.
   void watch(Tag tag, Instant deadline, Instant now);
   /// Returns the partition's owners in a later configuration than `known`, for a request that an
   /// owner refused. Returns nullopt if this node does not know a later one yet.
@@ -116,7 +117,7 @@ struct TagParts {
   std::uint64_t operation = 0;  ///< the operation's id in its Slab
   Kind kind = Kind::put;
   Purpose purpose = Purpose::request;
-  std::uint8_t owner = 0;  ///< index in the operation's Owners
+  std::uint8_t owner = 0;  ///< the node's index in the operation's Owners::nodes
 };
 
 [[nodiscard]] constexpr Tag make_tag(const TagParts& parts) {
@@ -132,8 +133,8 @@ struct TagParts {
           .owner = static_cast<std::uint8_t>(tag.value >> 5 & 31)};
 }
 
-/// The greatest number of nodes that one operation may ask. This is enough for all owners and as
-/// many fallbacks, or for the old and the new owners during a change.
+/// The maximum number of nodes that one operation may ask. This is enough for N owners plus N
+/// fallbacks, or for the old and the new owners during a change.
 inline constexpr std::size_t places_most = 2 * limits::replicas_most;
 static_assert(places_most <= 32, "a tag has five bits for the place");
 
@@ -176,8 +177,8 @@ struct Owners {
   void waited_for(std::size_t place, Waits& waits, Instant now) const {
     waits.end(nodes[place], place == self, now);
   }
-  /// Records the time up to `now` as spent waiting for one node that has not answered. Chooses this
-  /// node if its own answer is missing, and otherwise the first such node.
+  /// Attributes the waiting time up to `now` to one node that has not answered: the local node if
+  /// its answer is missing, otherwise the first node for which `is_awaited` is true.
   template <class IsAwaited>
   void waited_in_vain(const IsAwaited& is_awaited, Waits& waits, Instant now) const {
     if (has_self() && is_awaited(self)) return waited_for(self, waits, now);
@@ -203,7 +204,7 @@ struct Later {
 /// place.
 [[nodiscard]] bool may_reach(transition::Needed w, const Placement& placement,
                              const Owners& owners);
-/// Returns in words how many nodes can be reached for a write.
+/// Returns text for error messages that says how many nodes are reachable for a write.
 [[nodiscard]] std::string in_reach_in_words(const Placement& placement, const Owners& owners);
 
 using PlaceOrder = std::array<std::uint8_t, places_most>;

@@ -8,7 +8,7 @@
 
 namespace coterie::coordinator {
 
-/// Counts for each peer the requests that it has not answered yet.
+/// Counts the unanswered requests to each peer.
 class PeerLoad {
  public:
   void sent(NodeId peer) { ++count(peer); }

@@ -11,21 +11,22 @@
 
 namespace coterie::coordinator {
 
-/// The time of an event. Deadlines use the monotonic time, timestamps and expiry the wall clock.
+/// The current time on two clocks. Deadlines use the monotonic clock; timestamps and expiry use the
+/// wall clock.
 struct Now {
   Instant time;
   WallTime wall;
 };
 
-/// How likely an owner is to answer, judged by gossip and by the connections. It decides which
-/// owners are asked first. A put may be refused because of it, but only before anything is
-/// executed. A wrong guess costs time, never data.
+/// An estimate of how likely an owner is to answer, based on gossip and connection state. The
+/// coordinator uses the estimate to choose which owners to ask first, and may use it to refuse a
+/// put before anything is executed. A wrong estimate costs time but never loses data.
 enum class Reach : std::uint8_t {
   good,  ///< gossip says that the owner is alive, and messages can be sent to it now
-  /// Gossip does not say that the owner is alive, but there is a connection to it.
+  /// Gossip does not report the owner as alive, but this node has a connection to it.
   doubtful,
-  /// Either no message can be sent to the owner now, or it is neither connected nor alive according
-  /// to gossip. Such an owner is asked last, and no answer is expected from it.
+  /// Messages cannot be sent to the owner now, or there is no connection and gossip does not report
+  /// the owner as alive. Such an owner is asked last, and no answer is expected.
   none,
 };
 
@@ -34,8 +35,8 @@ struct Owner {
   Reach reach = Reach::good;
 };
 
-/// The configuration, owners and fallbacks of one partition, as this node knows them now. It is
-/// valid only during the call that it is passed to.
+/// This node's current knowledge of one partition: its configuration, owners and fallbacks. A
+/// function that receives a Placement must not use it after returning.
 struct Placement {
   PartitionId partition;
   ConfigurationNumber configuration;
@@ -45,9 +46,9 @@ struct Placement {
   /// Says which of `owners` are old owners and which are new ones. If there are no old owners, no
   /// change is under way.
   transition::Groups groups = {};
-  /// The fallbacks that can be reached, in the order of the preference list. If this node is a
-  /// fallback, it is among them. Empty if fallbacks may not take the place of owners. Only as many
-  /// are used as places_most allows.
+  /// The reachable fallbacks, possibly including this node, in preference list order. Empty if
+  /// fallbacks may not stand in for owners. A request uses at most places_most nodes, so further
+  /// fallbacks are ignored.
   std::span<const NodeId> fallbacks = {};
   bool is_sloppy = false;
   /// True if a fallback was left out of `fallbacks` because it cannot keep more hints.

@@ -16,9 +16,8 @@ enum class Vote : std::uint8_t {
   no,
 };
 
-/// The nodes that a put may ask, and their votes. This class says whether W nodes hold the write,
-/// and whether W can still be reached. It also says for which owner the next fallback must keep the
-/// write.
+/// Tracks the nodes that a put may ask and their votes. It determines whether W nodes hold the
+/// write, whether W can still be reached, and which owner the next fallback should stand in for.
 struct PutVotes {
   Owners owners;
   std::array<Vote, places_most> votes{};
@@ -40,14 +39,13 @@ struct PutVotes {
   void note_late();
 
   [[nodiscard]] bool is_waiting() const;
-  /// Returns how many fallbacks hold the write. Returns 0 if the owners that hold it are enough for
-  /// W.
+  /// Returns how many fallbacks hold the write, or 0 if the owners alone reach W.
   [[nodiscard]] std::uint8_t stand_ins() const;
   /// Returns the set of nodes that hold the write or may still confirm it. Nodes that are late
   /// count only if `with_late` is true.
   [[nodiscard]] transition::Places hoped_for(bool with_late) const;
-  /// Returns the index of the owner for which the next fallback keeps the write. The owner has not
-  /// confirmed the write, and its vote is needed to reach W.
+  /// Returns the index of the owner that the next fallback should stand in for: one that has not
+  /// confirmed the write and whose vote is needed to reach W.
   [[nodiscard]] std::uint8_t lacking() const;
 };
 

@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::uint32_t hints_full_retry_ms = 1000;
 
-/// Returns the context for the reply to a repeated put, which was given `dot` the first time. It is
-/// empty if the context in the client's request cannot be decoded.
+/// Returns the context for the reply to a retried put whose first attempt minted `dot`. The result
+/// is empty if the context in the client's request cannot be decoded.
 Bytes context_again(BytesView key, BytesView handed_in, const Record& record, const Dot& dot,
                     Timestamp timestamp) {
   const Result<ClientContext> before = decode_context(key, handed_in);
@@ -34,8 +34,7 @@ wire::Durability on_wire(Durability durability) {
   return durability == Durability::commit ? wire::Durability::commit : wire::Durability::interval;
 }
 
-/// Returns true if a write that is durable by the setting `had` is also durable by the setting
-/// `wanted`.
+/// Returns true if the durability level `had` is at least as strong as `wanted`.
 bool satisfies(Durability had, Durability wanted) {
   return had == Durability::commit || wanted == Durability::interval;
 }
@@ -64,8 +63,8 @@ Error unavailable(Needed w, const Placement& placement, const Owners& owners) {
           .retry_after_ms = unavailable_retry_ms};
 }
 
-/// Turns an error of the local copy into one that says that nothing was executed. Codes such as io
-/// and closed would say that the outcome is unknown.
+/// Converts an error from the local copy into one that tells the client that the put was not
+/// executed. Error codes such as `io` and `closed` would wrongly imply that the outcome is unknown.
 Error not_executed(Error error) {
   if (executed(error.code) == Executed::no) return error;
   return {.code = ErrorCode::unavailable,
@@ -115,7 +114,8 @@ void Puts::start(const Start& start, const Now& now) {
       return try_again(start, owners, w, *known, now);
     }
   }
-  // A repeated put skips this check: its first try may have run before a resize lowered N.
+  // A retried put skips this check, because its first attempt may have run before a resize lowered
+  // N.
   if (asks_too_many(start.put.w, owners)) {
     return refuse(start.client, too_many_asked(start.put.w, owners));
   }
@@ -163,8 +163,8 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
                  .siblings = minted->siblings});
   }
   Operation& operation = *operations_.find(*id);
-  // The put may wait long for slow owners. Copy the context, so that the put does not hold on to a
-  // buffer that is larger than needed.
+  // The put may wait a long time for slow owners. Copy the context rather than move it, so that the
+  // put does not hold on to an oversized buffer.
   operation.context.assign(minted->context);
   give_back(std::move(minted->context));
   operation.siblings = minted->siblings;
@@ -176,8 +176,8 @@ void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& n
             now);
 }
 
-/// Serves a repeated put whose first try has minted a dot. The write may exist already, so the put
-/// must not fail as "not executed". It succeeds, or fails with `unknown_outcome`.
+/// Handles a retried put whose first attempt minted a dot. The write may already exist, so the put
+/// must not fail as "not executed". It either succeeds or fails with `unknown_outcome`.
 void Puts::try_again(const Start& start, const Owners& owners, Needed w,
                      RequestMemory::Entry& known, const Now& now) {
   if (known.key_hash != hash64(start.key)) {
@@ -194,7 +194,8 @@ bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
   Operation* running = known.operation == 0 ? nullptr : operations_.find(known.operation);
   if (running == nullptr) return false;
   if (!satisfies(running->durability, durability_of(start.put, start.bucket))) return false;
-  // If a resize has changed N since the first try began, that try's votes do not count for `w`.
+  // If a resize has changed N since the first attempt began, that attempt's votes do not count
+  // towards `w`.
   if (running->owners.replicas != owners.replicas ||
       running->owners.new_replicas != owners.new_replicas) {
     return false;
@@ -213,10 +214,10 @@ bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
   return true;
 }
 
-/// Handles a repeated put. If enough owners are known to hold the write, answers at once. Otherwise
-/// sends the owners the stored record, which holds the write or one that replaced it.
-/// If this node has lost the record, the client gets its own context back, so that its next put
-/// replaces only what it has seen.
+/// Handles a retried put. If enough owners are known to hold the write, answers at once. Otherwise
+/// sends the owners the stored record, which holds the write or one that replaced it. If this node
+/// has lost the record, the client gets its own context back, so that its next put replaces only
+/// what it has seen.
 void Puts::send_again(const Start& start, const Owners& owners, Needed w,
                       RequestMemory::Entry& known, const Now& now) {
   const std::optional<std::uint64_t> id = begin(start, owners, w, now);
@@ -322,9 +323,9 @@ void Puts::replicate(std::uint64_t id, const Message& message, const Now& now) {
   settle(id, operation);
 }
 
-/// Call this if an owner refused the record because it has purged since this node read it. Sends
-/// the owner the record as it is stored now, without minting again. Returns false if that is
-/// impossible or has been done too often.
+/// Call this if an owner refused the record because the record was read before that owner's last
+/// purge. Sends the owner the currently stored record, without minting a new dot. Returns false if
+/// it cannot be sent or the retry limit is reached.
 bool Puts::send_current(const TagParts& tag, Operation& operation, Generation purged) {
   if (operation.sent_again[tag.owner] >= limits::resends_a_put) return false;
   ++operation.sent_again[tag.owner];
@@ -397,8 +398,7 @@ void Puts::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
     const Owners& owners = operations_.find(id)->owners;
     for (std::uint8_t place = 0; place < owners.total; ++place) {
       if (owners.nodes[place] != peer || place == owners.self) continue;
-      // This owner has already answered: it has refused the put, because it knows a later
-      // configuration.
+      // This owner has already answered: it refused the put because it has a newer configuration.
       if ((operations_.find(id)->stale >> place & 1) != 0) return;
       on_refusal({.operation = id, .kind = Kind::put, .owner = place}, peer,
                  {.code = ErrorCode::closed, .message = "the connection to a replica was lost"},
@@ -417,7 +417,7 @@ void Puts::on_deadline(std::uint64_t id, const Now& now) {
     operation->note_silence(now.time);
     give_up(*operation, "the deadline passed");
   }
-  // If the client's deadline has passed, the put still waits for slow owners. This is cheaper than
+  // The put keeps waiting for slow owners even after the client's deadline. This is cheaper than
   // storing a hint and sending the record later.
   const Instant end = is_over ? operation->until : operation->deadline;
   if (now.time < end) {
@@ -432,13 +432,13 @@ void Puts::on_deadline(std::uint64_t id, const Now& now) {
 
 void Puts::vote(Operation& operation, std::size_t owner, Vote vote) {
   operation.set(owner, vote);
-#ifdef COTERIE_PLANT_VOTE_TWICE  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_VOTE_TWICE  // A deliberate bug, used to check that the tests detect it.
   if (vote == Vote::yes) operation.yes |= ~operation.yes & (operation.yes + 1);
 #endif
   if (owner == operation.owners.self) return;
   parts_.load.settled(operation.owners.nodes[owner]);
-  // This node leaves hints for owners only, not for fallbacks. If it has no copy of the partition,
-  // it leaves no hints, because it would have no record to send later.
+  // This node stores hints only for owners, not for fallbacks. If it has no copy of the partition,
+  // it stores no hints, because it would have no record to send later.
   if (operation.owners.is_fallback(owner) || operation.owners.self >= operation.owners.count)
     return;
   if (vote == Vote::yes) return;
@@ -447,8 +447,8 @@ void Puts::vote(Operation& operation, std::size_t owner, Vote vote) {
   ++parts_.counters.hints;
 }
 
-/// Call this after each owner's answer. It answers the clients as soon as W is reached or cannot be
-/// reached any more, and ends the put once all owners have answered.
+/// Call this after each owner's answer. Replies to the clients as soon as W is reached or can no
+/// longer be reached, and ends the put once all owners have answered.
 void Puts::settle(std::uint64_t id, Operation& operation) {
   const bool was_answered = operation.is_answered;
   if (!was_answered && operation.quorum.is_reached(operation.yes)) answer(operation);

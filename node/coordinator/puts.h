@@ -34,22 +34,22 @@ class Puts {
   /// Counts a vote: a replica holds the write durably. This is also called for this node's own
   /// copy.
   void on_vote(const TagParts& tag, NodeId from, const Now& now);
-  /// Counts a refusal: a replica did not take the write, or its answer will not come.
+  /// Counts a refusal: a replica rejected the write, or its answer will never arrive.
   void on_refusal(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   /// Call this when the ring has changed. Puts that were refused for an outdated configuration
   /// continue under the new one. Defined in puts_moves.cc.
   void on_ring(const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
-  /// Call this when limits::stand_in_patience has passed since the nodes were asked. Fallbacks then
-  /// take the place of owners that have not answered. Defined in puts_stand_ins.cc.
+  /// Call this when limits::stand_in_patience has passed since the put was sent to the owners.
+  /// Fallbacks then take the place of owners that have not answered. Defined in puts_stand_ins.cc.
   void on_late(std::uint64_t id, const Now& now);
 
   [[nodiscard]] std::size_t size() const { return operations_.size(); }
 
  private:
-  /// What the client asked for, and the dot that the put was given. It is copied as a whole when
-  /// the put continues under a later configuration.
+  /// The client's request and the dot minted for it. This struct is copied as a whole when the put
+  /// continues under a later configuration.
   struct Asked {
     Bytes key;
     Instant deadline;  // the latest deadline of the clients that wait for this put
@@ -74,13 +74,14 @@ class Puts {
     std::vector<ClientHandle> clients;
     // The put waits for slow owners until this time or `deadline`, whichever is later.
     Instant until;
-    Instant sent;  // when the owners were sent the record
+    Instant sent;  // when the record was sent to the owners
     ConfigurationNumber configuration;
-    // How often each node got the record again after a purge.
+    // How many times the record was resent to each node because of a purge.
     std::array<std::uint8_t, places_most> sent_again{};
-    // Nodes that know a later configuration; the put waits until this node knows it, too.
+    // The nodes that refused the put because they have a newer configuration. The put waits until
+    // this node has that configuration too.
     transition::Places stale = 0;
-    // How many fallbacks counted towards W in an earlier try of this request.
+    // How many fallbacks counted towards W in an earlier attempt of this request.
     std::uint8_t stand_ins_known = 0;
     std::uint16_t hints = 0;
     bool is_answered = false;
@@ -136,7 +137,7 @@ class Puts {
   Parts& parts_;
   Slab<Operation> operations_;
   RequestMemory memory_;
-  // Puts whose clients have their answers, but which still wait for owners. The oldest come first.
+  // Puts that have replied to their clients but are still waiting for some owners, oldest first.
   std::deque<std::uint64_t> waiting_;
 };
 

@@ -1,4 +1,4 @@
-// Functions that end puts, and that remember ended puts for clients that repeat them.
+// Functions that finish puts and remember their outcomes in case a client retries.
 
 #include <algorithm>
 
@@ -18,11 +18,11 @@ void Puts::give_up_waiting(Operation& operation) {
   }
 }
 
-/// Stores how many nodes have confirmed a put that has ended, in case the client repeats it. If the
-/// tries asked for different durabilities, only the votes for the stronger one are kept.
+/// Records how many nodes acknowledged a finished put, in case the client retries it. If the
+/// attempts asked for different durabilities, only the count for the stronger one is kept.
 void Puts::remember(RequestMemory::Entry& entry, const Operation& operation) {
-  // In a resize, the old and the new owners may each have their own W. The entry has only one
-  // count, so nothing is stored.
+  // During a resize, the old and the new owners may each have their own W. `entry` has room for
+  // only one count of acknowledgements, so store nothing.
   if (operation.owners.is_resizing()) return;
   if (entry.replicas != operation.owners.replicas) entry.votes = 0;
   entry.replicas = operation.owners.replicas;
@@ -47,8 +47,8 @@ void Puts::finish(std::uint64_t id, Operation& operation) {
   operations_.release(id);
 }
 
-/// Limits how many answered puts wait for slow owners. Without a limit, these puts would fill the
-/// memory until their deadlines.
+/// Limits the number of puts that have answered the client but are still waiting for slow owners.
+/// Otherwise they would pile up in memory until their deadlines.
 void Puts::bound_waiting(std::uint64_t id) {
   waiting_.push_back(id);
   while (waiting_.size() > parts_.options.waiting_puts) {

@@ -1,5 +1,5 @@
-// Functions for puts that an owner refuses because it knows a later configuration. These puts wait
-// for the new ring and continue under it.
+// Handles puts that an owner refuses because it knows a later configuration. Such a put waits until
+// this node has the new epoch, and then continues.
 
 #include <algorithm>
 #include <utility>
@@ -11,9 +11,9 @@
 
 namespace coterie::coordinator {
 
-/// Handles a refusal from a node that has fenced a later configuration than the put's. The put
-/// continues under that configuration, as soon as this node knows it. Returns false if the refusal
-/// has another reason or the client has its answer already.
+/// Handles an owner's refusal of a put whose configuration is out of date. The put continues under
+/// the newer configuration as soon as this node learns of it. Returns false if the refusal has
+/// another cause, or if the client has already been answered.
 bool Puts::wait_for_ring(const TagParts& tag, Operation& operation, const Error& error,
                          const Now& now) {
   const bool is_stale = error.code == ErrorCode::stale_configuration && error.generation == 0;
@@ -29,8 +29,8 @@ void Puts::on_ring(const Now& now) {
   operations_.for_each([&](std::uint64_t id) {
     Operation& operation = *operations_.find(id);
     if (operation.is_answered) return;
-    // If this node no longer owns the partition, its copy is erased soon. The put must read its
-    // record before that.
+    // If this node no longer owns the partition, its copy will soon be erased. Continue the put
+    // now, while its record can still be read from that copy.
     if (operation.stale != 0 || has_left(operation)) (void)move_on(id, operation, now);
   });
 }
@@ -42,8 +42,8 @@ bool Puts::has_left(const Operation& operation) const {
   return std::ranges::find(placement.owners, parts_.self, &Owner::node) == placement.owners.end();
 }
 
-/// Continues the put as a new operation under a later configuration. It sends the record as it is
-/// stored now, and does not mint again. Returns false if this node does not know a later
+/// Continues the put as a new operation under a later configuration. Sends the record as it is
+/// stored now, without minting a new dot. Returns false if this node does not know a later
 /// configuration yet.
 bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto end = [&] {
@@ -59,8 +59,9 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
       return end();
     }
     if (has_left) {
-      // Even if this node is a fallback now, it does not count towards W. A fallback answers reads
-      // from its hints, but this write is only in the copy that the node held as an owner.
+      // This node is no longer an owner, and must not count towards W even as a fallback. A
+      // fallback answers reads from its hints, so it would miss this write, which is only in the
+      // node's old copy.
       owners.total = owners.count;
       owners.self = owners.total;
     }
@@ -82,9 +83,9 @@ bool Puts::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   return coordinator::move_on(parts_, operations_, operation, Kind::put, go_on, end);
 }
 
-/// Sets the W of a put that continues under a later configuration. The bucket's W and the number of
-/// copies may have changed, so reads could miss a write with the old W. Unless the put was weak
-/// from the start, it gets at least the bucket's new W.
+/// Recomputes W for a put that continues under a later configuration. The bucket's W and the number
+/// of copies may have changed, so reads could miss the put if it kept its old W. Unless the put was
+/// weak from the start, it gets at least the bucket's new W.
 void Puts::renew_w(Operation& operation, const Owners& owners) const {
   const Needed of_bucket = w_of(parts_.outbox.quorums(operation.bucket), owners);
   operation.w = resolve(operation.asked_w, of_bucket, owners);
@@ -115,7 +116,8 @@ void Puts::send_moved(std::uint64_t id, Operation& operation, bool has_left, con
       now);
 }
 
-/// Ends a put without a reply and without hints. Later answers to it are ignored.
+/// Discards a put without replying to the client or leaving hints. Late answers from owners are
+/// ignored.
 void Puts::drop(std::uint64_t id, Operation& operation) {
   for (std::size_t place = 0; place < operation.owners.total; ++place) {
     const bool is_waiting = operation.votes[place] == Vote::waiting;

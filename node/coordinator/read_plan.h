@@ -21,7 +21,7 @@ struct AskedRead {
   bool is_sloppy = false;
   bool is_weak = false;
 
-  /// Sets `asked_r`, `r` and `is_weak` for a read that begins.
+  /// Initializes `asked_r`, `r` and `is_weak` at the start of a read.
   void set_r(wire::Quorum asked, const Bucket& of, const Owners& among);
   /// Sets `r` for a read that continues under a newer configuration. The bucket's R and the number
   /// of copies may have changed, so the old `r` could miss writes. Unless the read was weak from
@@ -41,8 +41,8 @@ struct ReadPlan {
   /// Returns how many of the nodes in `answered` are fallbacks. Returns 0 if the owners in
   /// `answered` are enough for R.
   [[nodiscard]] std::uint16_t stand_ins(transition::Places answered) const;
-  /// Returns an error message: how many of the nodes may answer, how many are needed for R, and the
-  /// last error.
+  /// Builds the error message for a read that cannot reach its quorum. It states how many nodes can
+  /// still answer, how many are needed, and the last error.
   [[nodiscard]] std::string too_few(transition::Places hoped_for, std::uint32_t r,
                                     const std::string& last_error) const;
 };

@@ -11,11 +11,11 @@ namespace coterie::coordinator {
 namespace {
 
 constexpr std::size_t least_entries = 64;
-// The limit makes sure that an entry's index fits into a slot of 32 bits.
+// This limit ensures that an entry's index fits into a 32-bit hash table slot.
 constexpr std::size_t most_entries = std::size_t{1} << 30;
 
-/// Returns a hash of the id. Clients choose the ids, so they may be similar to each other. This is
-/// the last step of MurmurHash3.
+/// Hashes the id with the MurmurHash3 finalizer. Clients choose the ids, so the raw values may be
+/// poorly distributed.
 std::size_t mixed(RequestId id) {
   std::uint64_t hash = std::hash<RequestId>{}(id);
   hash = (hash ^ hash >> 33) * 0xff51afd7ed558ccdULL;
@@ -98,8 +98,8 @@ bool RequestMemory::take(const Place& place) {
   return was_full;
 }
 
-/// Removes a request id from the hash table. If its hash bucket was full, another id may have gone
-/// into a later bucket for lack of room. That id now moves into the free slot.
+/// Removes a request id from the hash table. If its hash bucket was full, another id may have
+/// overflowed into a later bucket. That id is moved back into the freed slot.
 void RequestMemory::remove(const Place& place) {
   if (!take(place)) return;
   const std::size_t mask = index_.size() - 1;

@@ -14,9 +14,9 @@
 
 namespace coterie::coordinator {
 
-/// Remembers the request ids of the puts that this shard has minted, so that a repeated put is not
-/// minted again. Each id is remembered for limits::request_id_memory. If there are more than `most`
-/// ids, the oldest are forgotten earlier.
+/// Remembers the request ids of the puts that this shard has minted, so that a retry does not get a
+/// second dot. Each id is kept for limits::request_id_memory. If there are more than `most` ids,
+/// the oldest are evicted early.
 class RequestMemory {
  public:
   struct Entry {
@@ -27,7 +27,7 @@ class RequestMemory {
     std::uint64_t operation = 0;  ///< the id of the running operation, or 0 once it has ended
     Instant until;
     std::uint16_t siblings = 0;
-    /// The greatest W that the put is known to have reached in any of its tries.
+    /// The largest write quorum (W) that any attempt of this put is known to have reached.
     std::uint8_t votes = 0;
     /// The number of copies (N) when `votes` was counted. If a resize changes N, `votes` is
     /// ignored.
@@ -41,7 +41,7 @@ class RequestMemory {
 
   /// Returns null if the id is unknown or forgotten. The result is valid until the next add().
   [[nodiscard]] Entry* find(RequestId id, Instant now);
-  /// Adds an entry with an id that is not known yet. Forgets the oldest entry if there is no room.
+  /// Adds an entry, whose id must not be present yet. Evicts the oldest entry if there is no room.
   void add(const Entry& entry);
   [[nodiscard]] std::size_t size() const { return count_; }
 
@@ -73,8 +73,8 @@ class RequestMemory {
   std::vector<Entry> ring_;  // a ring buffer; the oldest entry is at first_
   std::size_t first_ = 0;
   std::size_t count_ = 0;
-  /// A hash table. If an id's own bucket is full, the id goes into the next bucket with room. All
-  /// buckets between these two are full.
+  /// A hash table from request id to entry, with linear probing: if an id's home bucket is full,
+  /// the id goes into the next bucket with room. Invariant: all buckets in between are full.
   std::vector<Bucket> index_;
   unsigned place_bits_ = 0;  // how many low bits of a slot hold the index into ring_
 };

@@ -74,8 +74,8 @@ Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor) {
     return fail(ErrorCode::invalid_argument,
                 "the cursor belongs to another scan; start the scan again");
   }
-  // A page begins after the key `last`. The smallest key above it is `last` with a zero byte at its
-  // end.
+  // The next page starts just after the key `last`. The smallest greater key is `last` followed by
+  // a zero byte.
   Bytes next(last);
   next.push_back('\0');
   return next;

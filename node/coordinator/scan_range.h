@@ -21,11 +21,11 @@ namespace coterie::coordinator {
 /// Returns a cursor for the page that begins after the key `last`. Clients must not interpret it.
 /// It has a format version, and is valid only for this range.
 [[nodiscard]] Bytes encode_cursor(const KeyRange& range, BytesView last);
-/// Returns the first key of the page that the cursor stands for. Errors: invalid_argument (not a
-/// cursor of this range), unsupported_version.
+/// Returns the key at which the scan resumes. Errors: invalid_argument (the cursor does not belong
+/// to this range), unsupported_version.
 [[nodiscard]] Result<Bytes> decode_cursor(const KeyRange& range, BytesView cursor);
 
-/// Returns a cursor with which the scan of a partition begins at this token.
+/// Returns a cursor that starts the scan of a partition at `token`.
 [[nodiscard]] Bytes cursor_at(const KeyRange& range, Token token);
 /// Returns the token of the last key before a cursor.
 [[nodiscard]] Token token_at(BytesView cursor);

@@ -26,8 +26,8 @@ bool is_a_page(const std::vector<LocalScan::Entry>& entries, bool is_truncated, 
   return ascends && entries.front().key >= from && (to.empty() || entries.back().key < to);
 }
 
-/// If the stored key is not in the bucket `own`, keeps only its token and its bucket. The result
-/// sorts after all keys that have these two.
+/// If the stored key is not in the bucket `own`, hides everything after its token and bucket id.
+/// The result sorts after all keys with the same token and bucket id.
 void hide_foreign_key(Bytes& key, BucketId own) {
   ByteReader reader(key);
   (void)reader.u64_sorted();
@@ -86,8 +86,8 @@ void Scans::start(const Start& start, const Now& now) {
     return refuse({.code = ErrorCode::not_owner,
                    .message = "this node does not own the partition; fetch the ring again"});
   }
-  // A scan of a linearizable bucket always reads a majority. Contents that fewer owners hold may
-  // come from a proposal that never takes effect.
+  // A scan of a linearizable bucket always reads from a majority, because a value held by only a
+  // minority of owners may come from a change that never takes effect.
   const wire::Quorum asked =
       start.bucket.is_linearizable() ? wire::Quorum{wire::Quorum::quorum} : start.scan.r;
   if (asks_too_many(asked, owners)) return refuse(too_many_asked(asked, owners));
@@ -108,7 +108,8 @@ void Scans::start(const Start& start, const Now& now) {
   Operation& operation = *operations_.find(*id);
   operation.range = start.range;
   operation.from = *from;
-  // With cursors of its own making, a client could find the keys of other buckets by bisection.
+  // Mask a cursor that points into another bucket. Otherwise a client could forge cursors and
+  // discover that bucket's keys by binary search.
   if (start.hides_other_buckets && start.scan.backup.empty() && !start.scan.cursor.empty()) {
     hide_foreign_key(operation.from, start.bucket.id);
   }
@@ -135,8 +136,8 @@ void Scans::start(const Start& start, const Now& now) {
 void Scans::add_timers(std::uint64_t id, const Operation& operation, const Now& now) {
   parts_.timers.add(operation.deadline,
                     make_tag({.operation = id, .kind = Kind::scan, .purpose = Purpose::deadline}));
-  // Reading a page takes longer than reading one key. So a scan asks another owner only after a
-  // long wait, when an owner probably hangs.
+  // Reading a page takes longer than reading one key, so a scan waits longer before it treats an
+  // owner as stuck and asks another one.
   const Instant hedge = now.time + 4 * std::max(parts_.read_latency.p95(), LatencyTracker::unknown);
   if (hedge >= operation.deadline) return;
   parts_.timers.add(hedge,
@@ -158,7 +159,7 @@ bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   });
 }
 
-/// Takes all steps of a scan that are possible with the answers so far. This may end the scan.
+/// Advances a scan as far as the answers received so far allow, which may finish it.
 void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
   for (;;) {
     if (operation.quorum.is_reached(operation.answered())) {
@@ -174,10 +175,12 @@ void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
   }
 }
 
-/// Asks again for each page that was read before a purge, if another page was read after it.
-/// Merging such pages could bring back deleted values. Returns true if there were any. An owner is
-/// left out if its second answer still has a generation below the purge's. It must have been
-/// restored from an old state, because all owners reach that generation before any of them purges.
+/// If some owners read their pages before a purge and others after it, requests the earlier pages
+/// again and returns true. Merging the two kinds could bring back deleted values.
+///
+/// The scan ignores an owner whose second answer is still below the purge's generation. All owners
+/// reach that generation before any of them purges, so this one must have been restored from old
+/// data.
 bool Scans::ask_again(std::uint64_t id, Operation& operation) {
   Generation purged;
   for (const Page& page : operation.pages) {
@@ -315,8 +318,8 @@ void Scans::on_error(const TagParts& tag, NodeId from, const Error& error, const
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   if (error.code == ErrorCode::stale_configuration) {
     if (!operation->backup.empty()) {
-      // Another bucket may have the highest R in the new configuration, so the client must ask
-      // again.
+      // A backup scan uses the highest R of any bucket. That may be a different bucket's R in the
+      // new configuration, so the client must retry.
       parts_.outbox.seek_epoch(from, error.epoch);
       return fail(tag.operation, *operation, ErrorCode::unavailable, "the owners are changing");
     }
@@ -371,7 +374,7 @@ void Scans::on_hedge(std::uint64_t id, const Now& now) {
 void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
   Merged merged;
   if (!merge(operation, merged, now)) {
-    // The owner's page was damaged, so it counts as if the owner had failed.
+    // The owner sent a damaged page, so treat that owner as failed.
     ++parts_.counters.bad_answers;
     return advance(id, operation, now);
   }
@@ -426,7 +429,7 @@ void Scans::drop(Operation& operation, std::uint8_t owner, const Error& error) {
   operation.last_error = error.message;
 }
 
-/// Returns true if `tag` belongs to the request that is still open for this owner's page.
+/// Returns true if `tag` identifies the pending request for this page.
 bool Scans::awaits(const Page& page, Read read, const TagParts& tag) {
   return page.read == read && tag.purpose == (page.is_second ? Purpose::full : Purpose::request);
 }
@@ -441,7 +444,7 @@ void Scans::give_back(Operation& operation, Page& page) {
   page.entries = {};
 }
 
-/// Adds the page's bytes to the memory that the scan holds.
+/// Counts the page's size towards the scan's memory usage.
 void Scans::take(Operation& operation, const Page& page) {
   std::size_t bytes = 0;
   for (const LocalScan::Entry& entry : page.entries)
@@ -458,7 +461,7 @@ void Scans::uncount(Operation& operation, std::size_t owner) {
 
 void Scans::release(std::uint64_t id, Operation& operation) {
   for (std::size_t owner = 0; owner < operation.owners.total; ++owner) uncount(operation, owner);
-  // Pages are large, so their memory is freed now and not when the slot is used again.
+  // Pages are large, so free them now rather than when the operation's slot is reused.
   for (Page& page : operation.pages) page.entries = {};
   parts_.held_bytes -= operation.held_bytes;
   operations_.release(id);

@@ -15,12 +15,13 @@
 
 namespace coterie::coordinator {
 
-/// The scans that this shard coordinates; see Coordinator. Each page is merged from the pages of R
-/// owners. If some of these were cut short, the merged page ends at the lowest of their last keys.
-/// Scans repair nothing.
+/// The scans that this shard coordinates; see Coordinator. Each result page is merged from the
+/// pages of R owners. If some of those pages were truncated, the merged page ends at the lowest of
+/// their last keys. Scans do no read repair.
 ///
-/// In a linearizable bucket, a page has all records of each small register on which the owners
-/// agree. Any other register appears as one entry without a value, and must be read with `apply`.
+/// In a linearizable bucket, a page contains all records of a register if the register is small and
+/// the owners agree on it. Any other register appears as one entry without a value, and must be
+/// read with `apply`.
 class Scans {
  public:
   explicit Scans(Parts& parts) : parts_(parts) {}
@@ -43,8 +44,8 @@ class Scans {
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
   void on_hedge(std::uint64_t id, const Now& now);
-  /// Call this when the ring has changed. Scans that were refused for an outdated configuration
-  /// begin again.
+  /// Call this when the ring has changed. Restarts the scans that were refused because their
+  /// configuration was outdated.
   void on_ring(const Now& now);
 
   [[nodiscard]] std::size_t size() const { return operations_.size(); }
@@ -57,17 +58,18 @@ class Scans {
     Read read = Read::idle;
     bool is_counted = false;  // true while the scan request is included in PeerLoad's counts
     bool is_truncated = false;
-    bool is_second = false;  // the page was requested again, because of a purge
+    // True if the page was requested again because the first answer was older than a purge.
+    bool is_second = false;
     Generation generation;
     Generation purged;
-    // The hash of this node's own page, as sent to the owner. An owner with an equal page need not
-    // send its records.
+    // The hash of the coordinator's own page, which was sent with the request. If the owner's page
+    // has the same hash, the owner need not send its records.
     std::uint64_t known_hash = 0;
     std::size_t next = 0;                   // the next entry to merge
     std::vector<LocalScan::Entry> entries;  // sorted by key
   };
 
-  /// What the client asked for. It is copied as a whole when the scan begins again.
+  /// The parameters of the client's request. They are copied as a whole when the scan restarts.
   struct Asked : AskedRead {
     KeyRange range;
     Bytes from;

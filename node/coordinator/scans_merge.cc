@@ -15,8 +15,9 @@ namespace coterie::coordinator {
 
 namespace {
 
-/// Roughly the overhead of one entry or sibling in a frame: offsets, lengths, numbers and padding.
-/// Even an empty sibling counts this much, so a full page stays below limits::siblings_a_frame.
+/// The approximate overhead of one entry or sibling in a frame: offsets, lengths, numbers and
+/// padding. Even empty siblings add this much to a scan page's size, which keeps their number below
+/// limits::siblings_a_frame.
 constexpr std::size_t table_bytes = 48;
 static_assert(limits::scan_page_bytes / table_bytes < limits::siblings_a_frame);
 
@@ -28,8 +29,8 @@ std::size_t bytes_of(const wire::ScanEntry& entry) {
 
 }  // namespace
 
-/// Merges the records of `key` from all pages into `record`, and moves each page to its next key.
-/// Returns false if a record was damaged. The page with that record no longer counts then.
+/// Merges the records for `key` from all owners' pages into `record`, and advances the pages past
+/// that key. If a record is damaged, discards its page and returns false.
 bool Scans::merge_key(Operation& operation, BytesView key, Record& record) {
   bool is_first = true;
   for (std::uint8_t owner = 0; owner < operation.owners.total; ++owner) {
@@ -100,8 +101,8 @@ bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& me
            entry.value.size() <= limits::scan_page_bytes &&
            (entry.expires_ms == 0 || entry.expires_ms > now_ms);
   };
-  // Equal answers prove that the register's contents are decided only if the owners accepted them
-  // in the current configuration.
+  // The register's contents count as decided only if all answering owners agree on them and
+  // accepted them in the current configuration.
   const bool is_decided = do_all_agree && shown->accepted.configuration == operation.configuration;
   if (!is_decided || shown->height > 0 || shown->entries.size() > operation.limit_records ||
       !std::ranges::all_of(shown->entries, fits)) {
@@ -119,8 +120,8 @@ bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& me
   return true;
 }
 
-/// Moves each page past `key`, whose record belongs to another bucket. Buckets of another kind have
-/// records of another format, so the record must not be decoded.
+/// Skips `key` in every owner's page. This is for keys of other buckets and for parts of large
+/// registers: their records may have a different format, so they must not be decoded.
 void Scans::pass(Operation& operation, BytesView key) {
   for (Page& page : operation.pages) {
     if (page.read != Read::answered || page.next == page.entries.size()) continue;
@@ -128,11 +129,11 @@ void Scans::pass(Operation& operation, BytesView key) {
   }
 }
 
-/// Merges the pages of all owners. Returns false if a page was damaged. That page no longer counts
-/// then, and `merged` must not be used.
+/// Merges the scan pages from all owners into `merged`. If a page is damaged, discards that page
+/// and returns false; `merged` must not be used in that case.
 bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
-  // If an owner's page was cut short, that owner may have more keys after it. So the merged page
-  // ends at the lowest last key of all such pages.
+  // If an owner's page was truncated, that owner may have more keys that we have not seen. The
+  // merged page must therefore stop where the earliest-ending truncated page stops.
   std::optional<BytesView> reach;
   for (Page& page : operation.pages) {
     page.next = 0;
@@ -169,7 +170,8 @@ bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
     }
     const bool is_over =
         merged.bytes > limits::scan_page_bytes || merged.entries.size() > operation.limit_records;
-    // An entry that is larger than a page is sent alone.
+    // If this key's entries do not fit, leave them for the next page. A page always keeps the
+    // entries of its first key, however large.
     if (is_over && known > 0 && merged.entries.size() > known) {
       merged.entries.resize(known);
       merged.last = before;

@@ -10,18 +10,18 @@
 
 namespace coterie::coordinator {
 
-/// Keeps operations in slots that are used again, and finds an operation by its tag in O(1). The
-/// buffers of a slot keep their memory, so that nothing is allocated under a steady load. T must
-/// have a function `reset()`.
+/// A pool of reusable slots for operations, with O(1) lookup by id. A slot's buffers keep their
+/// memory between uses, so a steady load causes no allocations. T must have a `reset()` method.
 template <class T>
 class Slab {
  public:
-  /// A tag has three parts: 32 bits count how often the slot was used, 22 bits name the slot, and
-  /// 10 bits are left to the caller.
+  /// A Tag matches a reply to its operation. It consists of the slot's 32-bit use count, the 22-bit
+  /// slot index, and 10 bits for the caller's own use.
   static constexpr unsigned detail_bits = 10;
   static constexpr unsigned slot_bits = 22;
 
-  /// Returns the id of a new operation, or nullopt if `most` are in use.
+  /// Allocates a slot for a new operation and returns its id. Returns nullopt if `most` slots are
+  /// already in use.
   [[nodiscard]] std::optional<std::uint64_t> take(std::size_t most) {
     if (used_ >= most) return std::nullopt;
     if (free_.empty()) {
@@ -66,7 +66,7 @@ class Slab {
 
  private:
   struct Slot {
-    // `serial` stands before the value, so that both usually share a cache line.
+    // `serial` comes first, so that it usually shares a cache line with the start of `value`.
     std::uint32_t serial = 0;
     bool is_used = false;
     T value;

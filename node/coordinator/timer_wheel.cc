@@ -6,8 +6,8 @@
 namespace coterie::coordinator {
 
 void TimerWheel::put(const Entry& entry) {
-  // A timer that is too far ahead for the wheel waits in the last slot. It is added again when that
-  // slot is due.
+  // A timer beyond the wheel's range goes into the last slot, and is rescheduled when that slot is
+  // due.
   const std::int64_t last = current_ + static_cast<std::int64_t>(slots) - 1;
   const std::int64_t at = std::clamp(entry.tick, current_ + 1, last);
   const auto slot = static_cast<std::size_t>(at) % slots;
@@ -39,8 +39,8 @@ std::optional<Instant> TimerWheel::next() const {
   return Instant(*next_ * tick);
 }
 
-/// Advances the time by at least one full rotation of the wheel, for example on its first use. It
-/// looks at each slot only once, however much time has passed.
+/// Handles a time jump of a full rotation or more, such as when the wheel is first used. Visits
+/// each slot only once, however much time has passed.
 void TimerWheel::leap(std::int64_t target) {
   std::vector<Entry> all;
   for (std::optional<std::int64_t> next = next_tick(); next; next = next_tick()) {
@@ -49,7 +49,7 @@ void TimerWheel::leap(std::int64_t target) {
     all.insert(all.end(), slots_[slot].begin(), slots_[slot].end());
     slots_[slot].clear();
   }
-  // Entries of the same tick are already in the order in which they were added.
+  // A stable sort keeps timers with the same tick in the order in which they were added.
   std::ranges::stable_sort(all, {}, &Entry::tick);
   // Timers that are due already go into the slot after current_, which advance() empties next.
   current_ = target - 1;

@@ -10,8 +10,9 @@
 
 namespace coterie::coordinator {
 
-/// Timers for many operations, exact to a millisecond. Adding a timer takes O(1). Timers are not
-/// cancelled: the caller ignores a tag whose operation has ended. Times must not be negative.
+/// Timers for many operations, with millisecond resolution. Adding a timer takes O(1). Timers
+/// cannot be cancelled: each has a tag that identifies its operation, and the caller ignores the
+/// tags of finished operations. Times must not be negative.
 class TimerWheel {
  public:
   /// Makes `tag` due at `when` or up to a millisecond later, but never earlier. A time in the past
@@ -25,7 +26,7 @@ class TimerWheel {
 
  private:
   // The number of slots must be a power of two. With 8192 slots, the wheel covers 8 seconds. A
-  // timer that is further ahead is added again until its time comes.
+  // timer that expires later than that is reinserted until it is due.
   static constexpr std::size_t slots = 8192;
   static constexpr Duration tick = std::chrono::milliseconds(1);
 
@@ -40,7 +41,7 @@ class TimerWheel {
 
   std::array<std::vector<Entry>, slots> slots_;
   std::array<std::uint64_t, slots / 64> occupied_{};
-  std::vector<Entry> moved_;  // used only within advance(); a member so that its memory is kept
+  std::vector<Entry> moved_;  // scratch space for advance(); a member to avoid reallocation
   std::int64_t current_ = 0;  // the last tick whose timers advance() has returned
   // Caches next_tick(), because its result is needed after each event.
   std::optional<std::int64_t> next_;

@@ -11,14 +11,14 @@
 namespace coterie::coordinator {
 
 /// Records how long a request has waited for this node's disk and for other nodes. A request waits
-/// for several owners at once. The time between two answers counts for the owner that gave the
-/// later one, so no time counts twice.
+/// for several owners at once. The time between two answers is attributed to the owner that gave
+/// the later one, so no time is counted twice.
 struct Waits {
   Instant since;       ///< the start of the current wait
   Duration disk{0};    ///< the time spent waiting for this node's log
   Duration owners{0};  ///< the time spent waiting for other nodes
   Duration longest{0};
-  NodeId slowest;  ///< the node for which the request waited longest at a stretch
+  NodeId slowest;  ///< the node that caused the longest single wait
 
   /// Records the time from `since` to `now` as spent waiting for `node`, which has answered or is
   /// late.
@@ -32,8 +32,8 @@ struct Waits {
   }
 };
 
-/// Measures how long each owner takes to answer this shard, on a sample of the answers. The latency
-/// of requests does not show one slow owner, because a quorum does not wait for it.
+/// Samples how long each owner takes to answer this shard. Request latency alone would not reveal a
+/// single slow owner, because a quorum is reached without it.
 class OwnerTimes {
  public:
   struct Sum {
@@ -58,9 +58,9 @@ class OwnerTimes {
     until_sample_ = sample_distance;
     (find(node).*kind).add({.count = 1, .time = time});
   }
-  /// Call this when the owners are asked to accept a register. The coordinator forgets that request
-  /// once a majority has answered. So this class keeps the send times of some requests, in order to
-  /// measure the slower owners, too.
+  /// Call this when a register update is proposed to the owners. Remembers the send time for a
+  /// sample of proposals. This allows timing the slower owners too, although the coordinator
+  /// forgets a proposal once a majority has answered.
   void on_proposed(std::uint64_t order, Instant now) {
     Proposal& slot = slot_of(order);
     if (slot.sent + limits::owner_timing_patience <= now) slot = {.order = order, .sent = now};
@@ -93,7 +93,7 @@ class OwnerTimes {
   unsigned until_sample_ = 1;
   std::vector<Owner> owners_;
   std::array<Proposal, 59>
-      proposals_;  // the size is prime, so that all bits of an id choose the slot
+      proposals_;  // the size is prime, so every bit of an id affects its array index
 };
 
 }  // namespace coterie::coordinator

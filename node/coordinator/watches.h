@@ -15,9 +15,9 @@
 
 namespace coterie::coordinator {
 
-/// The clients that wait until a partition key of a linearizable bucket reaches a certain revision.
-/// When this node's copy of the key has changed, their requests are executed again. This also
-/// happens after a while without a change, because this node may have missed one.
+/// Holds the client requests that are waiting for a register to reach a given revision. A request
+/// is executed again whenever this node's copy of the register changes, and also periodically, in
+/// case this node missed a change.
 class Watches {
  public:
   struct Watch {
@@ -32,8 +32,8 @@ class Watches {
   [[nodiscard]] bool is_full() const { return size_ >= limits::register_watches; }
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  /// Adds a client that waits for a change of the key. Even without a change, take() returns it
-  /// after limits::register_watch_pause or shortly before its deadline, whichever is earlier.
+  /// Adds a watch on `key`. Even if the key does not change, take() returns the watch after
+  /// limits::register_watch_pause or shortly before its deadline, whichever comes first.
   void add(BytesView key, Watch watch, Instant now) {
     const Instant soon = now + limits::register_watch_pause;
     const Instant last = std::max(now, watch.deadline - limits::register_watch_margin);

@@ -29,7 +29,8 @@ RecordUse use_of(const wire::Put& put) {
 }
 
 RecordUse use_of(const wire::Scan& scan) {
-  if (!scan.backup.empty()) return {};  // a backup reads several buckets, so it needs `admin`
+  // A backup scan reads several buckets, so it requires the `admin` role.
+  if (!scan.backup.empty()) return {};
   return {accounts::Role::read, scan.bucket, scan.partition_key};
 }
 
@@ -118,7 +119,7 @@ void NativeGuard::log_in(ConnectionId id, std::uint64_t request_id, BytesView bo
   parts_.accounts.log_in({request->user, request->password}, client->visitor.origin(),
                          [this, id, request_id, mailbox = parts_.mailbox,
                           alive = std::weak_ptr(client)](const Result<accounts::Proof>& proof) {
-                           // If the mailbox is full, the client gets no answer and connects again.
+                           // If the mailbox is full, the client gets no reply and reconnects.
                            (void)mailbox->post([this, id, request_id, alive, proof] {
                              if (!alive.expired()) on_checked(id, request_id, proof);
                            });
@@ -138,8 +139,8 @@ void NativeGuard::on_checked(ConnectionId id, std::uint64_t request_id,
 
 bool NativeGuard::survives(ConnectionId id, Client& client, accounts::Visitor::Loss loss) {
   using Loss = accounts::Visitor::Loss;
-  // Also close the connection if the user has lost some rights while a request is running. That
-  // request may be waiting for a change of data that the user may no longer read.
+  // Also close the connection if the user loses some permissions while a request is in flight. That
+  // request may be watching data that the user is no longer allowed to read.
   if (loss == Loss::log_in || client.visitor.is_overdue() ||
       (loss == Loss::some_rights && parts_.connections.find(id)->load.requests > 0)) {
     parts_.connections.hang_up(id);
@@ -158,8 +159,8 @@ bool NativeGuard::survives(ConnectionId id, Client& client, accounts::Visitor::L
 void NativeGuard::refuse(ConnectionId id, std::uint64_t request_id, const Error& why) {
   wire::ErrorReply reply{
       .code = why.code, .retry_after_ms = why.retry_after_ms, .message = why.message};
-  // An older client reads `unauthenticated` and `forbidden` as `internal`. Send `refused` instead,
-  // so that the client knows that nothing was executed.
+  // Older clients treat the error codes `unauthenticated` and `forbidden` as `internal`. Send them
+  // `refused` instead, so that they know that nothing was executed.
   if ((why.code == ErrorCode::unauthenticated || why.code == ErrorCode::forbidden) &&
       (parts_.connections.find(id)->features & wire::accounts_feature) == 0) {
     reply.code = ErrorCode::refused;

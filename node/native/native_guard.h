@@ -14,8 +14,8 @@
 
 namespace coterie {
 
-/// Lets the native clients of one shard log in, and checks each of their requests. Only users with
-/// the role `admin` may send kinds of frames that this class does not know.
+/// Handles logins and authorizes requests for one shard's native-protocol clients. Frame types that
+/// this class does not recognize require the `admin` role.
 class NativeGuard : public ClientGuard {
  public:
   struct Parts {
@@ -54,7 +54,7 @@ class NativeGuard : public ClientGuard {
 
   Parts parts_;
   std::map<ConnectionId, std::shared_ptr<Client>> clients_;
-  std::set<ConnectionId> without_user_;  // the clients that must log in, the oldest first
+  std::set<ConnectionId> without_user_;  // clients that have yet to log in, oldest first
   TimerId timer_;
 };
 

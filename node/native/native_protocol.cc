@@ -33,9 +33,9 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
                   std::to_string(limits::siblings_a_frame));
 }
 
-/// Returns the epoch without its data about a running resize and about deleted buckets. Older
-/// clients cannot read that data. No client needs it, because the old owners take requests until
-/// the resize finishes.
+/// Returns the epoch without the information on deleted buckets and on any resize in progress,
+/// which older clients cannot decode. Clients need not know about a resize, because the old owners
+/// serve requests until it finishes.
 std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epoch) {
   if (!epoch->is_resizing() && !needs_deletion_support(epoch->contents())) return epoch;
   EpochContents contents = epoch->contents();
@@ -162,7 +162,7 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
     reply.epoch = for_older_client = without_staging_buckets(reply.epoch);
   }
   std::vector<std::string> texts;
-  // The reply points into these texts, so the vector must never reallocate.
+  // The reply holds views of the strings in `texts`, so the vector must never reallocate.
   texts.reserve(2 * view_->peers.size());
   for (const auto& peer : view_->peers) {
     if (epoch.member(peer.node) == nullptr) continue;

@@ -10,7 +10,7 @@
 namespace coterie::redis {
 namespace {
 
-/// Returns the index of the option AUTH among the words of HELLO, or 0.
+/// Returns the index of the AUTH option in a HELLO command, or 0 if it is absent.
 std::size_t auth_option(Words words) {
   std::size_t at = 2;
   while (at < words.size() && is_word(words[at], "setname")) at += 2;
@@ -102,7 +102,7 @@ bool Access::log_in(const Command& command, Words words, Done& done) {
   if (shared.mode() == AccountsMode::optional && given.user == "default" &&
       !visitor_.is_logged_in()) {
     // A node without accounts accepts any password for the user "default". Clients may rely on
-    // that, so it still works until a user with that name exists.
+    // that, so keep this behavior while accounts are optional and no user has that name.
     const auto table = shared.table();
     if (table == nullptr || table->find(given.user) == nullptr) return false;
   }

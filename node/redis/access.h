@@ -9,8 +9,8 @@
 
 namespace coterie::redis {
 
-/// Lets one connection log in, and decides which commands it may use. A node without accounts makes
-/// no such objects.
+/// Handles login for one connection, and decides which commands the connection may use. Not used if
+/// the node has accounts turned off.
 class Access : public std::enable_shared_from_this<Access> {
  public:
   using Loss = accounts::Visitor::Loss;
@@ -18,15 +18,15 @@ class Access : public std::enable_shared_from_this<Access> {
   /// `caller` must outlive this object.
   Access(Context& context, Caller& caller);
 
-  /// Applies any changes of the user's account. Returns whether the connection has lost rights or
-  /// its log-in since the last call.
+  /// Applies any changes to the user's account. Returns whether the connection has lost permissions
+  /// or been logged out since the last call.
   [[nodiscard]] Loss refresh();
-  /// Returns the error for the client if it may not use the command, or else no text.
+  /// Returns an error message if the client may not use the command; otherwise an empty string.
   [[nodiscard]] BytesView objection(const Command& command, Words words);
   /// Returns the permits for the selected database, or null if the user may do everything.
   [[nodiscard]] const std::shared_ptr<const Bytes>& permits();
 
-  /// Executes AUTH, or HELLO with AUTH, and calls `done` in a later event. Returns false for other
+  /// Executes AUTH, or HELLO with AUTH, and calls `done` asynchronously. Returns false for other
   /// commands.
   [[nodiscard]] bool log_in(const Command& command, Words words, Done& done);
   void log_out();
@@ -34,7 +34,8 @@ class Access : public std::enable_shared_from_this<Access> {
   [[nodiscard]] accounts::Visitor& visitor() { return visitor_; }
 
  private:
-  /// Returns the answer to a log-in. `hello` holds the other words of HELLO, or none for AUTH.
+  /// Builds the reply to a login once the credentials have been checked. `hello` holds the
+  /// remaining arguments of a HELLO command, and is empty for AUTH.
   [[nodiscard]] Bytes on_checked(const Result<accounts::Proof>& proof,
                                  const std::vector<Bytes>& hello);
   void on_user_changed();
@@ -44,7 +45,8 @@ class Access : public std::enable_shared_from_this<Access> {
   accounts::Visitor visitor_;
   Loss loss_ = Loss::nothing;
   std::shared_ptr<const Bytes> permits_;
-  std::optional<std::size_t> permits_database_;  // nullopt if permits_ is out of date
+  // The Redis database that permits_ was computed for; nullopt if permits_ is out of date.
+  std::optional<std::size_t> permits_database_;
 };
 
 }  // namespace coterie::redis

@@ -40,7 +40,8 @@ void describe_acl_user(Reply& reply, const accounts::User* user,
   reply.array(0);
 }
 
-/// One ACL SETUSER or ACL DELUSER. Until it has ended, only accounts::Keeper's thread may use it.
+/// The state of one ACL SETUSER or ACL DELUSER command. Only the accounts::Keeper thread may access
+/// it until the command completes.
 struct AclChange {
   bool deletes = false;
   std::vector<Bytes> arguments;

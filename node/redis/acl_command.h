@@ -5,8 +5,8 @@
 
 namespace coterie::redis {
 
-/// Executes the command ACL, and calls `done` during this call or after it. `visitor` is null if
-/// the node has no accounts.
+/// Executes the Redis ACL command. `done` may be called before or after this function returns.
+/// `visitor` is null if the node has no accounts.
 void run_acl(const Context& context, const Caller& caller, const accounts::Visitor* visitor,
              Words words, Done done);
 

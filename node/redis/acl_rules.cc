@@ -48,7 +48,8 @@ Categories categories_of(const User& user, Databases databases) {
   return out;
 }
 
-/// Applies rules to a user. Each take_ function returns false if the rule is not of its kind.
+/// Applies Redis ACL rules to a user. Each take_ function handles one kind of rule, and returns
+/// false for any other kind.
 class RuleReader {
  public:
   RuleReader(User& user, Databases databases)

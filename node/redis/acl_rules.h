@@ -5,16 +5,16 @@
 
 #include "node/accounts/user.h"
 
-/// Translates between the rules of Redis' command ACL and grants. `databases` are the buckets of
-/// the setting redis.databases.
+/// Translates between Redis ACL rules and grants. The parameter `databases` lists the buckets named
+/// in the setting redis.databases.
 namespace coterie::redis {
 
-/// Applies the rules of ACL SETUSER. It refuses a rule that grants cannot express. It hashes
-/// passwords, so no event loop may call it.
+/// Applies the rules of ACL SETUSER to `user`. Fails if a rule cannot be expressed as grants. Do
+/// not call this on an event loop, because hashing passwords is slow.
 [[nodiscard]] Result<void> apply_acl_rules(accounts::User& user, std::span<const Bytes> rules,
                                            std::span<const std::string> databases);
 
-/// Each text holds rules with spaces between them.
+/// A user's Redis ACL rules. Each field is a space-separated list.
 struct AclRules {
   Bytes keys;
   Bytes channels;

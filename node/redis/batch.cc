@@ -62,7 +62,7 @@ bool Batch::is_full() const {
 }
 
 std::size_t Batch::held_bytes() const {
-  // Requests in progress hold a second copy of the commands.
+  // Count the commands twice, because requests in flight hold a duplicate of them.
   return 2 * commands_.size() + reply_bytes_ + parts_.size() * sizeof(Part) +
          lanes_.size() * sizeof(Lane);
 }
@@ -75,8 +75,9 @@ bool Batch::advance(Bytes& out) {
     for (Part& part : command) reply_bytes_ -= std::exchange(part.reply, {}).size();
     written_ += command.size();
   }
-  // If too many answer bytes are buffered, send only for the partition key of the oldest unanswered
-  // command. The buffered answers cannot go to the client before that command's answer.
+  // If too many reply bytes are buffered, send requests only for the partition key of the oldest
+  // unanswered command. The buffered replies cannot go to the client until that command is
+  // answered.
   while (!ready_.empty() && in_flight_ < limits::redis_batch_requests &&
          (reply_bytes_ < limits::redis_waiting_reply_bytes || ready_.front()->first == answered_)) {
     std::ranges::pop_heap(ready_, std::greater(), &Lane::first);
@@ -149,8 +150,8 @@ void Batch::end_request(Lane& lane) {
   on_progress_();
 }
 
-/// Fails the remaining commands of each partition key that has no request in progress. Otherwise a
-/// long pipeline would wait for absent owners many times in a row.
+/// Fails the remaining commands of each partition key that has no request in flight. Otherwise a
+/// long pipeline would time out on unreachable owners again and again.
 void Batch::refuse_ready_lanes() {
   const Bytes error = error_reply(
       "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "

@@ -9,12 +9,13 @@
 
 namespace coterie::redis {
 
-/// Executes the commands on data that a client has sent in a row. The commands for one partition
-/// key form a lane: they run in their order, and as many as possible go in one request. Different
-/// lanes run at the same time. The answers come in the order of the commands.
+/// Executes a pipeline of data commands from one client. The commands for one partition key form a
+/// lane: they run in order, and as many as possible are sent in one request. Different lanes run
+/// concurrently. The answers are returned in the order of the commands.
 class Batch : public std::enable_shared_from_this<Batch> {
  public:
-  /// `on_progress` is called whenever advance() has work, always in a later event of the loop.
+  /// `on_progress` is called whenever advance() has work to do. It is always called asynchronously,
+  /// from the event loop.
   Batch(Context& context, const Database& database, Version version,
         std::move_only_function<void()> on_progress)
       : context_(context),
@@ -22,7 +23,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
         version_(version),
         on_progress_(std::move(on_progress)) {}
 
-  /// Copies a command. Call this only before the first advance().
+  /// Adds a copy of the command to the batch. Call this only before the first advance().
   void add(const Command& command, Words words);
   /// Adds a command that is answered with this error.
   void add_refused(BytesView error);
@@ -41,7 +42,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
     std::size_t at = 0;  // the offset of this Part in commands_
     std::size_t size = 0;
     std::size_t next = none;  // the index of the next Part with the same partition key
-    std::size_t shares = 1;   // the number of parts that the command has
+    std::size_t shares = 1;   // how many parts the command was split into
     Split split = Split::never;
     bool only_reads = true;
     Bytes reply = {};  // empty until the part is answered
@@ -51,7 +52,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
     std::size_t first = none;  // the index of this Lane's first unanswered Part
     std::size_t last = none;
     std::size_t sent = 0;     // the number of parts in the current request
-    std::size_t most = none;  // the most parts that the next request may have
+    std::size_t most = none;  // the maximum number of parts in the next request
   };
 
   void add_part(BytesView key, Words words, Part part);
@@ -73,10 +74,10 @@ class Batch : public std::enable_shared_from_this<Batch> {
   // The Lanes that can send a request, as a heap. The top one has the oldest unanswered command.
   std::vector<Lane*> ready_;
   std::size_t in_flight_ = 0;
-  std::size_t answered_ = 0;  // all parts before this one have an answer
-  std::size_t written_ = 0;   // the first part whose answer advance() has not handed out
+  std::size_t answered_ = 0;  // all parts before this index have been answered
+  std::size_t written_ = 0;   // the first part whose answer advance() has not output yet
   std::size_t reply_bytes_ = 0;
-  bool has_given_up_ = false;  // true once a request has run out of time for retries
+  bool has_given_up_ = false;  // true once the retries of any request have timed out
 };
 
 }  // namespace coterie::redis

@@ -15,7 +15,8 @@ void Blocked::start(const Command& command, Words words, Done done) {
   command_ = &command;
   done_ = std::move(done);
   if (const auto planned = plan(words); !planned) return finish(error_reply(planned.error()));
-  // An invalid timeout is refused when the command runs. A timeout above 30 years gets no timer.
+  // An invalid timeout is rejected later, when the command runs. A timeout of more than about 30
+  // years is treated as infinite.
   const double seconds =
       read_number(command.keys.counted_at != 0 ? words[1] : words.back()).value_or(0);
   if (seconds > 0 && seconds < 1e9) {
@@ -33,7 +34,8 @@ Refusable<void> Blocked::plan(Words words) {
     add_attempt(route.key.value_or(""), words);
     return {};
   }
-  // A command with a fixed number of keys, such as BLMOVE, needs all of them at once.
+  // The keys are in different registers. A command with a fixed number of keys, such as BLMOVE,
+  // cannot be split into one command per key, so it is refused.
   if (command_->arity > 0) return std::unexpected(Bytes(cross_slot));
   const auto keys = *keys_of(*command_, words);
   const auto counted_at = static_cast<std::size_t>(command_->keys.counted_at);
@@ -124,7 +126,8 @@ void Blocked::put_back(BytesView reply) {
   const bool is_left = command_->name == "blpop";
   if ((!is_left && command_->name != "brpop") || !reply.starts_with('*'))
     return finish(Bytes(reply));
-  // The reply is an array of the key and the element, so the parser for commands can read it.
+  // A BLPOP or BRPOP reply is an array of two strings, the key and the element. Commands have the
+  // same format, so the command parser can read it.
   Reader reader;
   reader.feed(reply);
   const Words popped = reader.peek().value_or(Words());

@@ -8,9 +8,9 @@
 
 namespace coterie::redis {
 
-/// One command that may wait for data, such as BLPOP. It tries its keys in their order. If none has
-/// data, it waits until one of their registers changes, and tries again. Waiting only reads, so no
-/// element is lost if the client disconnects meanwhile.
+/// Runs one blocking command, such as BLPOP. It tries the command's keys in order. If none has
+/// data, it waits until one of their registers changes, and then retries. The wait itself is
+/// read-only, so no element is lost if the client disconnects during it.
 class Blocked : public std::enable_shared_from_this<Blocked> {
  public:
   Blocked(Context& context, Waits& waits, const Database& database, Version version)
@@ -20,24 +20,24 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
         version_(version),
         ticket_(waits.next_ticket()) {}
 
-  /// Calls `done` exactly once, during this call or after it.
+  /// Starts the command. `done` is called exactly once, possibly before start() returns.
   void start(const Command& command, Words words, Done done);
-  /// Stops waiting. The callback of start() gets empty bytes, unless a request in progress finds
-  /// data.
+  /// Stops waiting. The callback passed to start() receives an empty reply, unless a request that
+  /// is already in flight finds data.
   void interrupt();
-  /// Like interrupt(), for a client that has disconnected. If a request in progress takes an
-  /// element from a list, the element is put back.
+  /// Like interrupt(), but for a client that has disconnected. If a request that is still in flight
+  /// pops an element from a list, the element is pushed back.
   void abandon();
   [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
 
  private:
-  /// The command for the keys of one register.
+  /// The part of the blocking command that covers the keys in one register.
   struct Attempt {
     Waits::Register where;
     Bytes command = {};
     std::uint64_t seen = 0;  // the revision at which the command found no data
   };
-  /// The reasons to stop waiting. If several apply, the one with the highest value counts.
+  /// The reasons to stop waiting. If several apply, the one listed last takes precedence.
   enum class End : std::uint8_t { none, interrupted, timed_out, abandoned };
 
   [[nodiscard]] Refusable<void> plan(Words words);

@@ -84,7 +84,8 @@ std::size_t Broadcasts::ask_nodes(std::uint64_t id, const Message& message) {
   for (const PeerView& peer : context_.view().peers) {
     if (peer.node == context_.self || peer.meta.redis.port == 0) continue;
     if (context_.view().epoch->member(peer.node) == nullptr) continue;
-    // A suspected node gets the message too, but the client does not wait for it.
+    // A node suspected of being down also gets the broadcast, but the client does not wait for that
+    // node's reply.
     const bool is_awaited = peer.liveness == wire::Liveness::alive;
     if (!is_awaited && peer.liveness != wire::Liveness::suspect) continue;
     auto answered = [weak = weak_from_this(), id,
@@ -95,7 +96,7 @@ std::size_t Broadcasts::ask_nodes(std::uint64_t id, const Message& message) {
       }
       if (const auto self = weak.lock(); self && is_awaited) self->take(id, counts);
     };
-    // This shard always asks the same shard of a node, which keeps its messages in order.
+    // Always send to the same shard of the peer, so that this shard's broadcasts arrive in order.
     const bool is_sent = calls_.ask_shard<wire::BroadcastReply>(
         peer.node, PartitionId{context_.shard.value}, asked, limits::redis_broadcast_patience,
         std::move(answered));

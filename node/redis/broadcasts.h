@@ -17,8 +17,9 @@ class PeerCalls;
 
 namespace coterie::redis {
 
-/// Takes a message to every shard of every node that serves Redis, at most once, and adds up their
-/// answers. Messages from one shard arrive in their order. Each shard has one object.
+/// Delivers a message at most once to every shard of every node that serves Redis, and sums the
+/// shards' answers. Messages from one shard arrive in the order they were sent. There is one
+/// instance per shard.
 class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
  public:
   using Topic = wire::Broadcast::Topic;
@@ -26,7 +27,8 @@ class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
     Topic topic;
     std::vector<Bytes> words;
   };
-  /// A counter for each name. Names that would not fit into a frame are left out.
+  /// The answer to a broadcast: counts by name, such as subscribers by channel. Names that would
+  /// not fit into one frame are dropped.
   class Counts {
    public:
     void add(BytesView name, std::uint64_t count);
@@ -56,20 +58,23 @@ class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
   Broadcasts& operator=(const Broadcasts&) = delete;
   ~Broadcasts();
 
-  /// Makes this shard known to the others. Call this first.
+  /// Registers this shard's mailbox, so that the other shards can send it broadcasts. Call this
+  /// before any other method.
   void join(std::shared_ptr<Mailbox> mailbox);
-  /// The listener gets the messages of all topics, and adds this shard's answer to the counts.
+  /// Registers a callback that receives every broadcast, whatever its topic. The callback answers
+  /// by adding to the `Counts` that it is given.
   void listen(Listener listener) { listeners_.push_back(std::move(listener)); }
-  /// Sends a message. Calls `then`, if given, once all shards have answered or
-  /// limits::redis_broadcast_patience has passed. `then` gets an error only if nothing was sent.
+  /// Sends a message. The optional callback `then` runs once all shards have answered, or after the
+  /// timeout limits::redis_broadcast_patience. It gets an error only if nothing was sent.
   void send(Message message, Then then = {}) { spread(std::move(message), true, std::move(then)); }
-  /// Serves the broadcast of another node. `answer` gets the frame for that node.
+  /// Handles a broadcast from another node. The callback `answer` receives the reply frame to send
+  /// back.
   void on_frame(std::uint64_t request_id, BytesView body,
                 std::move_only_function<void(Bytes)> answer);
 
  private:
   struct Pending {
-    std::size_t missing = 1;  // the answers that have yet to come
+    std::size_t missing = 1;  // the number of answers still pending
     std::size_t bytes = 0;
     Counts counts;
     TimerId timer;
@@ -77,7 +82,7 @@ class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
   };
 
   void spread(Message message, bool reaches_nodes, Then then);
-  // These functions return how many answers will come.
+  // These functions send the message, and return the number of answers to expect.
   std::size_t ask_nodes(std::uint64_t id, const Message& message);
   std::size_t ask_shards(std::uint64_t id, const std::shared_ptr<const Message>& message);
   [[nodiscard]] Counts hear(const Message& message);

@@ -17,9 +17,9 @@ namespace coterie::redis {
 /// answers. So the partition keys are divided into groups, each with its own counter.
 class ChangeNumbers {
  public:
-  /// Returns the number for a new change. Returns nullopt if the key's counter is too far ahead of
-  /// its oldest unfinished change. Otherwise the stored answers of newer changes could fill the
-  /// register, and leave no room to retry that old change.
+  /// Returns the number for a new change, or nullopt if the counter of the key's group is too far
+  /// ahead of the group's oldest unfinished change. Without this limit, the stored answers to newer
+  /// changes could fill the register and leave no room to retry the old one.
   [[nodiscard]] std::optional<std::uint64_t> take(BytesView partition_key) {
     const std::size_t index = hash64(partition_key) % group_count;
     Group& group = groups_[index];
@@ -28,7 +28,7 @@ class ChangeNumbers {
     }
     return group.open.emplace_back(group.next++ * group_count + index);
   }
-  /// Returns wire::Apply::answered_through for a change that has not been finished.
+  /// Returns the value of wire::Apply::answered_through to send with the pending change `number`.
   [[nodiscard]] std::uint64_t answered_through(std::uint64_t number) const {
     return groups_[number % group_count].open.front() - 1;
   }

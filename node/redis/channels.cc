@@ -10,7 +10,7 @@
 namespace coterie::redis {
 namespace {
 
-/// Returns roughly the memory that a subscription takes.
+/// Estimates how much memory a subscription uses.
 std::size_t subscription_bytes(BytesView name) {
   return 256 + 2 * name.size();
 }

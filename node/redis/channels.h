@@ -9,8 +9,8 @@
 
 namespace coterie::redis {
 
-/// PUBLISH, SUBSCRIBE and their family. A shard knows only the subscriptions of its own
-/// connections, so every message goes to all shards of all nodes.
+/// Implements PUBLISH, SUBSCRIBE and related commands. A shard knows only the subscriptions of its
+/// own connections, so every message goes to all shards of all nodes.
 class Channels final : public Extension {
  public:
   Channels(Context& context, std::shared_ptr<Broadcasts> broadcasts);
@@ -20,7 +20,7 @@ class Channels final : public Extension {
 
  private:
   using Subscribers = std::map<ConnectionId, const Caller*>;
-  /// The subscriptions to channels, or those to patterns.
+  /// The subscriptions of one kind: either to channels or to patterns.
   struct Book {
     std::size_t bytes_most = 0;
     std::size_t bytes = 0;
@@ -37,7 +37,7 @@ class Channels final : public Extension {
   void inquire(const Command& command, Words words, Done& done);
   void ask(Broadcasts::Topic topic, Words words, Done& done);
   void hear(const Broadcasts::Message& message, Broadcasts::Counts& counts);
-  /// Returns the number of receivers.
+  /// Sends a message to `subscribers`, and returns how many subscribers there are.
   std::size_t deliver(const Subscribers& subscribers, std::initializer_list<BytesView> parts);
 
   Context& context_;

@@ -1,5 +1,6 @@
-// CLUSTER: the ring, as clients of Redis Cluster understand it. Every node appears as a master
-// without replicas, because these clients give a node only one role.
+// The CLUSTER command, which describes the ring in the terms that Redis Cluster clients understand.
+// Every node appears as a master without replicas, because these clients allow only one role per
+// node.
 
 #include <algorithm>
 #include <map>
@@ -31,13 +32,14 @@ struct SlotMap {
   }
 };
 
-/// Returns the node's id with 40 digits, as clients expect it.
+/// Returns the node's id as a 40-digit string, the format that Redis Cluster clients expect.
 Bytes cluster_name_of(NodeId node) {
   return to_hex(node) + "00000000";
 }
 
-/// The master of a slot is its first live owner, which coordinates its changes. If no owner can
-/// take Redis clients, another node passes the commands on.
+/// Assigns a master to each Redis Cluster hash slot. The master is the slot's first live owner,
+/// because that node coordinates its writes. If no owner accepts Redis clients, another node is
+/// chosen and forwards the commands.
 SlotMap map_slots(const Context& context, const Caller& caller) {
   const Epoch& epoch = *context.view().epoch;
   SlotMap out;
@@ -132,7 +134,8 @@ void describe_cluster(const Command& command, Words words, const Context& contex
   const auto line = [](BytesView name, const Bytes& value) {
     return "cluster_" + Bytes(name) + ":" + value + "\r\n";
   };
-  // Clients refuse to connect unless the state is "ok", even if their own keys can be served.
+  // Always report the state "ok". Otherwise clients would refuse to connect, even if the keys that
+  // they need are available.
   reply.bulk(line("state", "ok") + line("slots_assigned", std::to_string(cluster_slots)) +
              line("known_nodes", std::to_string(context.view().epoch->members().size())) +
              line("size", std::to_string(slots.nodes.size())) + line("current_epoch", epoch) +

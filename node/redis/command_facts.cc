@@ -1,4 +1,4 @@
-// COMMAND: what the table of commands tells clients.
+// Implements Redis' COMMAND, which describes the supported commands to clients.
 
 #include <algorithm>
 #include <array>
@@ -50,7 +50,8 @@ void write_command_info(const Command* command, Reply& reply) {
   reply.integer(where.first);
   reply.integer(where.counted_at != 0 ? where.first : where.last);
   reply.integer(where.first == 0 ? 0 : where.step);
-  for (int i = 0; i < 4; ++i) reply.set(0);  // categories, tips, key specifications, subcommands
+  // Send four empty sets: ACL categories, tips, key specifications and subcommands.
+  for (int i = 0; i < 4; ++i) reply.set(0);
 }
 
 void write_command_infos(const CommandList& all, Words names, Reply& reply) {

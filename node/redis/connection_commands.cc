@@ -65,7 +65,8 @@ void select(Call& call) {
   call.reply.ok();
 }
 
-/// Answers like a Redis without passwords. With accounts, Access::log_in() answers instead.
+/// Answers AUTH like a Redis server that has no password set. If accounts are enabled,
+/// Access::log_in() handles the command instead.
 void auth(Call& call) {
   if (call.words.size() > 3) return call.reply.error(syntax_error);
   if (call.words.size() == 2) {
@@ -97,7 +98,7 @@ void hello(Call& call) {
   call.caller.version = static_cast<Version>(*version);
   reply = Reply(call.caller.version);
   reply.map(7);
-  // Clients choose their commands by this name and version.
+  // Clients use the server name and version to decide which commands they can send.
   for (const char* text : {"server", "redis", "version", "7.0.0", "proto"}) reply.bulk(text);
   reply.integer(*version);
   reply.bulk("id");
@@ -143,7 +144,8 @@ void client_info(Call& call) {
                   " lib-name=" + caller.library + " lib-ver=" + caller.library_version + "\n");
 }
 
-/// Accepts a switch that has no meaning here, because nothing is evicted.
+/// Handles CLIENT NO-EVICT and CLIENT NO-TOUCH. They have no effect, because keys are never
+/// evicted.
 void client_switch(Call& call) {
   const bool is_known = is_word(call.words[2], "on") || is_word(call.words[2], "off");
   is_known ? call.reply.ok() : call.reply.error(syntax_error);

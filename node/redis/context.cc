@@ -49,8 +49,8 @@ Bytes error_reply(BytesView text) {
 }
 
 Bytes error_reply(const Error& error) {
-  // Cluster clients repeat a command after CLUSTERDOWN and TRYAGAIN. So these codes are only for
-  // commands that had no effect.
+  // Redis Cluster clients retry a command after CLUSTERDOWN or TRYAGAIN, so use these errors only
+  // if the command certainly had no effect.
   if (executed(error.code) == Executed::unknown) {
     return error_reply("ERR the command may or may not have been executed: " + error.message);
   }

@@ -26,23 +26,24 @@ class Accounts;
 
 namespace coterie::redis {
 
-/// Takes the answer to a command, encoded in RESP.
+/// A callback that receives a command's reply, encoded in RESP.
 using Done = std::move_only_function<void(Bytes answer)>;
 
 /// A value, or the text of an error for the client, such as "ERR syntax error".
 template <class T>
 using Refusable = std::expected<T, Bytes>;
 
-/// The facts about a connection that its commands can read and change.
+/// The per-connection state that commands can read and modify.
 struct Caller {
-  ConnectionId connection;  ///< never used again on this shard
+  ConnectionId connection;  ///< this id is never reused on this shard
   std::uint64_t id = 0;     ///< unique on this node (CLIENT ID)
   Address from;
-  Address to;  ///< the address of this node to which the client has connected
+  Address to;  ///< the local address that the client connected to
   Instant since;
   Version version = Version::resp2;
   std::size_t database = 0;
-  /// The number of subscribed channels and patterns. Above 0, RESP2 allows only a few commands.
+  /// The number of subscribed channels and patterns. While a RESP2 client has subscriptions, it may
+  /// use only a few commands.
   std::size_t subscriptions = 0;
   Bytes name = {};
   Bytes library = {};
@@ -51,20 +52,21 @@ struct Caller {
   Bytes user = "default";
 };
 
-/// The bucket behind a database number.
+/// The bucket that a Redis database number maps to.
 struct Database {
   BucketId bucket;
   bool is_linearizable = true;
   bool is_atomic = false;
   std::shared_ptr<const Bytes> permits = {};  ///< see Request::permits
 
-  /// In an eventual bucket the partition key is the key itself, and the sort key is empty.
+  /// Returns the partition key for a Redis key. In an eventually consistent bucket, this is the
+  /// whole Redis key, and the sort key is empty.
   [[nodiscard]] Bytes partition_key(BytesView key) const;
   /// Returns true if one command can work on both keys atomically.
   [[nodiscard]] bool are_together(BytesView key, BytesView other) const;
 };
 
-/// One shard writes these numbers, and all shards may read them.
+/// One shard's Redis statistics. Only that shard updates them, but any shard may read them.
 struct alignas(64) Counters {
   std::atomic<std::uint64_t> connected = 0;
   std::atomic<std::uint64_t> blocked = 0;
@@ -88,16 +90,16 @@ struct Context {
   Random random;
   /// Returns this shard's view of the ring. It is valid until the current event has been handled.
   std::function<const RingView&()> view;
-  /// Sends a client bytes that it did not request, such as a published message. This call never
-  /// closes a connection.
+  /// Sends unsolicited data, such as a published message, to a client. Never closes a connection.
   std::function<void(ConnectionId, BytesView)> push = {};
-  /// Sends the messages in Answer::published.
+  /// Delivers the messages that a command published (Answer::published) to their subscribers.
   std::function<void(BytesView)> publish = [](BytesView) {};
   accounts::Accounts* accounts = nullptr;  ///< null if accounts are off
-  std::shared_ptr<Mailbox> mailbox = {};   ///< runs tasks of other threads on this shard
+  std::shared_ptr<Mailbox> mailbox = {};   ///< lets other threads post tasks to this shard
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
-  /// Returns the database. If its bucket is missing or unsuitable, the error says what to do.
+  /// Looks up a Redis database by number. If its bucket is missing or unsuitable, the error message
+  /// says how to fix that.
   [[nodiscard]] Refusable<Database> database(std::size_t number) const;
 };
 

@@ -36,7 +36,8 @@ Refusable<wire::Put> plain_put(BytesView name, const wire::Key& key, Words words
                    .time_to_live_ms = static_cast<std::uint64_t>(*time * unit_ms)};
 }
 
-/// Answers a command of eventual_reads. `value` is null if the key does not exist.
+/// Writes the reply to one of the read commands listed in eventual_reads. `value` is null if the
+/// key does not exist.
 void answer_read(BytesView name, const wire::SiblingView* value, const Clock& clock, Reply& reply) {
   const bool exists = value != nullptr;
   if (name == "mget") reply.array(1);
@@ -59,7 +60,7 @@ void put_and_answer(Requests& requests, const wire::Put& put, BytesView success,
                });
 }
 
-/// Reads the key first, because DEL answers whether it existed.
+/// Reads the key before deleting it, because DEL must report whether the key existed.
 void read_and_delete(Requests& requests, const wire::Key& key, Done done) {
   requests.get({.key = key},
                [&requests, bucket = key.bucket, name = Bytes(key.partition_key),

@@ -2,15 +2,15 @@
 
 #include "node/redis/context.h"
 
-/// Plain reads and writes of strings in an eventual bucket with the resolver lww. A Redis key is
-/// the partition key of a record, so clients of the native protocol see the same data.
+/// Implements simple Redis string reads and writes for eventually consistent lww buckets. The Redis
+/// key is the record's partition key, so clients of the native protocol see the same data.
 namespace coterie::redis {
 
 [[nodiscard]] bool works_when_eventual(const Command& command);
-/// Returns the error for a command or option that does not work in an eventual bucket.
+/// Returns the error reply for a command or option that requires a linearizable bucket.
 [[nodiscard]] Bytes needs_linearizable(BytesView what);
 
-/// Executes a command that has one key. Calls `done` in a later event.
+/// Executes a single-key command. `done` is called later, never from within this call.
 void run_eventual(Context& context, BucketId bucket, Version version, Words words, Done done);
 
 }  // namespace coterie::redis

@@ -13,19 +13,20 @@ class Shard;
 
 namespace coterie::redis {
 
-/// Serves a family of commands that do not work on single keys. Each shard has its own object.
+/// Handles a family of Redis commands that do not operate on individual keys. Each shard has its
+/// own instance.
 class Extension {
  public:
   virtual ~Extension() = default;
 
-  /// Executes a command that has no Command::run. Its number of words is already checked. Returns
-  /// false if it belongs to another family. Otherwise calls `done` exactly once, during this call
-  /// or after it. No other command of the connection runs meanwhile.
-  /// `words` is valid during the call, `caller` until forget(). `done` may outlive the connection.
+  /// Executes a command that has no Command::run. The argument count has already been checked.
+  /// Returns false if this extension does not handle the command. Otherwise calls `done` exactly
+  /// once, during or after this call; until then, no other command runs on the connection. `words`
+  /// is valid only during the call, and `caller` until forget(). `done` may outlive the connection.
   virtual bool execute(const Command& command, Words words, Caller& caller, Done& done) = 0;
 
-  /// Gets each command whose name begins with "eval" before it is executed, and may replace its
-  /// words. The new words must stay valid until the next call.
+  /// Called before a command whose name starts with "eval" is executed. May replace the command's
+  /// words; the new words must stay valid until the next call.
   virtual Refusable<void> rewrite(std::vector<BytesView>& /*words*/) { return {}; }
 
   /// Called when a connection ends or sends RESET.
@@ -38,7 +39,8 @@ using Extensions = std::vector<std::unique_ptr<Extension>>;
 /// mailbox, which runs no task after the extensions have been destroyed.
 using MakeExtensions = std::function<Extensions(Context&, Shard&, const std::shared_ptr<Mailbox>&)>;
 
-/// Call this once for a node. The result holds the state that its shards share.
+/// Returns a factory for each shard's extensions. Call this once per node, because the factory
+/// holds the state that the shards share.
 [[nodiscard]] MakeExtensions extensions_of_node();
 
 }  // namespace coterie::redis

@@ -119,7 +119,7 @@ void Facts::config(const Command& command, Words words, Reply& reply) const {
   }
 }
 
-/// Every write was on a quorum before it was acknowledged, so there is nothing to wait for.
+/// WAIT never blocks, because every write reaches a quorum before it is acknowledged.
 void Facts::wait(Words words, const Caller& caller, Reply& reply) const {
   if (!read_integer(words[1])) return reply.error(not_an_integer);
   const auto timeout = read_integer(words[2]);

@@ -4,7 +4,8 @@
 
 namespace coterie::redis {
 
-/// The commands that describe the node, the cluster and the commands. All answer at once.
+/// Implements the Redis commands that report on the node, the cluster and the supported commands.
+/// All of them reply synchronously.
 class Facts final : public Extension {
  public:
   explicit Facts(Context& context) : context_(context), started_(context.clock.now()) {}
@@ -20,9 +21,9 @@ class Facts final : public Extension {
   Instant started_;
 };
 
-/// Answers COMMAND (command_facts.cc).
+/// Implements the Redis command COMMAND. Defined in command_facts.cc.
 void describe_commands(const Command& command, Words words, Reply& reply);
-/// Answers CLUSTER (cluster_facts.cc).
+/// Implements the Redis command CLUSTER. Defined in cluster_facts.cc.
 void describe_cluster(const Command& command, Words words, const Context& context,
                       const Caller& caller, Reply& reply);
 

@@ -14,7 +14,8 @@
 namespace coterie::redis {
 namespace {
 
-/// Takes a line such as "*2" or ":7" from an answer, and returns its number.
+/// Consumes a line such as "*2" or ":7" from the front of `reply`, and returns the number in that
+/// line.
 std::size_t take_head(BytesView& reply) {
   const BytesView line = reply.substr(0, reply.find('\r'));
   reply.remove_prefix(std::min(line.size() + 2, reply.size()));
@@ -84,8 +85,9 @@ void PartitionWalk::go_on() {
   page_cursor_ && !gives_up ? read_page() : end();
 }
 
-/// Returns true if the scan must stop before the tokens whose upper half is `stretch`. It never
-/// stops between registers whose tokens share that half, because a cursor cannot tell them apart.
+/// Returns true if the scan must stop before the tokens whose upper 32 bits equal `stretch`. The
+/// scan never stops between registers whose tokens share these bits, because a cursor cannot tell
+/// them apart.
 bool PartitionWalk::stops_before(std::uint64_t stretch) const {
   if (stretch == current_.stretch) return false;
   if (outcome_.is_too_large()) return true;
@@ -125,7 +127,8 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
   page_cursor_.reset();
   if (!page.cursor.empty()) {
     page_cursor_ = Bytes(page.cursor);
-    // Skipping deleted records and those of other buckets takes time, so it counts as work of SCAN.
+    // An empty page still took time, because deleted records and records of other buckets had to be
+    // skipped. Count this towards the work limit of the SCAN command.
     if (ahead_.empty() && task_.purpose == Purpose::page) outcome_.seen += page_records_ / 100;
     ahead_.push_back({.kind = Sight::Kind::end_of_page,
                       .stretch = stretch_of(coordinator::token_at(page.cursor))});

@@ -21,8 +21,8 @@ inline constexpr unsigned cursor_bits = stretch_bits + register_cursor_bits;
   return Token{cursor >> register_cursor_bits << (64 - stretch_bits)};
 }
 
-/// Visits the keys that a database has in one partition, or all keys of an atomic database. It has
-/// one request under way at a time, and stops when it is destroyed.
+/// Visits the keys of a Redis database in one partition, or all keys if the database is atomic. The
+/// walk has one request in flight at a time. Destroying the object stops it.
 class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
  public:
   enum class Purpose : std::uint8_t {
@@ -39,7 +39,8 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   struct Outcome {
     std::vector<Bytes> keys;
     std::size_t bytes = 0;  ///< the total size of `keys`
-    /// The number of keys visited, matching or not. With Purpose::page it is only an estimate.
+    /// The number of keys visited, whether or not they match the search. With Purpose::page it is
+    /// only an estimate.
     std::size_t seen = 0;
     std::uint64_t next = 0;  ///< the cursor at which SCAN continues; 0 at the partition's end
     Bytes failure;           ///< an error, encoded in RESP
@@ -47,7 +48,8 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     [[nodiscard]] bool is_too_large() const;
   };
 
-  /// `task` must outlive this object. `ended` is called once, in a later event than start().
+  /// `task` must outlive this object. The callback `ended` is called once, and never from within
+  /// start().
   PartitionWalk(Context& context, const Task& task, PartitionId partition,
                 std::function<void()> ended)
       : context_(context), task_(task), partition_(partition), ended_(std::move(ended)) {}
@@ -85,7 +87,8 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   const Task& task_;
   PartitionId partition_;
   std::function<void()> ended_;
-  std::optional<Bytes> page_cursor_;  // nullopt after the last page
+  // the cursor of the scan's next page; nullopt after the last page
+  std::optional<Bytes> page_cursor_;
   std::size_t page_records_ = 0;
   std::deque<Sight> ahead_;
   Sight current_;

@@ -19,10 +19,10 @@ std::unexpected<Bytes> protocol_error(const Bytes& what) {
   return std::unexpected("ERR Protocol error: " + what);
 }
 
-/// A line such as "$5\r\n".
+/// A parsed RESP length line, such as "$5\r\n".
 struct LengthLine {
   std::size_t bytes = 0;               // 0 if the line is incomplete
-  std::optional<std::int64_t> length;  // nullopt if it is malformed
+  std::optional<std::int64_t> length;  // nullopt if the line is malformed
 };
 
 LengthLine length_line(BytesView text) {
@@ -39,7 +39,7 @@ char take_byte(BytesView& line) {
   return first;
 }
 
-/// Takes the text after a backslash from the line, and returns the byte that it stands for.
+/// Consumes the escape sequence that follows a backslash, and returns the byte that it stands for.
 char take_escaped(BytesView& line) {
   const char first = take_byte(line);
   unsigned char byte = 0;
@@ -52,7 +52,7 @@ char take_escaped(BytesView& line) {
   return known == BytesView::npos ? first : "\n\r\t\b\a"[known];
 }
 
-/// Takes a word from an inline command. Returns nullopt if its quotes are wrong.
+/// Consumes one word of an inline command. Returns nullopt if its quoting is invalid.
 std::optional<Bytes> take_inline_word(BytesView& line) {
   const auto is_at_end = [&line] { return line.empty() || blanks.contains(line[0]); };
   Bytes word;
@@ -99,7 +99,7 @@ void Reader::pop() {
   places_.clear();
 }
 
-/// Frees the memory that large commands have left behind.
+/// Frees buffer memory that was allocated for earlier, large commands.
 void Reader::release_memory() {
   if (begin_ == 0) return;
   buffer_.erase(0, std::exchange(begin_, 0));

@@ -10,14 +10,15 @@
 
 namespace coterie::redis {
 
-/// Cuts the bytes of a client into commands: arrays of bulk strings, or lines of words (inline
-/// commands). Its memory grows only with the bytes that have arrived, never with a length that the
-/// client has announced.
+/// Splits a client's input into commands, which are either arrays of bulk strings or lines of words
+/// (inline commands). Memory is allocated only for bytes that have arrived, never for a length that
+/// the client merely declares.
 class Reader {
  public:
   void feed(BytesView bytes);
-  /// Returns the words of the next command, or none if it is incomplete. They are valid until the
-  /// next feed() or peek(). After an error, all further calls return that error.
+  /// Returns the words of the next command, or an empty span if the command is incomplete. The
+  /// words are valid until the next feed() or peek(). After an error, every call returns that
+  /// error.
   [[nodiscard]] std::expected<std::span<const BytesView>, Bytes> peek();
   /// Removes the command that peek() has returned.
   void pop();
@@ -28,12 +29,13 @@ class Reader {
   }
 
  private:
-  /// The position of a word, in bytes from the beginning of its command.
+  /// The location of one word of a command, in bytes relative to the start of the command.
   struct Place {
     std::size_t at = 0;
     std::size_t size = 0;
   };
-  /// True if the command is complete.
+  /// The result of parsing: true if the command is complete, false if more input is needed, or an
+  /// error message.
   using Progress = std::expected<bool, Bytes>;
 
   [[nodiscard]] Progress read_array();
@@ -43,8 +45,8 @@ class Reader {
 
   Bytes buffer_;
   std::size_t begin_ = 0;  // where the next command begins in buffer_
-  std::size_t read_ = 0;   // how many bytes of this command have been read
-  std::size_t count_ = 0;  // the number of words that the command has announced
+  std::size_t read_ = 0;   // how many bytes of the next command have been parsed
+  std::size_t count_ = 0;  // the number of words declared in the command's array header
   Progress progress_ = false;
   std::vector<Place> places_;
   std::vector<BytesView> words_;

@@ -19,7 +19,8 @@ struct PortState {
   MakeExtensions make_extensions = extensions_of_node();
 };
 
-/// Returns the error for a refused connection. Clients recognize both texts and try again.
+/// Returns the error reply for a refused connection. Both messages below are standard Redis errors,
+/// which clients recognize and retry.
 Bytes refuse_connection(const Error& why) {
   return error_reply(why.code == ErrorCode::overloaded ? "ERR max number of clients reached"
                                                        : "LOADING " + why.message);

@@ -6,7 +6,8 @@
 
 namespace coterie::redis {
 
-/// Describes the Redis protocol to the node. The configuration must have redis.listen.
+/// Returns the Port through which the node serves the Redis protocol. redis.listen must be set in
+/// `config`.
 [[nodiscard]] Port make_port(const Config& config, accounts::Accounts& accounts);
 
 }  // namespace coterie::redis

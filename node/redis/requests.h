@@ -8,9 +8,9 @@
 
 namespace coterie::redis {
 
-/// Sends requests to the owners of the data, and repeats them after temporary errors. An
-/// apply() is executed at most once. Each callback is called once, in a later event, unless the
-/// shard ends first. The views in an answer are valid during the callback.
+/// Sends requests to the owners of the data, and retries them after transient errors. An apply() is
+/// executed at most once. Each callback is called once, asynchronously, unless the shard stops
+/// first. The BytesViews in an answer are valid only during the callback.
 class Requests {
  public:
   template <class Answer>
@@ -23,12 +23,12 @@ class Requests {
     Bytes arguments;
     bool only_reads = false;
     std::uint64_t until_revision = 0;
-    BytesView function = "redis";  ///< must be a constant
+    BytesView function = "redis";  ///< not copied, so it must point to a string constant
   };
 
   virtual ~Requests() = default;
   virtual void apply(Call call, Then<wire::ApplyReply> then) = 0;
-  // These functions copy the request. put() gives it an id.
+  // These functions copy their request argument. put() also assigns a request id.
   virtual void get(const wire::Get& get, Then<wire::GetReply> then) = 0;
   virtual void put(const wire::Put& put, Then<wire::PutReply> then) = 0;
   virtual void scan(const wire::Scan& scan, Then<wire::ScanReply> then) = 0;

@@ -10,7 +10,8 @@ namespace coterie::redis {
 namespace {
 
 constexpr auto silence_look = std::chrono::seconds(1);
-/// While a command is in progress, earlier answers are held back until they exceed this size.
+/// While a command is in progress, replies to earlier commands are buffered until they exceed this
+/// size.
 constexpr std::size_t gathered_bytes = 16U << 10;
 
 }  // namespace
@@ -74,7 +75,8 @@ bool Server::count_early_bytes(ConnectionId id, Session& session, std::size_t by
   if (!session.must_log_in()) return true;
   const std::size_t before = without_user_[id];
   without_user_[id] += bytes;
-  // Unread bytes do not count, because a pipeline may follow AUTH at once.
+  // Bytes that are not parsed yet do not count towards the pre-login limit, because a client may
+  // pipeline commands right after AUTH.
   return before <= limits::log_in_requests * limits::log_in_bytes + session.input().waiting_bytes();
 }
 
@@ -82,7 +84,8 @@ void Server::close_connection(ConnectionId id, Connection& connection) {
   const bool has_user = !connection.session->must_log_in();
   connection.is_within_command = false;
   end_session(connection);
-  // After close(), the shard would go on reading the client's bytes for some seconds.
+  // Abort the connection if the client has not logged in. A graceful close() would keep reading its
+  // input for several seconds.
   has_user ? streams_.close(id) : streams_.abort(id);
 }
 
@@ -134,8 +137,8 @@ void Server::run_session(ConnectionId id, Connection& connection) {
   Session& session = *connection.session;
   connection.is_within_command = false;
   if (streams_.queued_bytes(id) > limits::redis_window_bytes) {
-    // No further command runs until the client reads. But the server must take its bytes, because
-    // many clients write a whole pipeline before they read the first answer.
+    // Run no more commands until the client has read its replies. But keep reading from the socket,
+    // because many clients write a whole pipeline before they read the first reply.
     flush(id, session);
     return streams_.set_reading(id, true);
   }
@@ -171,7 +174,8 @@ void Server::push(ConnectionId id, BytesView bytes) {
   if (connection == nullptr || connection->session == nullptr || connection->has_lost_message)
     return;
   serve_later(id);
-  // Check the memory here too: a message may go to thousands of clients before serve() checks it.
+  // Check the memory limit here too, because one message may be queued for thousands of clients
+  // before the next check in serve().
   connection->has_lost_message = held_bytes_ + bytes.size() > 2 * limits::redis_shard_bytes;
   if (connection->has_lost_message) return;
   connection->session->output() += bytes;

@@ -10,11 +10,11 @@
 
 namespace coterie::redis {
 
-/// The Redis connections of one shard. It moves bytes between the sockets and the sessions, and
-/// limits the time and the memory that each client may take.
+/// Serves the Redis connections of one shard. It moves bytes between the sockets and the sessions,
+/// and enforces timeouts and memory limits on each client.
 class Server final : public PortServer {
  public:
-  /// `context` must refer to `requests`.
+  /// `context` must hold a reference to the same Requests object that `requests` owns.
   Server(Context context, std::unique_ptr<Requests> requests, ByteStreams& streams,
          const std::function<Extensions(Context&)>& make_extensions);
 
@@ -26,7 +26,7 @@ class Server final : public PortServer {
   void drain() override;
   [[nodiscard]] bool is_drained() const override;
 
-  /// The bytes of commands and answers that all connections hold.
+  /// Returns the total size of the commands and replies buffered by all connections.
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
 
  private:
@@ -50,7 +50,8 @@ class Server final : public PortServer {
   void cut_off(ConnectionId id);
   void close_silent();
   void review_users();
-  /// Returns false if a client that has not logged in has sent too much.
+  /// Counts the bytes that a client sends before logging in. Returns false if they exceed the
+  /// limit.
   [[nodiscard]] bool count_early_bytes(ConnectionId id, Session& session, std::size_t bytes);
   void close_connection(ConnectionId id, Connection& connection);
 
@@ -61,7 +62,8 @@ class Server final : public PortServer {
   Extensions extensions_;
   Session::Parts session_parts_;
   std::map<ConnectionId, Connection> connections_;
-  // The connections that must log in, the oldest first, each with the bytes that it has sent.
+  // The connections that have yet to log in, oldest first, with the number of bytes received on
+  // each.
   std::map<ConnectionId, std::size_t> without_user_;
   std::vector<ConnectionId> due_;
   Alarm due_alarm_;

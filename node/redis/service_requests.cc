@@ -123,8 +123,9 @@ void ServiceRequests::serve(std::uint64_t id, const Pending& pending) {
   const BytesView body = BytesView(call.arguments).substr(wire::header_bytes);
   if (pending.kind == wire::Kind::get) return hand_on(wire::decode<wire::Get>(body));
   if (pending.kind == wire::Kind::scan) return hand_on(wire::decode<wire::Scan>(body));
-  // Only the owner that received a put can recognize a retry by its id. So each attempt gets a new
-  // id and may go to any owner. If several attempts succeed, the last write wins.
+  // Give each attempt of a put a new id. Reusing the id would not help: a retry may go to any
+  // owner, and only the owner that received the original could recognize it. If several attempts
+  // succeed, the last write wins.
   auto write = wire::decode<wire::Put>(body);
   if (write) write->id.low = ++puts_;
   hand_on(write);
@@ -134,7 +135,8 @@ void ServiceRequests::send(ConnectionId /*connection*/, std::uint64_t request_id
   const Pending* pending = pending_.find(request_id);
   if (pending == nullptr) return;
   if (pending->call.only_reads && arrived_bytes_ > limits::redis_arrived_bytes) {
-    // swap() frees the large answer's memory, which an assignment would keep.
+    // Use swap() to free the oversized reply's buffer. An assignment could keep that buffer
+    // allocated.
     encode(no_room_for("large answers in progress")).swap(answer);
   }
   arrived_bytes_ += answer.size();

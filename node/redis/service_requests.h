@@ -12,8 +12,8 @@
 
 namespace coterie::redis {
 
-/// Implements `Requests` with the shard's `Service`. It does for all Redis connections what the SDK
-/// does for one program: it gives each change an id, and repeats requests when an owner fails.
+/// Implements `Requests` on top of the shard's `Service`. It plays the role of the client SDK for
+/// all Redis connections: it gives each change an id, and retries requests when an owner fails.
 class ServiceRequests final : public Requests, public service::ClientProtocol {
  public:
   explicit ServiceRequests(const Port::Parts& parts);
@@ -39,8 +39,8 @@ class ServiceRequests final : public Requests, public service::ClientProtocol {
  private:
   struct Pending {
     wire::Kind kind = wire::Kind::apply;
-    Call call;             // for other kinds than apply, `arguments` holds the request's frame
-    Then<BytesView> then;  // takes the body of the answer's frame
+    Call call;             // unless `kind` is apply, `call.arguments` holds the request frame
+    Then<BytesView> then;  // called with the body of the reply frame
     Instant began;
     std::uint64_t number = 0;  // from numbers_; 0 if the request has none
     unsigned tries = 0;
@@ -64,12 +64,12 @@ class ServiceRequests final : public Requests, public service::ClientProtocol {
 
   Port::Parts parts_;
   service::ProtocolId protocol_;
-  std::uint64_t client_;  // the name of this shard in request ids
+  std::uint64_t client_;  // the client id that this shard uses in its request ids
   std::uint64_t puts_ = 0;
   ChangeNumbers numbers_;
   coordinator::Slab<Pending> pending_;
-  // The coordinator must not get a new request while it answers one, so answers wait here for the
-  // next event.
+  // Answers are queued here and delivered by a later event, because their callbacks may send new
+  // requests, and the coordinator must not be re-entered while it is answering.
   std::vector<Arrived> arrived_;
   std::size_t arrived_bytes_ = 0;
   Alarm delivery_;

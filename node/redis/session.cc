@@ -10,7 +10,7 @@
 namespace coterie::redis {
 namespace {
 
-/// Returns null if the command is unknown or has a wrong number of words.
+/// Returns null if the command is unknown or has the wrong number of arguments.
 const Command* accepted_command(Words words) {
   return refusal(words) ? nullptr : find_command(words[0]);
 }
@@ -72,9 +72,11 @@ Session::Step Session::begin_next() {
 }
 
 bool Session::may_go_on() {
-  // The answer is lost if the shard's mailbox was full.
+  // Give up on a login or ACL command that has timed out. Its answer may never arrive, because
+  // answers are dropped when the shard's mailbox is full.
   if (accounts_due_ && parts_.context.clock.now() >= *accounts_due_) return false;
-  // An administrator who changes their own account gets the answer first.
+  // Let an ACL command finish, so that an administrator who changes their own account gets the
+  // answer before being disconnected.
   if (is_in_acl_ && caller_.subscriptions == 0) return true;
   const Access::Loss loss = access_->refresh();
   const bool is_idle =
@@ -195,7 +197,7 @@ bool Session::run_on_accounts(const Command& command, Words words) {
   return is_awaiting_;
 }
 
-/// Returns false if neither the connection nor an extension serves the command.
+/// Executes a command that has no keys. Returns false if there is no handler for it.
 bool Session::run_without_keys(const Command& command, Words words) {
   if (run_on_accounts(command, words)) return true;
   if (auto reply = run_on_connection(parts_.context, caller_, command, words)) {

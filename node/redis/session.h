@@ -14,16 +14,17 @@
 
 namespace coterie::redis {
 
-/// Executes the commands of one connection in their order. Consecutive commands on data run
-/// together in a `Batch`. Every other command runs alone. `Server` reads and writes the socket.
+/// Executes the commands of one connection in order. Consecutive commands that access data run
+/// together in a `Batch`; all others run one at a time. `Server` does the socket I/O.
 class Session : public std::enable_shared_from_this<Session> {
  public:
-  /// All sessions of a shard share these.
+  /// The dependencies that all sessions of a shard share.
   struct Parts {
     Context& context;
     Waits& waits;
     Extensions& extensions;
-    /// Both make `Server` call step(): `resume` immediately, `resume_later` in a later event.
+    /// Callbacks that make `Server` call step(): `resume` does so immediately, and `resume_later`
+    /// defers the call to the event loop.
     std::function<void(ConnectionId)> resume;
     std::function<void(ConnectionId)> resume_later;
   };
@@ -32,16 +33,17 @@ class Session : public std::enable_shared_from_this<Session> {
   Session(const Parts& parts, Caller caller);
 
   [[nodiscard]] Reader& input() { return input_; }
-  /// The bytes to send. They are whole answers, so a published message may be appended at any time.
+  /// The bytes to send to the client. The buffer never ends in the middle of a reply, so a pub/sub
+  /// message can be appended at any time.
   [[nodiscard]] Bytes& output() { return output_; }
   [[nodiscard]] std::size_t held_bytes() const;
 
-  /// Does the next piece of work, or says why there is none.
+  /// Does the next piece of work, or returns the reason why the session cannot make progress.
   [[nodiscard]] Step step();
-  /// Call this when the client sends nothing more. Its complete commands still run, up to the first
-  /// blocking one.
+  /// Call this at the end of the client's input. Commands that were received in full still run, up
+  /// to the first blocking one.
   void end_input();
-  /// Ends the session after the commands that have begun.
+  /// Ends the session once the commands that are already running have finished.
   void stop();
   /// Call this when the connection has ended.
   void close();
@@ -49,31 +51,33 @@ class Session : public std::enable_shared_from_this<Session> {
   [[nodiscard]] bool must_log_in() const {
     return access_ != nullptr && access_->visitor().user() == nullptr;
   }
-  /// Returns false if the connection must end: it has not logged in in time, its log-in is no
-  /// longer valid, or its user has lost a right that work in progress may use. Accounts must be on.
+  /// Returns false if the connection must be closed: the client missed the login deadline, the
+  /// login is no longer valid, or the user has lost a permission that a running command,
+  /// transaction or subscription may need. Call this only if accounts are enabled.
   [[nodiscard]] bool may_go_on();
 
  private:
   [[nodiscard]] Step begin_next();
   void dispatch(Words words);
-  /// Like may_go_on(), but it also counts a command that comes before the log-in.
+  /// Like may_go_on(), but also enforces the limit on how many commands a client may send before it
+  /// logs in.
   [[nodiscard]] bool may_take_command();
   /// Answers with an error. If the client is between MULTI and EXEC, its EXEC will fail too.
   void refuse(BytesView error);
-  /// Returns false unless the command is ACL or a log-in.
+  /// Handles an ACL or login command. Returns false for any other command.
   [[nodiscard]] bool run_on_accounts(const Command& command, Words words);
   [[nodiscard]] Refusable<Database> selected_database();
   void begin_batch(const Command& first, Words words);
   void add_to_batch(const Command& command, Words words);
   void block(const Command& command, Words words);
   [[nodiscard]] bool run_without_keys(const Command& command, Words words);
-  /// Returns false if the command has nothing to do with a transaction.
+  /// Handles a command that controls a transaction or is part of one. Returns false for any other.
   [[nodiscard]] bool run_in_transaction(const Command& command, Words words);
   void extend_transaction(const Command& command, Words words);
   void continue_exec();
   void reset();
-  /// Lets the extensions replace the words of EVALSHA and its family. Drops the option DB of COPY
-  /// if it names the selected database, because some clients always send it.
+  /// Lets the extensions rewrite EVALSHA and related commands. Also drops the DB option of COPY if
+  /// it names the currently selected database, because some clients always send that option.
   [[nodiscard]] Refusable<std::vector<BytesView>> rewritten(Words words);
   [[nodiscard]] bool is_in(Transaction::Phase phase) const {
     return transaction_ != nullptr && transaction_->phase() == phase;
@@ -92,8 +96,9 @@ class Session : public std::enable_shared_from_this<Session> {
   std::shared_ptr<Blocked> blocked_;
   std::shared_ptr<Transaction> transaction_;
   bool is_awaiting_ = false;
-  bool is_in_acl_ = false;               // true while the session awaits the answer to ACL
-  std::optional<Instant> accounts_due_;  // set while it awaits the answer to ACL or to a log-in
+  bool is_in_acl_ = false;  // true while an ACL command is in progress
+  // The deadline of the ACL command or login that is in progress, if any.
+  std::optional<Instant> accounts_due_;
   bool has_input_ended_ = false;
   bool is_stopping_ = false;
 };

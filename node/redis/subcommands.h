@@ -9,11 +9,11 @@ namespace coterie::redis {
 
 struct Subcommand {
   std::string_view name;  ///< in lower case
-  int arity = 0;          ///< as in Command; it counts all words
+  int arity = 0;          ///< like Command::arity; includes the command and subcommand names
 };
 
-/// Returns the name of the subcommand in the second word. If there is nothing to execute, the error
-/// value holds the answer for the client: a refusal, or the text of HELP.
+/// Returns the name of the subcommand, which is the command's second word. If there is nothing to
+/// execute, the error value holds the reply for the client: an error message or the HELP text.
 [[nodiscard]] std::expected<std::string_view, Bytes> choose_subcommand(
     const Command& command, Words words, std::initializer_list<Subcommand> known);
 

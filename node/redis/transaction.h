@@ -8,8 +8,9 @@
 
 namespace coterie::redis {
 
-/// One transaction, from the first WATCH or MULTI to the answer of EXEC. Its commands on data run
-/// atomically in one request. The connection executes the others, such as PUBLISH, afterwards.
+/// One Redis transaction, from the first WATCH or MULTI to the answer to EXEC. The commands that
+/// access data run atomically in one request. The connection executes the others, such as PUBLISH,
+/// afterwards.
 class Transaction : public std::enable_shared_from_this<Transaction> {
  public:
   enum class Phase : std::uint8_t { watching, queueing, executing };
@@ -21,20 +22,21 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   /// Executes WATCH. Calls `done` exactly once, during this call or after it.
   void watch(const Database& database, const Command& command, Words words, Done done);
   void begin() { phase_ = Phase::queueing; }
-  /// Copies a command, and returns the answer: QUEUED or an error.
+  /// Adds a copy of the command to the transaction, and returns the answer: QUEUED or an error.
   [[nodiscard]] Bytes queue(const Database& database, const Command& command, Words words);
-  /// Queues a command whose answer is already known to be this error.
+  /// Queues a command that is already known to fail with `error`.
   [[nodiscard]] Bytes queue_failed(BytesView error);
-  /// Returns the error as an answer, and makes EXEC fail.
+  /// Returns `error` encoded as a Redis reply, and makes the later EXEC fail.
   [[nodiscard]] Bytes refuse(BytesView error);
 
-  /// Executes the commands on data. Then calls `done` with empty bytes, perhaps during this call.
+  /// Executes the queued commands that access data. Then calls `done` with an empty reply, possibly
+  /// before returning.
   void execute(const Database& database, Version version, Done done);
-  /// Returns the next command that the connection must execute, or no words if none is left.
+  /// Returns the next command that the connection must execute, or an empty vector if none is left.
   [[nodiscard]] std::vector<BytesView> next_command();
   /// Stores the answer to the command that next_command() has returned.
   void add_answer(Bytes answer);
-  /// Returns the answer to EXEC, once no command is left.
+  /// Returns the answer to EXEC. Call this after all queued commands have been executed.
   [[nodiscard]] Bytes answer() const;
 
  private:
@@ -44,7 +46,8 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
     Bytes reply = {};
   };
 
-  /// Returns false if the keys are not all in the register of the earlier keys.
+  /// Checks that the keys of `route` are in the same register as the transaction's earlier keys.
+  /// Returns false if they are not.
   [[nodiscard]] bool join(const Database& database, const Route& route);
   [[nodiscard]] Bytes add(Queued queued);
   void on_executed(const Result<Answer>& answer);
@@ -54,7 +57,7 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   std::optional<std::pair<BucketId, Bytes>> first_key_;
   std::vector<std::pair<Bytes, std::uint64_t>> watched_;  // keys and their revisions
   std::vector<Queued> queued_;
-  std::size_t next_ = 0;  // all commands before this one have a reply
+  std::size_t next_ = 0;  // all commands before this index have a reply
   std::size_t bytes_ = 0;
   bool only_reads_ = true;
   Bytes failure_;  // if this is not empty, it is the answer to EXEC

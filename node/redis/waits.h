@@ -9,17 +9,17 @@
 
 namespace coterie::redis {
 
-/// Tells the blocked clients of a shard when a register has changed. They share one request for
-/// each register, because a request that waits at the owner cannot be cancelled.
+/// Wakes a shard's blocked clients when a register changes. All clients that wait for the same
+/// register share one request to its owner, because such a request cannot be cancelled.
 class Waits {
  public:
   using Register = std::pair<BucketId, Bytes>;  ///< the bucket and the partition key
 
   explicit Waits(Requests& requests) : requests_(requests) {}
 
-  /// Clients with earlier tickets are woken first.
+  /// Returns a new ticket number for add(). Clients with lower numbers are woken first.
   [[nodiscard]] std::uint64_t next_ticket() { return ++last_number_; }
-  /// Calls `wake` once, in a later event, when the register may have another revision than `seen`.
+  /// Calls `wake` once, from a later event, when the register's revision may differ from `seen`.
   void add(const Register& where, std::uint64_t ticket, std::uint64_t seen,
            std::function<void()> wake);
   void remove(const Register& where, std::uint64_t ticket);
@@ -30,8 +30,9 @@ class Waits {
     std::function<void()> wake;
   };
   struct Watch {
-    std::uint64_t request = 0;  // the number of the latest request; earlier ones are ignored
-    std::uint64_t seen = 0;     // the latest request waits for a revision above this one
+    // The number of the latest request. Replies to earlier requests are ignored.
+    std::uint64_t request = 0;
+    std::uint64_t seen = 0;  // the latest request waits for a revision above this one
     std::map<std::uint64_t, Waiter> waiters;
   };
 

@@ -78,8 +78,8 @@ void WholeDatabase::begin_task(Tour& tour) {
   start_walks(tour);
 }
 
-/// Starts to scan the next partitions, twice as many as last time. The number needed is unknown:
-/// one partition fills a SCAN answer in a large database, but a small database needs hundreds.
+/// Starts scanning the next partitions, twice as many as last time. It is not known in advance how
+/// many are needed to fill a SCAN answer: one in a large database, but hundreds in a small one.
 void WholeDatabase::start_walks(Tour& tour) {
   const Task& task = tour.tasks.back();
   const auto width = std::clamp<std::size_t>(2 * tour.walks.size(), 1, limits::redis_walks);

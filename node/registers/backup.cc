@@ -8,13 +8,13 @@
 namespace coterie::registers {
 namespace {
 
-/// Builds the patch that brings a backup's list of a register's records up to date.
+/// Builds a patch that turns a register's records in the previous backup into its current records.
 class ChangedPages {
  public:
   ChangedPages(Draft& draft, const wire::ChangesRead& read)
       : draft_(draft),
-        // If the backup knows a higher page version than the register, the register was erased
-        // after that backup. All pages then count as changed.
+        // If the backup has a higher page version than the register, the register must have been
+        // erased since that backup. All pages then count as changed.
         known_version_(read.page_version <= draft.page_counter() ? read.page_version : 0),
         bytes_(std::min<std::uint64_t>(read.bytes, limits::backup_answer_bytes_most)),
         first_(draft.position(read.from)) {}
@@ -29,7 +29,8 @@ class ChangedPages {
   }
 
  private:
-  /// `index` is the number of records before the page.
+  /// Adds the subtree at `page` to the patch. `index` is the position of the subtree's first record
+  /// within the register.
   void visit(const Page& page, std::size_t index) {
     for (const RegisterEntry& entry : page.entries) {
       if (index++ < first_) continue;
@@ -40,7 +41,8 @@ class ChangedPages {
       append_record(patch_, entry);
     }
     for (const PageLink& link : page.links) {
-      // Continue after a missing page, so that many missing pages are fetched in one round trip.
+      // Do not stop at the first missing page. Collect several, so that they can be fetched in one
+      // round trip.
       if (!next_.empty() || draft_.pages().missing().size() >= limits::register_step) return;
       if (index + link.records > first_) follow(page, link, index);
       index += link.records;

@@ -4,16 +4,17 @@
 #include "base/error.h"
 #include "node/registers/draft.h"
 
-/// The functions with which a backup reads a register, and a restore writes it.
+/// Functions that back up and restore registers.
 namespace coterie::registers {
 
-/// Takes a wire::ChangesRead and returns a wire::ChangesReply. Unchanged pages are skipped.
+/// Reads a register for a backup, skipping unchanged pages. `arguments` is an encoded
+/// wire::ChangesRead, and the result is an encoded wire::ChangesReply.
 [[nodiscard]] Result<Bytes> run_backup(Draft& draft, BytesView arguments);
 
-/// Takes a patch (base/wire/backup.h), and stores the records that it adds.
+/// Restores records to a register. `arguments` is a patch (base/wire/backup.h) that adds them.
 [[nodiscard]] Result<Bytes> run_restore(Draft& draft, BytesView arguments);
 
-/// Appends a step that adds the record.
+/// Appends to `patch` a step that adds the record `entry`.
 void append_record(Bytes& patch, const RegisterEntry& entry);
 
 }  // namespace coterie::registers

@@ -24,7 +24,7 @@ Result<Bytes> run_function(Draft& draft, const Call& call) {
   return result;
 }
 
-/// Runs a call, unless it was executed before.
+/// Executes a call. For a retry of a change that was already executed, returns the saved result.
 Answer run_once(Draft& draft, const Call& call) {
   Answer answer{.request = call.request};
   Outcomes& outcomes = draft.outcomes();
@@ -70,9 +70,10 @@ bool Calls::run(Draft& draft) {
   std::size_t answer_bytes = 0;
   for (std::size_t i = 0; i < in_round_ && !draft.is_stuck(); ++i) {
     const Call& call = calls_[i];
-    // Changed pages stay inside the register's record until the owners have accepted it. If they
-    // take too many bytes, further changes wait for the next proposal. A read waits too if the
-    // draft has changed, because a read can remove expired records and so change more pages.
+    // Changed pages are stored inside the register's record until the owners have accepted that
+    // record. Once they exceed the size limit, the remaining changes wait for the next round of
+    // voting. If the draft has changed, reads wait too, because a read can remove expired records
+    // and so change more pages.
     const bool holds_too_much = draft.pages().held_bytes() > limits::register_round_bytes &&
                                 (!call.only_reads || draft.is_changed());
     must_propose = must_propose || holds_too_much || call.repairs;

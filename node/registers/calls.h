@@ -8,7 +8,7 @@
 
 namespace coterie::registers {
 
-/// Names a request of a client. The caller chooses the number.
+/// Identifies a client request. The caller chooses the number.
 using RequestNumber = std::uint64_t;
 
 /// A function that a client wants to run on the records of one partition key.
@@ -16,19 +16,19 @@ struct Call {
   RequestNumber request = 0;
   const Function* function = nullptr;
   Bytes arguments;
-  /// Names the call if it may change something. `high` names the client, `low` is the number that
-  /// it gave to the call. Every attempt has the same id.
+  /// Identifies a call that may write, and stays the same across retries. `high` identifies the
+  /// client, and `low` is the client's sequence number for the call.
   RequestId id;
   /// The client has the answers to all its calls up to and including this number.
   std::uint64_t answered_through = 0;
   std::uint64_t default_time_to_live_ms = 0;
   std::uint64_t revision_base = 0;  ///< see Bucket::revision_base
   bool only_reads = false;
-  /// True if an earlier attempt may have been executed. This attempt's answer is then stored even
-  /// if it changes nothing, so that the earlier attempt cannot take effect afterwards.
+  /// True if an earlier attempt may have been executed. The answer is then stored even if this
+  /// attempt modifies no record, so that the earlier attempt cannot take effect later.
   bool is_retry = false;
-  /// True if all owners shall get the newest contents, although nothing changes. `function` may be
-  /// null then.
+  /// If true, the register's newest contents are sent to all owners even if nothing changes.
+  /// `function` may then be null.
   bool repairs = false;
 };
 
@@ -51,9 +51,9 @@ class Calls {
 
   /// Selects all waiting calls to be decided together.
   void begin_round() { in_round_ = calls_.size(); }
-  /// Runs the calls that begin_round() selected, and keeps their answers. At a size limit, the
-  /// remaining calls wait for the next begin_round(). Returns true if the owners must accept the
-  /// draft before any call is answered.
+  /// Runs the calls that begin_round() selected, and keeps their answers. If a size limit is
+  /// reached, the remaining calls wait for the next round. Returns true if the owners must accept
+  /// `draft` before any call is answered.
   [[nodiscard]] bool run(Draft& draft);
   /// Call this when the result of the last run() is sent to the owners.
   void on_proposed();

@@ -7,7 +7,8 @@
 namespace coterie::registers {
 namespace {
 
-/// Returns the least key after all keys that begin with `prefix`, or empty bytes if there is none.
+/// Returns the smallest key that sorts after all keys with this prefix, or empty bytes if there is
+/// none.
 Bytes after_prefix(BytesView prefix) {
   Bytes end(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
   if (!end.empty()) end.back() = static_cast<char>(end.back() + 1);

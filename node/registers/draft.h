@@ -15,8 +15,8 @@
 
 namespace coterie::registers {
 
-/// A working copy of a register. Each `Function` reads and writes the records through it. The draft
-/// and the views that it returns are valid only while one event is handled.
+/// A working copy of a register, through which each `Function` reads and writes records. The draft
+/// and any BytesView that it returns are valid only until the current event handler returns.
 class Draft {
  public:
   struct Options {
@@ -25,22 +25,24 @@ class Draft {
     std::uint64_t floor = 0;
     std::uint64_t default_time_to_live_ms = 0;  ///< the bucket's default; 0 if values do not expire
     std::size_t page_bytes = limits::register_page_bytes;
-    // Pages::Options explains these three.
+    // See Pages::Options for the next three fields.
     BytesView key;
     std::uint64_t stored_through = 0;
     PageSource source;
   };
 
-  /// Begins with the contents of `base`, and removes up to limits::register_step expired records.
-  /// Their removal counts as a change. The bytes that `base` points to must outlive the draft.
+  /// Starts the draft from the contents of `base` and removes up to limits::register_step expired
+  /// records, which counts as a change of the register. The bytes that `base` points to must
+  /// outlive the draft.
   Draft(Register base, const Options& options);
   Draft(const Draft&) = delete;
   Draft& operator=(const Draft&) = delete;
 
-  /// Returns nullopt if there is no such record. An expired record is removed first.
+  /// Returns the record, or nullopt if it does not exist. An expired record is removed and treated
+  /// as missing.
   [[nodiscard]] std::optional<RegisterEntry> get(BytesView sort_key);
-  // These three functions number the records in the order of their sort keys. They still show
-  // expired records that have not been removed yet.
+  // size(), at() and position() index the records in sort key order. They include expired records
+  // that have not been removed yet.
   [[nodiscard]] std::size_t size() const { return tree_.size(); }
   [[nodiscard]] RegisterEntry at(std::size_t index);
   /// Returns the index of the first record whose sort key is not less than this one.
@@ -53,37 +55,39 @@ class Draft {
   bool remove(BytesView sort_key);
   /// Removes the records from `from` up to but not including `to`. This takes logarithmic time.
   void remove_range(BytesView from, BytesView to);
-  /// Removes all records. This reads no page, so it works even if a page is missing at all owners.
+  /// Removes all records without reading any pages, so it works even if every owner has lost a
+  /// page.
   void clear();
-  /// Returns how often a record was looked up.
+  /// Returns the number of record lookups so far.
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
-  /// Returns a number that grows with every write. Indexes stay valid while it is the same.
+  /// Returns a counter that grows with every write. Record indexes stay valid until it changes.
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
 
-  /// Returns true if a page is missing or a limit is reached. Reads then return nothing, writes do
-  /// nothing, and the caller throws the function's result away.
+  /// Returns true if a page is missing or a limit has been reached. Reads then return nothing,
+  /// writes are ignored, and the result of the running `Function` is discarded.
   [[nodiscard]] bool is_stuck() const { return pages_.is_stuck(); }
 
   [[nodiscard]] WallTime now() const { return now_; }
   [[nodiscard]] std::uint64_t now_ms() const;
   [[nodiscard]] std::uint64_t default_time_to_live_ms() const { return default_time_to_live_ms_; }
-  /// The revision that the writes of the current change get.
+  /// The revision that will be assigned to the writes of the current change.
   [[nodiscard]] std::uint64_t next_revision() const;
   /// The revision after the last finished change.
   [[nodiscard]] std::uint64_t revision() const { return register_.revision; }
-  /// Pages that change in this draft or later get versions above this number.
+  /// Any page modified by this draft or a later one gets a version greater than this counter.
   [[nodiscard]] std::uint64_t page_counter() const { return register_.page_counter; }
 
   // The methods below are for the caller of a `Function`, not for the function itself.
 
   /// Sets Bucket::revision_base, which is added to Options::floor when a revision is computed.
   void set_revision_base(std::uint64_t base) { revision_base_ = base; }
-  /// Returns true if a record was written or removed, or a new answer must be remembered.
+  /// Returns true if a record was written or removed, or if outcomes() has a new answer to store.
   [[nodiscard]] bool is_changed() const;
   /// Returns true if the current change has written anything.
   [[nodiscard]] bool has_written() const { return has_written_; }
-  /// Checks whether the current change may be finished. `reply_bytes` is the size of the answer
-  /// that is stored with it. Errors: too_large, corrupt (no owner has a needed page).
+  /// Checks whether the current change can be completed with finish(). `reply_bytes` is the size of
+  /// the reply that is stored with the change. Errors: too_large, corrupt (a required page is
+  /// missing on every owner).
   [[nodiscard]] Result<void> check_change(std::size_t reply_bytes) const;
   /// Ends the current change. All its writes get one revision.
   void finish();
@@ -92,7 +96,8 @@ class Draft {
 
   [[nodiscard]] Outcomes& outcomes() { return outcomes_; }
   [[nodiscard]] Pages& pages() { return pages_; }
-  /// Returns the new contents, as accepted under `ballot`. Call nothing else afterwards.
+  /// Returns the register's new contents, marked as accepted under `ballot`. The draft must not be
+  /// used afterwards.
   [[nodiscard]] const Register& close(const Ballot& ballot);
 
  private:

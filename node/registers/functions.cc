@@ -57,11 +57,12 @@ Result<std::string> sum(const std::optional<RegisterEntry>& entry, std::int64_t 
 
 std::uint64_t expiry(const Draft& draft, std::uint64_t time_to_live_ms) {
   if (time_to_live_ms == 0) return 0;
-  return draft.now_ms() + std::min(time_to_live_ms, ~draft.now_ms());  // the sum cannot overflow
+  // Cap the time to live so that the sum cannot overflow.
+  return draft.now_ms() + std::min(time_to_live_ms, ~draft.now_ms());
 }
 
-/// Returns the record that a step names. A plain `clear` reads nothing, so that it works even if a
-/// page is missing at all owners.
+/// Returns the record that a step refers to. An unconditional `clear` skips the read, so that it
+/// works even if all owners have lost a page of the register.
 std::optional<RegisterEntry> record_of(Draft& draft, const wire::Step& step) {
   const bool is_blind =
       step.action == wire::Action::clear && step.condition == wire::Condition::none;
@@ -108,7 +109,8 @@ Result<void> act(Draft& draft, const wire::Step& step) {
   return {};
 }
 
-/// A short batch can name a large record many times, so the size is checked before encoding.
+/// Encodes the reply, or fails if it would be too large. Even a small batch can have a huge reply,
+/// by reading one large record many times.
 Result<Bytes> encode_bounded(const wire::BatchReply& reply) {
   std::size_t bytes = 0;
   for (const auto& result : reply.results) bytes += result.value.size();

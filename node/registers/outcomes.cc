@@ -69,7 +69,8 @@ bool Outcomes::has_room(RequestId id) const {
 }
 
 void Outcomes::remember(RequestId id, std::uint64_t revision, const Result<Bytes>& result) {
-  // A stored reply is the error's code, or 0, followed by the error's message or the result.
+  // A stored reply is either a 0 byte followed by the result, or an error code followed by the
+  // error message.
   Bytes& reply = replies_.emplace_front();
   reply += static_cast<char>(result ? 0 : std::to_underlying(result.error().code));
   reply += result ? *result : result.error().message;

@@ -14,7 +14,7 @@
 namespace coterie::registers {
 
 /// The answers that a register remembers, so that no change is executed twice. In a RequestId,
-/// `high` names the client, and `low` is the number that it gave to the change.
+/// `high` identifies the client, and `low` is the client's sequence number for the change.
 class Outcomes {
  public:
   struct Outcome {
@@ -27,14 +27,15 @@ class Outcomes {
 
   /// Returns the stored answer if this change was executed before.
   [[nodiscard]] std::optional<Outcome> find(RequestId id) const;
-  /// Forgets the client's stored answers up to and including this number. It has received them.
+  /// Discards the answers stored for `client` up to and including `answered_through`, because the
+  /// client has received them.
   void forget(std::uint64_t client, std::uint64_t answered_through);
   void forget_silent_clients();
   /// Returns true if the client already has the answer to this change. The request is then a
   /// delayed duplicate, and must not be executed.
   [[nodiscard]] bool is_answered(RequestId id) const;
-  /// Returns false if no further answer can be stored. There are limits on the number of clients,
-  /// the answers of each client, and the total bytes.
+  /// Returns false if there is no room to store another answer. The number of clients, the number
+  /// of answers per client and the total size are all limited.
   [[nodiscard]] bool has_room(RequestId id) const;
   void remember(RequestId id, std::uint64_t revision, const Result<Bytes>& result);
   /// Returns true if remember() was called.

@@ -14,8 +14,8 @@ std::vector<PageOrder> PageFetch::begin(BytesView key, std::span<const PageName>
   wanted_.clear();
   std::vector<PageOrder> orders;
   for (const PageName& page : missing.first(std::min(missing.size(), limits::register_step))) {
-    // If a page was fetched but is needed again, the fetched content does not fit the B-tree. Treat
-    // the page as if no owner had it.
+    // If a page is reported missing again after it was fetched, the fetched content did not match
+    // the B-tree. Treat the page as if no owner had it.
     if (fetched_.contains(page)) gone_.insert(page);
     wanted_.push_back({.page = page});
     orders.push_back({.key = page_key(key, page.number)});

@@ -12,17 +12,17 @@
 #include "ring/transition/place_quorum.h"
 
 /// Transfers the pages of one register between a coordinator and the owners. Pages are sent in
-/// batches of limited size, called steps. An answer names its page by the index in the batch.
+/// batches of limited size, called steps. Each reply identifies a page by its index in the batch.
 namespace coterie::registers {
 
-/// A page that all owners shall send or store.
+/// A request to all owners to either return or store one page.
 struct PageOrder {
   Bytes key;
-  Bytes record;  ///< empty if the owners shall send the page
+  Bytes record;  ///< the page to store, or empty to fetch the page from the owners
 };
 
-/// Gets pages that this node lacks. One owner with the right version is enough, because a version
-/// of a page has only one content.
+/// Fetches the register pages that this node lacks. One owner with the right version is enough,
+/// because a given version of a page is identical on all owners.
 class PageFetch {
  public:
   enum class State : std::uint8_t { waiting, done, failed };
@@ -32,16 +32,16 @@ class PageFetch {
   [[nodiscard]] State on_page(BytesView key, std::size_t place, std::size_t index,
                               BytesView record);
   [[nodiscard]] State on_refused(std::size_t place);
-  /// Returns a fetched page, or empty bytes. Errors: corrupt, if no owner has this version. A newer
-  /// version may just have replaced it, so the error is final only if a retry needs the same
-  /// version.
+  /// Returns the page, or empty bytes if it has not been fetched. Fails with `corrupt` if no owner
+  /// has this version of the page. The page may just have been overwritten by a newer version, so
+  /// the error is permanent only if a retry still needs the same version.
   [[nodiscard]] Result<Bytes> find(const PageName& page) const;
   void describe(ByteWriter& writer) const;
 
  private:
   struct Wanted {
     PageName page;
-    transition::Places lacking = 0;  // the owners that have answered without this version
+    transition::Places lacking = 0;  // owners that replied but lack this version of the page
   };
   [[nodiscard]] State state() const;
 
@@ -61,15 +61,16 @@ class PageStoring {
 
   /// Returns the next batch of pages to store, or none if all are stored.
   [[nodiscard]] std::vector<PageOrder> next_step();
-  /// Returns true if this owner has now stored all pages from the last next_step().
+  /// Records that the owner at `place` has stored page `index` of the batch that next_step() last
+  /// returned. Returns true if that owner has now stored the whole batch.
   [[nodiscard]] bool on_stored(std::size_t place, std::size_t index);
-  /// Returns an upper bound for the versions of these pages.
+  /// Returns an upper bound on the versions of the pages being stored.
   [[nodiscard]] std::uint64_t through() const { return through_; }
   void describe(ByteWriter& writer) const;
 
  private:
   std::vector<PageOrder> left_;
-  // For each page from the last next_step(), the owners that have stored it.
+  // For each page in the current batch, the set of owners that have stored it.
   std::vector<transition::Places> stored_at_;
   std::uint64_t through_ = 0;
 };

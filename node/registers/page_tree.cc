@@ -28,7 +28,8 @@ std::uint8_t height_below(const Page& page) {
   return static_cast<std::uint8_t>(page.height - 1);
 }
 
-/// Removes and returns the items after the first `bytes`. Both parts have at least `least` items.
+/// Splits `items` after about `bytes` bytes, keeps the first part and returns the second. Each part
+/// gets at least `least` items.
 template <class Item>
 std::vector<Item> cut_off(std::vector<Item>& items, std::size_t bytes, std::size_t least) {
   std::size_t kept = 0;

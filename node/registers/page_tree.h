@@ -8,10 +8,10 @@
 
 namespace coterie::registers {
 
-/// The records of a register as a B-tree. A page counts the records below each child, so a record
-/// is found by its index as fast as by its sort key. A page is split when it grows too large, and
-/// erased when it is empty. After a missing page or an error (Pages::is_stuck()), the tree looks
-/// empty and ignores writes.
+/// The records of a register, stored as a B-tree. Each page stores the record count of each child's
+/// subtree, so lookup by index is as fast as lookup by sort key. A page is split when it grows too
+/// large, and erased when it is empty. Once a page is found missing or an error occurs
+/// (Pages::is_stuck()), the tree appears empty and ignores writes.
 class PageTree {
  public:
   PageTree(Pages& pages, std::size_t page_bytes) : pages_(pages), page_bytes_(page_bytes) {}
@@ -25,13 +25,13 @@ class PageTree {
   /// Returns one of the records that have expired, if there are any.
   [[nodiscard]] std::optional<RegisterEntry> expired(std::uint64_t now_ms);
 
-  /// The bytes that `entry` points to must outlive the pages.
+  /// The bytes that `entry` points to must outlive this tree's Pages object.
   void put(const RegisterEntry& entry);
   /// Removes the records from `from` up to but not including `to`. Only the pages at the two ends
   /// of the range are read.
   void remove(BytesView from, BytesView to);
   void clear();
-  /// Takes back the current change.
+  /// Rolls back the current change.
   void undo();
 
  private:
@@ -46,7 +46,8 @@ class PageTree {
 
   Pages& pages_;
   std::size_t page_bytes_;
-  // Caches the page of the last at() and its first record's index, to read neighbours faster.
+  // The leaf page found by the last at(), and the index of its first record. Cached to speed up
+  // sequential access.
   const Page* last_leaf_ = nullptr;
   std::size_t last_leaf_index_ = 0;
 };

@@ -112,8 +112,8 @@ void Pages::erase_dropped() {
     const DroppedPage next = dropped_.back();
     const Page* page = next.height == 0 ? nullptr : read(next.page, next.height);
     if (!missing_.empty()) return;
-    // Ignore an unused page that no owner has, so that it does not block the register. Its children
-    // are unknown, so they are not erased.
+    // If no owner has this dropped page, ignore the read error, so that it does not block the
+    // register. The page's children are then unknown and are not erased.
     error_.reset();
     dropped_.pop_back();
     for (std::size_t below = 0; page != nullptr && below < page->links.size(); ++below) {

@@ -14,44 +14,46 @@
 
 namespace coterie::registers {
 
-/// Returns the stored record of a page, which may have another version, or empty bytes. An error
-/// means that no owner has the page.
+/// Returns the stored record of a page, or empty bytes if this node lacks it. The record's version
+/// may differ from the requested one. An error means that no owner has the page.
 using PageSource = std::function<Result<Bytes>(const PageName& page)>;
 
 /// One page of a register's tree. Only `height`, `entries` and `links` are used.
 using Page = Register;
 
-/// These functions return about how many bytes their argument takes when it is stored.
+/// These functions estimate the stored size of their argument, in bytes.
 [[nodiscard]] std::size_t bytes_of(const RegisterEntry& entry);
 [[nodiscard]] std::size_t bytes_of(const PageLink& link);
 [[nodiscard]] std::size_t bytes_of(const Page& page);
 
-/// The pages of one register while it is changed. This class loads pages, knows which ones have
-/// changed, and can take changes back. PageTree decides what is in them.
+/// The pages of a register that is being updated. This class loads pages, tracks which ones were
+/// modified, and can undo the modifications. PageTree decides what the pages contain.
 class Pages {
  public:
   struct Options {
     BytesView key;            ///< the register's stored key
     std::uint64_t floor = 0;  ///< new pages get numbers and versions above this
-    /// A majority of the owners has stored the pages up to this version as separate records. So
-    /// these pages are removed from Register::held.
+    /// Pages up to this version are already stored as separate records on a majority of the owners,
+    /// so they are removed from Register::held.
     std::uint64_t stored_through = 0;
     PageSource source;
   };
 
-  /// Takes the tree out of `from`.
+  /// Moves the B-tree out of `from` into this object.
   Pages(Register& from, Options options);
   /// Moves the B-tree into `to`, with the changed pages in `to.held`. Call nothing else afterwards.
   void move_into(Register& to);
 
   [[nodiscard]] const Page& root() const { return root_.page; }
-  /// Returns null if the page cannot be loaded. is_stuck() is true then.
+  /// Returns the page, loading it if necessary. If loading fails, returns null and is_stuck()
+  /// becomes true.
   [[nodiscard]] const Page* read(const PageName& name, std::uint8_t height);
   /// Returns a page that was read before, so that the caller can change it.
   [[nodiscard]] Page& change(std::uint64_t number);
   [[nodiscard]] PageName add(Page page);
-  /// Leaves a wide gap before the next page number, so that no number is used twice. After changes
-  /// were lost, owners may still have pages whose numbers the register does not know.
+  /// Skips a large range of page numbers, so that no number is reused. If changes to the register
+  /// were lost, owners may still hold pages with numbers above the last one that the register
+  /// recorded.
   void skip_numbers() { last_number_ += 1U << 24; }
   /// Erases one page, but not the pages below it.
   void erase(std::uint64_t number) { change(number) = {}; }
@@ -67,10 +69,11 @@ class Pages {
 
   /// Ends the current change.
   void finish();
-  /// Takes back everything since the last finish(), and forgets error().
+  /// Undoes all modifications since the last finish(), and clears error().
   void undo();
 
-  /// Returns true if the current change cannot go on, because of missing() or error().
+  /// Returns true if the current change cannot continue, because pages are missing or an error
+  /// occurred.
   [[nodiscard]] bool is_stuck() const { return !missing_.empty() || error_.has_value(); }
   /// The pages that must be fetched from other owners.
   [[nodiscard]] const std::vector<PageName>& missing() const { return missing_; }
@@ -79,7 +82,7 @@ class Pages {
 
   /// Returns the size of the pages that the current change has touched.
   [[nodiscard]] std::size_t change_bytes() const;
-  /// Returns the size that Register::held would have after the finished changes.
+  /// Returns the size that Register::held would have with all changes up to the last finish().
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
   /// Returns how many bytes the finished changes have loaded and written.
   [[nodiscard]] std::size_t work_bytes() const { return earlier_work_; }
@@ -88,7 +91,7 @@ class Pages {
   struct Slot {
     Page page;
     bool is_changed = false;
-    bool is_saved = false;  // whether saved_ has this page as it was before the current change
+    bool is_saved = false;  // true if saved_ holds this page's previous state, for undo()
   };
 
   [[nodiscard]] Slot& slot(std::uint64_t number) { return number == 0 ? root_ : slots_[number]; }

@@ -47,8 +47,8 @@ Orders Proposer::begin(Situation situation) {
     highest_ = std::max(highest_, ours->promised.counter);
   }
   if (base_ballot_.is_none()) return decide(Basis::guessed);
-#ifndef COTERIE_PLANT_OLD_VOTES  // without this check, a test must fail
-  // Votes of an earlier configuration prove nothing in this one.
+#ifndef COTERIE_PLANT_OLD_VOTES  // defining this macro plants a bug that a test must find
+  // Votes cast in an earlier configuration are not valid in the current one.
   if (base_ballot_.configuration != situation_.configuration) return prepare();
 #endif
   const bool is_leased = base_ballot_ == situation_.last && ours->promised.is_none();
@@ -57,8 +57,9 @@ Orders Proposer::begin(Situation situation) {
 
 Orders Proposer::on_read(std::size_t place, std::uint64_t digest) {
   if (phase_ != Phase::reading) return {};
-  // If one owner's digest differs from this node's, start a ballot at once. The other owners might
-  // still form a matching majority, but they might also be dead.
+  // If any owner's digest differs from this node's, start a ballot immediately. The remaining
+  // owners might still form a matching majority, but do not wait for them, because they might be
+  // down.
   if (digest != (base_.empty() ? 0 : digest_of_encoded(base_))) return prepare();
   if (!take_answer(place)) return {};
   return has_answers_ ? finish() : decide(Basis::read);
@@ -104,13 +105,14 @@ Orders Proposer::on_refused(std::size_t place, const Ballot& promised) {
   if (phase_ == Phase::fetching) return after_fetch(fetch_.on_refused(place));
   highest_ = std::max(highest_, promised.counter);
   refused_ |= transition::Places{1} << place;
-  // Keep waiting only if a quorum is still possible and this owner named no higher ballot. If it
-  // named one, a retry is quicker than waiting for the other owners, which might be dead.
+  // Keep waiting only if a quorum is still possible and this owner has not promised a higher
+  // ballot. If it has, retrying is quicker than waiting for the other owners, which might be down.
   if (promised.is_none() && quorum_.is_reachable_without(refused_)) return {};
   return phase_ == Phase::reading ? prepare() : give_up();
 }
 
-/// Runs the calls on base_, and decides what must happen before they are answered.
+/// Runs the pending client calls on the register contents in base_, and decides what must happen
+/// before the calls can be answered.
 Orders Proposer::decide(Basis basis) {
   basis_ = basis;
   Draft draft(*contents_of(key_, base_),
@@ -164,9 +166,9 @@ Orders Proposer::propose(const Register& contents, std::uint64_t now_ms) {
   std::size_t held_bytes = 0;
   for (const HeldPage& held : contents.held) held_bytes += held.record.size();
   storing_.reset();
-  // Store the pages in `contents.held` as separate records if they are too large, or if cleanup is
-  // due (needs_tidying()). If there are no such pages, the cleanup stops: this proposal made no
-  // progress with it, and neither would the next.
+  // Store the pages in `contents.held` as separate records if their total size is too large, or if
+  // cleanup is due (needs_tidying()). If `contents.held` is empty, the cleanup stops, because this
+  // proposal cleaned up nothing and the next one would do no better.
   if (held_bytes > (needs_tidying(contents, now_ms) ? 0 : situation_.held_bytes)) {
     storing_.emplace(key_, contents);
   }
@@ -203,7 +205,8 @@ Orders Proposer::finish() {
 Orders Proposer::give_up() {
   if (phase_ == Phase::idle) return {};
   phase_ = Phase::idle;
-  // The next change resumes the cleanup of expired records and unused pages.
+  // Stop cleaning up expired records and unused pages. The next change of the register resumes the
+  // cleanup.
   is_tidying_ = false;
   return {.ask = Orders::Ask::rest};
 }

@@ -16,7 +16,8 @@
 
 namespace coterie::registers {
 
-/// The partition as the coordinator knows it now, and its own copy of the register.
+/// The inputs of one attempt: what the coordinator currently knows about the partition, and the
+/// coordinator's own copy of the register.
 struct Situation {
   ConfigurationNumber configuration;
   transition::Groups groups;
@@ -50,18 +51,18 @@ struct Orders {
   std::vector<Answer> answers;
 };
 
-/// Decides, for one coordinator, the changes and reads of one register. It does no I/O: each
-/// function takes an event and returns what to do. Calls that wait are decided together.
+/// Runs the consensus protocol for one register on behalf of one coordinator. It does no I/O: each
+/// function takes an event and returns what to do. Pending client calls are handled as one batch.
 ///
 /// A change takes two round trips: a majority of the owners promises a ballot, then accepts the new
 /// contents under it. The change is then *chosen*. After that, the same coordinator may use the
-/// next ballot without promises, so further changes take one round trip.
-/// A read takes one round trip if the owners agree. Otherwise it first completes any change that
-/// another coordinator has left unfinished.
+/// next ballot without asking for promises, so further changes take one round trip. A read takes
+/// one round trip if the owners agree. Otherwise it first completes any change that another
+/// coordinator has left unfinished.
 ///
-/// In a large register, the new contents include the changed pages (*held* pages). Once contents
-/// with many held pages are chosen, a majority stores these pages as separate records. The next
-/// contents then leave them out.
+/// In a large register, changed pages are at first embedded in the contents (*held* pages). Once
+/// contents with many held pages are chosen, a majority stores these pages as separate records.
+/// Later contents no longer embed them.
 class Proposer {
  public:
   Proposer(Bytes key, RunId self) : key_(std::move(key)), self_(self) {}
@@ -71,50 +72,52 @@ class Proposer {
   /// may still be executed.
   bool drop(RequestNumber request) { return calls_.drop(request); }
 
-  /// Begins an attempt to decide all waiting calls. Call this only while is_idle() is true.
+  /// Begins an attempt to serve all pending client calls. Requires is_idle().
   [[nodiscard]] Orders begin(Situation situation);
-  /// Call this when an owner has sent the digest of its register. `place` is the owner's bit in
-  /// Situation::groups. All on_ functions take only answers to the latest `Orders`. The caller must
-  /// drop answers to earlier ones.
+  /// Call this when an owner has sent the digest of its register. `place` is the index of the
+  /// owner's bit in Situation::groups. Pass only replies to the latest `Orders` to the on_
+  /// functions; the caller must drop older replies.
   [[nodiscard]] Orders on_read(std::size_t place, std::uint64_t digest);
   /// Call this when an owner has promised the ballot. `record` is the owner's register, or empty if
   /// it has none.
   [[nodiscard]] Orders on_promise(std::size_t place, BytesView record);
   /// Call this when an owner has accepted the new contents.
   [[nodiscard]] Orders on_accepted(std::size_t place);
-  /// Call this when an owner has sent its record of the page with this index in Orders::pages.
+  /// Call this when an owner returns the requested page Orders::pages[index].
   [[nodiscard]] Orders on_page(std::size_t place, std::size_t index, BytesView record);
-  /// Call this when an owner has stored the page with this index in Orders::pages.
+  /// Call this when an owner has stored the page Orders::pages[index].
   [[nodiscard]] Orders on_stored(std::size_t place, std::size_t index);
-  /// Call this when an owner has refused a request, or does not answer. `promised` is the higher
-  /// ballot that it named, if any.
+  /// Call this when an owner refuses a request or does not reply. If the owner reported having
+  /// promised a higher ballot, pass that ballot as `promised`.
   [[nodiscard]] Orders on_refused(std::size_t place, const Ballot& promised = {});
 
-  /// Aborts the current attempt. Its calls take part in the next one. Call this when the ring has
-  /// changed, or when the attempt takes too long.
+  /// Aborts the current attempt. Its client calls are retried in the next attempt. Call this when
+  /// the ring has changed or the attempt has timed out.
   [[nodiscard]] Orders give_up();
 
   /// Returns true if no attempt to read or change the register is in progress.
   [[nodiscard]] bool is_idle() const { return phase_ == Phase::idle; }
-  /// Returns true if calls wait, or if a cleanup of the register's records or pages is unfinished.
+  /// Returns true if client calls are pending, or if a cleanup of the register's records or pages
+  /// is unfinished.
   [[nodiscard]] bool has_work() const { return !calls_.empty() || is_tidying_; }
   /// Returns the ballot of the last change if a majority accepted it, else none. The next begin()
   /// for this key needs it as Situation::last, even if the coordinator has made a new Proposer by
   /// then.
   [[nodiscard]] const Ballot& chosen() const { return chosen_; }
-  /// Returns a short description of this object. If two proposers have equal descriptions, they
-  /// behave alike from now on. Tests that explore all states use this to skip those that they know.
+  /// Returns a compact encoding of this proposer's state. Proposers with equal fingerprints behave
+  /// identically from now on. Tests that explore all states use it to skip states already visited.
   [[nodiscard]] Bytes fingerprint() const;
 
  private:
   enum class Phase : std::uint8_t { idle, reading, preparing, fetching, accepting, storing };
 
-  /// How certain the proposer is that the calls run on the newest contents.
+  /// How certain the proposer is that it executes client calls against the register's newest
+  /// contents.
   enum class Basis : std::uint8_t {
     guessed,  ///< this node's copy; others may have a newer one
-    /// This node's copy, which has the last change of this coordinator. So the coordinator may use
-    /// the next ballot without asking for promises. If other owners have newer contents, they
-    /// refuse that ballot.
+    /// The contents come from this node's copy, which holds this coordinator's last change. The
+    /// coordinator may therefore use the next ballot without asking for promises. Owners with newer
+    /// contents will refuse that ballot.
     leased,
     read,      ///< a majority of the owners has these contents, so they are decided
     agreed,    ///< a majority of the owners has these contents and has promised the ballot
@@ -142,19 +145,21 @@ class Proposer {
   std::uint64_t highest_ = 0;  // the highest ballot counter that this proposer has heard of
   transition::Places answered_ = 0;
   transition::Places refused_ = 0;
-  // The contents on which the calls run, and the ballot under which they were accepted.
+  // The register contents against which client calls are executed, and the ballot under which these
+  // contents were accepted.
   Bytes base_;
   Ballot base_ballot_;
   Basis basis_ = Basis::guessed;
-  // True if the calls have already run on base_. Their answers can then be sent once the owners
-  // confirm that base_ is the newest version.
+  // True if the client calls have already been executed against base_. Their replies can be sent
+  // once the owners confirm that base_ is the newest version.
   bool has_answers_ = false;
   PageFetch fetch_;
   // Set if pages of the proposed contents must be stored as separate records afterwards.
   std::optional<PageStoring> storing_;
   // A majority of the owners has stored the pages up to this version as separate records.
   std::uint64_t stored_through_ = 0;
-  // True if a cleanup of records or pages needs another proposal, even if no call changes anything.
+  // True if cleaning up the register's records or pages takes another change, even if no client
+  // call modifies anything.
   bool is_tidying_ = false;
   Ballot chosen_;
 };

@@ -15,8 +15,8 @@ struct FenceState {
   /// The id of the change that makes this node an owner of the partition, or 0 if the node is an
   /// owner already.
   std::uint64_t gained_in = 0;
-  /// True while the copy still receives its records. Until it has them all, it counts towards W
-  /// only.
+  /// True while the copy is still receiving its records. Until it has them all, it counts towards
+  /// write quorums but not read quorums.
   bool is_filling = false;
 
   bool operator==(const FenceState&) const = default;

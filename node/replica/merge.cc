@@ -8,9 +8,9 @@ namespace coterie::replica {
 
 namespace {
 
-/// Returns true if the copy has forgotten a write of its own: `incoming` has a dot of the copy's
-/// own actor that the record `local` does not know. Normally this is impossible, because the local
-/// record has each such dot before another node learns of it.
+/// Returns true if the copy has lost one of its own writes: `incoming` has seen a dot of the copy's
+/// actor that `local` has not seen. This should never happen, because a copy stores each dot that
+/// it mints before sending it to other nodes.
 bool shows_forgotten_dot(const PartitionCopy& copy, const Record& incoming, const Record& local) {
   for (const auto& [actor, sequence] : incoming.context.entries()) {
     if (actor == copy.actor()) {

@@ -45,15 +45,15 @@ Result<Record> apply(const Record& before, const ClientContext& context, const M
                       .request = request.id,
                       .is_delete = request.is_delete,
                       .value = request.is_delete ? BytesView{} : request.value};
-#ifndef COTERIE_PLANT_LWW_LOSER  // this macro plants a bug that a test must find
+#ifndef COTERIE_PLANT_LWW_LOSER  // defining this macro plants a bug that a test must find
   const Result<void> admitted = admits_put(before, context.seen, write, request.resolver);
   if (!admitted) return std::unexpected(admitted.error());
 #endif
   return put(before, context.seen, write, request.resolver);
 }
 
-/// Adds a value from a backup. Its dot depends only on its index among the siblings. So a put that
-/// is repeated, at any owner, adds no second sibling.
+/// Adds a sibling from a backup. Its dot depends only on its index among the siblings, so retrying
+/// the put, even at another owner, creates no duplicate.
 Result<Minted> restore(BytesView key, std::optional<BytesView> local, const MintRequest& request) {
   const auto origin = wire::decode_restored_sibling(request.context);
   if (!origin) return fail(ErrorCode::refused, "only a restore may write to a staging bucket");
@@ -92,7 +92,7 @@ Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
     }
   }
 
-#ifndef COTERIE_PLANT_KEPT_ACTOR  // this macro plants a bug that a test must find
+#ifndef COTERIE_PLANT_KEPT_ACTOR  // defining this macro plants a bug that a test must find
   const std::uint64_t own = before.context.sequence(copy.actor());
   check(own >= request.minted_before, "an actor mints over a record that reflects its own dots");
   check(own <= copy.last_sequence(), "no record names a dot that this actor has yet to mint");

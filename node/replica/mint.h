@@ -14,18 +14,18 @@
 
 namespace coterie::replica {
 
-/// A client's put or delete, for the owner that creates its dot.
+/// A client's put or delete, as passed to the owner that mints its dot.
 struct MintRequest {
-  RequestId id;       ///< if zero, a repeated request is not recognised
+  RequestId id;       ///< identifies retries of this request; if zero, retries are not detected
   BytesView context;  ///< the context that the client sent; empty if it sent none
   BytesView value;
   bool is_delete = false;
-  /// In milliseconds of the wall clock; 0 if the value never expires.
+  /// The expiry time in wall-clock milliseconds; 0 if the value never expires.
   std::uint64_t expires_ms = 0;
   Resolver resolver = Resolver::siblings;
   WallTime now;
   /// The last sequence number that the copy's actor is known to have used for this key. mint()
-  /// checks that the local record knows that dot.
+  /// checks that the local record's context includes that dot.
   std::uint64_t minted_before = 0;
   /// True if the value comes from a backup. `context` is then a wire::RestoredSibling.
   bool is_restore = false;
@@ -46,16 +46,15 @@ struct Minted {
   std::uint64_t new_leaf_hash = 0;
   /// Number of siblings in the record, including the new one.
   std::uint16_t siblings = 0;
-  /// True if the same request was minted before, here or by another owner. `dot` is then the dot
-  /// from the first time.
+  /// True if this is a retry of a request that already got a dot, here or at another owner. `dot`
+  /// is then the original dot.
   bool is_known = false;
 };
 
-/// Applies a client's put to the local record, under a new dot of `copy`. `local` has the bytes of
-/// the record, or is empty if there is no record. The caller must have called
-/// check_scope(Use::mint) before. Afterwards, the caller must append `record` to the store before
-/// it mints or merges anything else for the key. If that fails, the caller must send nothing and
-/// give the copy a new actor.
+/// Applies a client's put to the local record, using a new dot from `copy`. `local` is the encoded
+/// record, or empty if there is none. Call check_scope(Use::mint) first. Append the returned record
+/// to the store before minting or merging anything else for this key. If the append fails, send
+/// nothing and give the copy a new actor.
 /// Errors:
 /// - wrong_context, invalid_argument (context), too_many_siblings, too_large.
 /// - corrupt: the local record is damaged. The caller must report it, give the copy a new actor,

@@ -9,10 +9,10 @@
 
 namespace coterie::replica {
 
-/// Remembers the last dots that were created for recently written keys. Before a key gets another
-/// dot, the caller checks that the local record knows the last one (docs/architecture.md, Versions:
-/// the invariant of minting). The memory is limited: a key is forgotten when another key hashes to
-/// the same slot.
+/// Remembers the last dot minted for each recently written key. Before minting another dot for a
+/// key, the caller checks that the local record covers the previous one (docs/architecture.md,
+/// Versions: the invariant of minting). Memory use is bounded: a key is forgotten when another key
+/// hashes to the same slot.
 class MintedKeys {
  public:
   explicit MintedKeys(std::size_t places) : places_(places) {}
@@ -21,7 +21,7 @@ class MintedKeys {
   /// or 0 if none is known.
   [[nodiscard]] std::uint64_t sequence(BytesView key, ActorId actor) const;
   void note(BytesView key, const Dot& dot);
-  /// Forgets a key. Call this when the key was purged, because its next record need not know
+  /// Forgets a key. Call this after the key is purged, because its next record need not cover
   /// earlier dots.
   void forget(BytesView key);
 

@@ -48,7 +48,8 @@ Result<void> check_but_state(const PartitionCopy* copy, const wire::ReplicaScope
                                           "; fetch the ring again");
   }
   check(copy->partition() == scope.partition, "the copy is of the scope's partition");
-#ifndef COTERIE_PLANT_UNFENCED_REPLICA  // this macro plants a bug that a test must find
+// Defining this macro enables a deliberate bug that the tests must catch.
+#ifndef COTERIE_PLANT_UNFENCED_REPLICA
   if (!transition::passes_fence(copy->configuration(), scope.configuration)) {
     return fail(ErrorCode::stale_configuration,
                 "configuration " + std::to_string(scope.configuration.value) +
@@ -60,7 +61,8 @@ Result<void> check_but_state(const PartitionCopy* copy, const wire::ReplicaScope
     return fail(ErrorCode::unsure, "this node does not know the partition's configuration " +
                                        std::to_string(scope.configuration.value) + " yet");
   }
-#ifndef COTERIE_PLANT_PURGE_UNGENERATED  // this macro plants a bug that a test must find
+// Defining this macro enables a deliberate bug that the tests must catch.
+#ifndef COTERIE_PLANT_PURGE_UNGENERATED
   if (use == Use::write && scope.generation < copy->purged()) {
     return std::unexpected(
         Error{.code = ErrorCode::stale_configuration,
@@ -93,7 +95,8 @@ Result<void> check_scope(const PartitionCopy* copy, const wire::ReplicaScope& sc
 
 Result<void> check_listed([[maybe_unused]] const PartitionCopy& copy,
                           [[maybe_unused]] ActorId listed) {
-#ifndef COTERIE_PLANT_PURGE_UNLISTED  // this macro plants a bug that a test must find
+// Defining this macro enables a deliberate bug that the tests must catch.
+#ifndef COTERIE_PLANT_PURGE_UNLISTED
   if (copy.actor() != listed) {
     return fail(ErrorCode::unsure, "this copy was emptied after its records were listed");
   }

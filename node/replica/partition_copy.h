@@ -13,11 +13,12 @@ namespace coterie::replica {
 /// Says which requests a copy may answer.
 enum class CopyState : std::uint8_t {
   full,
-  /// This node is a new owner, and the copy still receives its records. It counts towards W but
-  /// never towards R, mints nothing, and sends no records to others.
+  /// This node is a new owner, and the copy is still receiving its records. The copy counts towards
+  /// W but never towards R, mints no dots, and sends no records to other nodes.
   filling,
-  /// The copy may lack data, because it was damaged or is being filled again. It stores the records
-  /// that it is sent, but answers `unsure`, which counts towards no quorum. It mints nothing.
+  /// The copy may lack data, because it was damaged or is being refilled. It stores the records
+  /// that it receives, but answers `unsure`, which does not count towards any quorum. It mints no
+  /// dots.
   unsure,
 };
 
@@ -25,8 +26,8 @@ enum class CopyState : std::uint8_t {
 /// and which requests the copy may answer.
 class PartitionCopy {
  public:
-  /// `actor` must be 64 new random bits. `configuration` is the latest one for which this copy has
-  /// a fence.
+  /// `actor` must be a fresh random 64-bit number. `configuration` is the latest configuration for
+  /// which this copy has a fence.
   PartitionCopy(PartitionId partition, ActorId actor, ConfigurationNumber configuration,
                 Generation generation, CopyState state = CopyState::full);
 
@@ -44,22 +45,23 @@ class PartitionCopy {
   /// Returns the purge generation. Every message that carries a record of this copy also carries
   /// this number.
   [[nodiscard]] Generation generation() const { return generation_; }
-  /// Returns the generation of the last purge applied here. It is never above generation(). All
-  /// owners durably reached it before that purge. So a message with a lower generation has a record
-  /// that was read before the purge, or comes from an owner that was restored from an old state.
+  /// Returns the generation of the last purge applied to this copy, which never exceeds
+  /// generation(). All owners stored this generation durably before the purge. So a message with a
+  /// lower generation either carries a record read before the purge, or comes from an owner
+  /// restored to an old state.
   [[nodiscard]] Generation purged() const { return purged_; }
   [[nodiscard]] CopyState state() const { return state_; }
-  /// Returns true if the node's machine has lost power, so that the copy may lack writes to buckets
-  /// with `interval` durability. It answers no reads of these buckets until it has been compared
-  /// with the other owners' copies. Writes count as usual: the copy stores them, and mints under a
-  /// new actor.
+  /// Returns true if a power loss may have cost this copy some writes to buckets with `interval`
+  /// durability. The copy answers no reads of those buckets until it has been compared with the
+  /// other owners' copies. It still stores and acknowledges writes, and mints dots under a new
+  /// actor.
   [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
-  /// Returns true if other owners may hold data that is missing in this copy.
+  /// Returns true if other owners may hold data that is missing from this copy.
   [[nodiscard]] bool may_lack_data() const { return state_ != CopyState::full || is_in_doubt_; }
 
-  /// These functions raise numbers that must never fall. The caller first appends the new number to
-  /// the store, and calls the function once that is durable. raise_purged() also raises the
-  /// generation.
+  /// The configuration and the generations must never decrease, even after a crash. So append the
+  /// new value to the store first, and call these functions once it is durable. raise_purged() also
+  /// raises generation().
   void raise_configuration(ConfigurationNumber configuration);
   void raise_generation(Generation generation);
   void raise_purged(Generation generation);
@@ -97,10 +99,10 @@ enum class Use : std::uint8_t {
 [[nodiscard]] Result<void> check_scope(const PartitionCopy* copy, const wire::ReplicaScope& scope,
                                        Use use, Durability of = Durability::commit);
 
-/// A purge first asks each copy to list the records that may be erased. This function checks that
-/// the copy has not been replaced since then. `listed` is the actor that the copy had then. After a
-/// restart, a copy has another actor, and it may have come back from an old state. So it must not
-/// raise its generation for that purge. Returns `unsure` if the actor is another one.
+/// A purge starts by asking each copy to list the records that may be erased. `listed` is the actor
+/// that the copy had at that time. Returns `unsure` if the actor has changed since, as it does on a
+/// restart. The copy may then have been restored to an old state, so it must not raise its
+/// generation for this purge.
 [[nodiscard]] Result<void> check_listed(const PartitionCopy& copy, ActorId listed);
 
 /// Returns true if a copy that is unsure may store a record that it was sent. The sender still gets

@@ -13,13 +13,13 @@
 
 namespace coterie::replica {
 
-/// Returns what a purge may do to a record, judged by this owner's clock. Returns nullopt if the
+/// Returns what a purge may do to a record, according to this owner's clock, or nullopt if the
 /// record must stay as it is.
 ///
 /// A purge may erase a record that no client can ever see again: one with only tombstones, or with
 /// values that expired at least limits::expired_before_purge ago. It never erases a record with
-/// fields that this version does not know. It may shorten a context that names many actors whose
-/// dots have no values any more.
+/// fields unknown to this software version. It may shorten a context that lists many actors whose
+/// values are all gone.
 [[nodiscard]] std::optional<wire::Purging> purgeable(const Record& record, Resolver resolver,
                                                      WallTime now);
 
@@ -27,7 +27,7 @@ enum class PurgeOutcome : std::uint8_t { unchanged, erase, rewrite };
 
 struct Purged {
   PurgeOutcome outcome = PurgeOutcome::unchanged;
-  Bytes record;  ///< the shortened record; set only for `rewrite`
+  Bytes record;  ///< what remains of the record after the purge; set only for `rewrite`
   std::uint64_t old_leaf_hash = 0;
   std::uint64_t new_leaf_hash = 0;
 };
@@ -37,8 +37,8 @@ struct Purged {
 [[nodiscard]] Result<Purged> purge(const wire::PurgeEntry& entry, std::optional<BytesView> local,
                                    Resolver resolver, WallTime now, Generation generation = {},
                                    std::uint64_t revision_base = 0);
-/// Returns what a purge may do to a register (register_votes.h), or nullopt if it must stay as it
-/// is. `generation` is the one to which the purge would raise all owners.
+/// Returns what a purge may do to a register (register_votes.h), or nullopt if the register must
+/// stay as it is. `generation` is the generation that all owners would have after the purge.
 [[nodiscard]] std::optional<wire::Purging> purgeable(const Register& value, Generation generation,
                                                      WallTime now, std::uint64_t revision_base = 0);
 

@@ -11,8 +11,8 @@ namespace coterie::replica {
 struct PurgeState {
   Generation generation;  ///< the value of PartitionCopy::generation()
   Generation purged;      ///< the value of PartitionCopy::purged()
-  /// True if the copy had missed a purge that all others have finished. It answers `unsure` until
-  /// it has been filled again.
+  /// True if this copy missed a purge that all other copies have finished. The copy answers
+  /// `unsure` until it has been refilled.
   bool is_destroyed = false;
   /// True while the old records of this copy are being erased, so that it can be filled again.
   bool is_emptying = false;

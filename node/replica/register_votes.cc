@@ -10,9 +10,9 @@
 namespace coterie::replica {
 namespace {
 
-/// Returns the highest ballot of a configuration. An owner stores it as its promise when it
-/// replaces a damaged register, whose real promise is unknown. The owner then refuses all ballots
-/// of that configuration.
+/// Returns the highest possible ballot of a configuration. When an owner replaces a damaged
+/// register, it no longer knows what it promised. It stores this ballot as its promise, and so
+/// refuses all ballots of that configuration.
 Ballot no_votes_in(ConfigurationNumber configuration) {
   return {.configuration = configuration, .counter = std::numeric_limits<std::uint64_t>::max()};
 }
@@ -24,8 +24,8 @@ Result<Register> read_local(BytesView key, std::optional<BytesView> local) {
   return ours;
 }
 
-/// Returns true if this owner must not vote on the register. That is so if it has replaced the
-/// register after damage, and so may have forgotten a promise of the current configuration.
+/// Returns true if this owner must not vote on the register, because it replaced a damaged version
+/// and so may have forgotten a promise made in the current configuration.
 bool is_mute(const PartitionCopy& copy, const Register& ours) {
   return ours.promised == no_votes_in(copy.configuration());
 }
@@ -99,7 +99,8 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
                              std::optional<BytesView> local, BytesView incoming, Source source) {
   auto theirs = decode_register(key, incoming);
   if (!theirs) return std::unexpected(theirs.error());
-  // The other owner has only made a promise and accepted no contents, so there is nothing to take.
+  // The other owner has only promised a ballot and has accepted no contents, so there is nothing to
+  // merge.
   if (theirs->accepted.is_none()) return Merged{};
   Merged merged{.outcome = MergeOutcome::take_incoming, .digest = digest_of_encoded(incoming)};
   merged.new_leaf_hash = leaf_hash(key, merged.digest);
@@ -125,9 +126,9 @@ Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
                   .old_leaf_hash = merged.old_leaf_hash,
                   .new_leaf_hash = merged.old_leaf_hash};
   }
-  // A promise only concerns votes of the present configuration. Contents that were accepted in an
-  // earlier configuration may already have been decided by a majority. So the owner takes them,
-  // even if it has promised a higher ballot since.
+  // A promise applies only to votes in the current configuration. Contents accepted in an earlier
+  // configuration may already have been chosen by a majority, so this owner stores them even if it
+  // has since promised a higher ballot.
   bool is_vote = votes && theirs->accepted.configuration == copy.configuration();
 #ifdef COTERIE_PLANT_STREAMS_KEEP_PROMISES  // a bug planted on purpose, which a test must find
   is_vote = true;

@@ -14,9 +14,9 @@
 /// CASPaxos (D. Rystsov, 2018). docs/architecture.md, Linearizable buckets, explains the rules.
 namespace coterie::replica {
 
-/// Returns the number above which new registers begin their ballot counters and revisions. Purges
-/// up to `generation` have erased only registers below it. So no number is used twice, although
-/// nothing is left of an erased register.
+/// Returns the base for the ballot counters and revisions of new registers. Purges up to
+/// `generation` have erased only registers whose numbers were below this base. So a re-created
+/// register never reuses a number, even though the erased one left no trace.
 [[nodiscard]] constexpr std::uint64_t register_floor(Generation generation) {
   return generation.value << 32;
 }
@@ -38,16 +38,16 @@ struct Promise {
 [[nodiscard]] Result<Promise> promise(const PartitionCopy& copy, BytesView key,
                                       std::optional<BytesView> local, const Ballot& ballot);
 
-/// Returns the digest with which this owner answers a read of the register. From equal digests the
-/// coordinator concludes that the contents were decided, so the answer is a vote. Errors: the same
-/// as those of promise().
+/// Returns the digest with which this owner answers a read of the register. The answer acts as a
+/// vote: if enough digests match, the coordinator treats the register's contents as decided.
+/// Errors: the same as for promise().
 [[nodiscard]] Result<std::uint64_t> vote_on_read(const PartitionCopy& copy, BytesView key,
                                                  BytesView local);
 
-/// Returns true if a purge may erase the register. `generation` is the generation of the purge. The
-/// register must have no records, and no results of earlier requests that a client may still ask
-/// for. All its ballot counters and revisions must be below register_floor(generation), because a
-/// new register begins there. Revisions count from the bucket's `revision_base`.
+/// Returns true if a purge with this `generation` may erase the register. The register must hold no
+/// records, and no saved results that a retrying client may still need. Its ballot counters and
+/// revisions must all be below register_floor(generation), the value at which a re-created register
+/// starts counting. Revisions are relative to the bucket's `revision_base`.
 [[nodiscard]] bool may_erase(const Register& value, Generation generation, WallTime now,
                              std::uint64_t revision_base = 0);
 
@@ -58,13 +58,13 @@ enum class Source : std::uint8_t {
   /// The register comes from another owner, which has accepted it. This owner treats it as if the
   /// coordinator's proposal had arrived late.
   owner,
-  /// Another owner has accepted the register, and it replaces a damaged local one. Until the
-  /// partition has a new configuration, the register takes no part in votes, because it may have
-  /// forgotten a promise.
+  /// The register was accepted by another owner and replaces a damaged local one. The damaged one
+  /// may have held a promise, so this owner does not vote on the register until the partition has a
+  /// new configuration.
   owner_for_damaged,
 };
 
-/// Takes `incoming`, an encoded register, if it is newer than the local one. Errors:
+/// Accepts `incoming`, an encoded register, if it is newer than the local one. Errors:
 /// - corrupt, unsupported_version: `incoming` is bad and must be refused.
 /// - outbid: this owner has promised a higher ballot. For Source::proposal, this error also means
 ///   that it has accepted a higher one, or that the register may have forgotten a promise.

@@ -9,7 +9,7 @@
 
 namespace coterie::service {
 
-/// Returns the keys that the scan of a backup covers. Errors: corrupt, unknown_bucket.
+/// Returns the key range that a backup scan covers. Errors: corrupt, unknown_bucket.
 [[nodiscard]] inline Result<KeyRange> backup_range(const wire::Scan& scan, const Epoch& epoch) {
   const auto asked = wire::decode_backup_scan(scan.backup);
   if (!asked) return std::unexpected(asked.error());
@@ -25,8 +25,8 @@ namespace coterie::service {
   return range;
 }
 
-/// Returns the bucket that needs the most owners for a read of this partition. The scan of a backup
-/// covers all buckets, so it must ask that many owners. The epoch must have a bucket.
+/// Returns the bucket with the highest read quorum for this partition. A backup scan covers all
+/// buckets, so it must use that quorum. The epoch must have at least one bucket.
 [[nodiscard]] inline const Bucket& bucket_with_highest_r(const Epoch& epoch,
                                                          PartitionId partition) {
   const bool asks_new_owners = epoch.at(partition).stage == Stage::cut_over;

@@ -22,7 +22,7 @@ class ClientProtocol {
  public:
   virtual ~ClientProtocol() = default;
 
-  /// Returns the name of the protocol in metrics and logs, as a literal.
+  /// Returns the protocol's name for metrics and logs. It must be a string literal.
   [[nodiscard]] virtual std::string_view name() const = 0;
 
   // These functions encode answers in the format of the protocol. The shard that serves a request

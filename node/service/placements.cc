@@ -84,8 +84,9 @@ void Placements::note_hints_full(NodeId fallback) {
   hints_full_until_[fallback] = clock_.now() + limits::hints_full_pause;
 }
 
-/// Returns how likely the node is to answer. This depends only on the node's shard that holds the
-/// partition. The node's other shards may have ended already, or not have started yet.
+/// Returns how likely `node` is to answer a request for `partition`. Only the shard that holds the
+/// partition matters, because the node's other shards may already have stopped or may not have
+/// started yet.
 coordinator::Reach Placements::reach_of(NodeId node, PartitionId partition) {
   const auto target = links_.shard_of(node, partition);
   // If no message can be sent to the node now, the coordinator must know that before it creates a
@@ -106,9 +107,9 @@ const std::vector<NodeId>& Placements::fallbacks_of(PartitionId partition) {
   return at->second;
 }
 
-/// Finds reachable fallbacks in the order of the preference list, and stops when it has enough.
-/// Fallbacks that refuse writes are included only if `with_full` is true. They refuse if they
-/// cannot keep more hints or are leaving the cluster.
+/// Finds reachable fallbacks in the order of the preference list, and stops when it has enough. A
+/// fallback refuses writes if it has no room for more hints or is leaving the cluster. Such
+/// fallbacks are included only if `with_full` is true.
 void Placements::find_fallbacks(PartitionId partition, bool with_full) {
   fallbacks_.clear();
   are_hints_full_ = false;

@@ -13,8 +13,8 @@
 
 namespace coterie::service {
 
-/// Finds out which nodes can serve a partition at this moment: the owners that this shard can
-/// reach. In sloppy buckets, fallbacks replace the unreachable owners. Used by one thread.
+/// Determines which nodes can currently serve a partition: the owners that this shard can reach. In
+/// sloppy buckets, fallbacks replace unreachable owners. Not thread-safe.
 class Placements {
  public:
   struct Asked {
@@ -43,8 +43,8 @@ class Placements {
   /// Returns what the coordinator must know about the request's partition, such as its owners and
   /// fallbacks. The result is valid until the next call.
   [[nodiscard]] coordinator::Placement of(const Asked& asked);
-  /// Returns the nodes to which a request can be passed on if this node does not own its partition,
-  /// the best ones first.
+  /// Returns the nodes to forward a request to if this node does not own the request's partition,
+  /// in order of preference.
   [[nodiscard]] std::vector<PeerLinks::Target> others(const Asked& asked);
   /// Call this when a fallback has refused a write because it cannot keep more hints. The fallback
   /// then gets no writes for a while.
@@ -62,10 +62,9 @@ class Placements {
   std::shared_ptr<const RingView> view_;
   std::vector<coordinator::Owner> owners_;  // the owners that of() returned last
   std::vector<NodeId> fallbacks_;           // the fallbacks that of() returned last
-  // True if of() left out a fallback because it cannot keep more hints.
+  // True if of() skipped a fallback that has no room for more hints.
   bool are_hints_full_ = false;
-  /// For each partition that was asked for, the nodes that follow the owners in the preference
-  /// list.
+  /// A cache of each partition's fallbacks: the nodes after the owners in its preference list.
   std::map<PartitionId, std::vector<NodeId>> lists_;
   std::map<NodeId, Instant> hints_full_until_;
 };

@@ -14,7 +14,7 @@
 namespace coterie::service {
 namespace {
 
-/// How long this shard still waits for another shard's answer after the request's deadline.
+/// How long past a request's deadline this shard waits for another shard's answer.
 constexpr auto answer_grace = std::chrono::milliseconds(100);
 
 Instant deadline_of(const Service::Call& call) {
@@ -37,8 +37,8 @@ std::size_t page_records(std::uint32_t asked) {
   return asked == 0 ? most : std::min<std::size_t>(asked, most);
 }
 
-/// Returns the records that this node must read for a page of a scan. They include one record more
-/// than fits on the page, which shows whether there is a next page.
+/// Describes the records that this node must read for one page of a scan. One extra record is
+/// included, to find out whether there is a next page.
 Wanted page_wanted(const KeyRange& range, const wire::Scan& scan) {
   Bytes from = range.from;
   if (!scan.cursor.empty()) {
@@ -258,8 +258,8 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
   const PartitionId partition = place.asked.partition;
   RequestId put;
   if constexpr (std::is_same_v<Request, wire::Put>) put = request.id;
-  // This may be a repeated put. Before this node became an owner, it may have passed the first try
-  // on to another node, and only that node can recognize the repetition.
+  // This put may be a retry. Before this node became an owner, it may have forwarded the first
+  // attempt to another node, and only that node can detect the duplicate.
   const bool is_elsewhere =
       place.asked.is_put && !request.forwarded && forwards_.has_passed_on(put);
   const bool is_owner = std::is_same_v<Request, wire::Apply>
@@ -286,9 +286,9 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
   return false;
 }
 
-/// Passes a request on to another shard of this node. Both shards check whether they have room for
-/// it. The limits of the client's connection are checked only here, because the other shard does
-/// not know the connection.
+/// Forwards a request to another shard of this node. Both shards apply admission control to it.
+/// Per-connection limits are checked only here, because the other shard does not know the client's
+/// connection.
 template <class Request>
 void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
                       const Request& request) {
@@ -329,8 +329,8 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
     clients_.find(in.client->value)->timing.route = route;
     return in.client;
   }
-  // A placeholder that start() gets if the client is connected to another shard. That shard counts
-  // the request against the real connection's limits.
+  // A dummy connection for admission_.start(), used if the client is connected to another shard.
+  // That shard counts the request against the real connection's limits.
   coordinator::Admission::Connection elsewhere;
   const bool is_here = in.from.shard == options_.shard;
   auto* load = is_here ? protocols_[in.call.protocol.value]->load(in.call.connection) : &elsewhere;
@@ -368,8 +368,8 @@ bool Service::is_at_hand(const Incoming& in, BytesView key) const {
   return in.client.has_value() || parts_.store.is_at_hand(Space::records, key);
 }
 
-/// Lets an admitted request wait until another thread has read the records that it needs. Then the
-/// request begins again.
+/// Parks an admitted request until another thread has read its records from disk, then restarts the
+/// request.
 template <class Request>
 void Service::park(const Incoming& in, const Request& request, ClientHandle client, Wanted wanted) {
   ParkedFrames::Request waiting{

@@ -53,7 +53,7 @@ class Service {
     std::uint16_t shards = 1;
     std::uint64_t value_bytes = limits::value_bytes_default;
     coordinator::Admission::Limits admission;
-    Duration slow{0};  ///< requests that take longer count as slow; with 0, none does
+    Duration slow{0};  ///< the threshold for counting a request as slow; 0 disables it
   };
   struct Counters {
     std::uint64_t gets = 0;
@@ -61,13 +61,13 @@ class Service {
     std::uint64_t scans = 0;
     std::uint64_t applies = 0;
     std::uint64_t failed = 0;
-    std::uint64_t expired = 0;  // requests whose deadline had passed before they began
+    std::uint64_t expired = 0;  // requests whose deadline passed before they were started
     std::uint64_t passed_between_shards = 0;
     Histogram get_latency;
     Histogram put_latency;
   };
 
-  /// Says where a request came from, when, and with which deadline.
+  /// The origin, arrival time and deadline of a request.
   struct Call {
     ProtocolId protocol;
     ConnectionId connection;
@@ -94,10 +94,10 @@ class Service {
   void serve(const Call& call, const wire::Put& put);
   void serve(const Call& call, const wire::Scan& scan);
   void serve(const Call& call, const wire::Apply& apply);
-  /// Sends an error as the answer to a request that the protocol could not read.
+  /// Replies with an error to a request that could not be parsed.
   void refuse(const Call& call, const Error& error);
 
-  // These functions take requests and answers from other shards of this node (see Mesh).
+  // These functions receive requests and answers from other shards of this node (see Mesh).
   void on_passed(const PassedRequest& request);
   void on_passed_answer(coordinator::ClientHandle client, Bytes answer);
 
@@ -112,8 +112,8 @@ class Service {
   }
   void fail(coordinator::ClientHandle client, const Error& error);
 
-  // These functions handle the answers to requests that were passed on to other nodes, and the loss
-  // of connections to those nodes.
+  // These functions handle replies to requests that were forwarded to other nodes, and lost
+  // connections to those nodes.
   [[nodiscard]] bool on_frame(const wire::FrameHeader& header, BytesView body) {
     return forwards_.on_frame(header, body);
   }
@@ -128,8 +128,8 @@ class Service {
  private:
   using ClientHandle = coordinator::ClientHandle;
 
-  /// Says where the answer of a request must go. This is either a connection of this shard, or
-  /// another shard of this node, which knows the request as `client`.
+  /// The destination of a request's answer: either a connection of this shard, or another shard of
+  /// this node. In the second case, `client` identifies the request on that shard.
   struct Origin {
     ShardIndex shard;
     ClientHandle client;
@@ -175,7 +175,7 @@ class Service {
 
   [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy,
                                    BucketKind kind = BucketKind::eventual) const;
-  /// Returns true if this shard must execute the request. Otherwise it has been passed on or
+  /// Returns true if this shard must execute the request, and false if the request was forwarded or
   /// refused.
   template <class Request>
   [[nodiscard]] bool is_ours(const Incoming& in, const Place& place, const Request& request);
@@ -207,7 +207,7 @@ class Service {
 
   Parts parts_;
   Options options_;
-  std::vector<ClientProtocol*> protocols_;  // the index is a ProtocolId
+  std::vector<ClientProtocol*> protocols_;  // indexed by ProtocolId
   std::shared_ptr<const RingView> view_;
   coordinator::Admission admission_;
   Forwards forwards_;

@@ -22,9 +22,10 @@ constexpr Duration refill_pause = 1s;
 constexpr Duration marks_pause = 2s;
 constexpr std::uint64_t cpu_burst_ns = 5'000'000;
 constexpr std::uint64_t ns_a_percent = 10'000'000;  // one percent of a second, in nanoseconds
-/// How often a copy that may lack data is compared with each owner. Records are compared by
-/// shortened hashes, which may hide a difference. The second comparison shortens them in another
-/// way, and so finds it. If the first comparison finds equal hash trees, there is no second one.
+/// The number of times that a copy which may be missing data is compared with each owner.
+/// Comparisons use shortened record hashes, so a collision could hide a difference. The second
+/// comparison shortens the hashes differently to catch that. It is skipped if the first one finds
+/// the Merkle trees equal.
 constexpr unsigned passes_of_a_refill = 2;
 
 }  // namespace
@@ -106,9 +107,8 @@ void AntiEntropy::find_unsure(Instant now) {
   }
 }
 
-/// Returns the other owners that answer reads, according to the epoch. New owners that still
-/// receive their records are left out. If this node itself is such a new owner, or not an owner at
-/// all, the result is empty.
+/// Returns the partition's other owners that answer reads (Epoch::readers()). Returns an empty list
+/// if this node itself does not answer reads, for example because it is still filling.
 std::vector<NodeId> AntiEntropy::other_owners(PartitionId partition) const {
   const auto owners = epoch_->readers(partition);
   if (std::ranges::count(owners, options_.self) == 0) return {};
@@ -208,7 +208,7 @@ bool AntiEntropy::step(Instant now) {
   return true;
 }
 
-/// Returns when the next work is due, apart from work that waits for an answer.
+/// Returns the time at which the next task is due, ignoring tasks that are waiting for an answer.
 Instant AntiEntropy::next_due() const {
   Instant due = Instant::max();
   if (damaged_.size() > 0) due = std::min(due, damaged_.due());
@@ -232,13 +232,13 @@ void AntiEntropy::wake_at(Instant when, Instant now) {
   });
 }
 
-// The next functions choose which copies to compare next.
+// The functions below choose which copies to compare next.
 
 bool AntiEntropy::begin_job(Instant now) {
   add_refills(now);
   add_marked(now);
-  // Comparisons of marked copies alternate with regular comparisons. Otherwise a mark that stays
-  // for long, for example because of a full disk, would block all regular ones.
+  // Alternate between comparisons of marked copies and regular comparisons. Otherwise a mark that
+  // cannot be cleared, for example because a disk is full, would starve the regular ones.
   const bool is_turn =
       jobs_.empty() || (was_marked_ && jobs_.front().reason == RepairReason::marked);
   auto job = is_turn ? scheduled_job(now) : std::nullopt;
@@ -252,8 +252,8 @@ bool AntiEntropy::begin_job(Instant now) {
   return true;
 }
 
-/// If copies on this node may lack data, queues a comparison with each live owner, before all other
-/// comparisons.
+/// For the local copies that may be missing data, queues a comparison with each live owner. These
+/// go ahead of all other comparisons.
 void AntiEntropy::add_refills(Instant now) {
   if (refills_.empty() || refill_due_ > now) return;
   refill_due_ = now + refill_pause;
@@ -272,8 +272,8 @@ void AntiEntropy::add_refills(Instant now) {
   }
 }
 
-/// Queues a comparison with each live owner that is known to lack writes (a mark). If there are
-/// such owners, the marks are read again after a pause.
+/// Queues a comparison with each live owner whose copy is marked as missing writes. If there are
+/// any, the marks are checked again after a pause.
 void AntiEntropy::add_marked(Instant now) {
   const bool is_at_it =
       std::ranges::any_of(jobs_, [](const Job& job) { return job.reason == RepairReason::marked; });
@@ -330,8 +330,8 @@ bool AntiEntropy::is_in_window() const {
   return hour >= schedule.from_hour || hour < schedule.to_hour;
 }
 
-/// Returns the interval with a random change of up to 10 percent. Otherwise, nodes that started
-/// together would always compare at the same time.
+/// Returns the interval with up to 10 percent of random jitter. Without jitter, nodes that started
+/// together would always run their comparisons at the same time.
 Duration AntiEntropy::jittered(Duration interval) {
   const double factor = 0.9 + 0.2 * random_.unit();
   return Duration{static_cast<std::int64_t>(static_cast<double>(interval.count()) * factor)};
@@ -342,9 +342,9 @@ void AntiEntropy::start_round(Job job, Instant now) {
   const RepairRound::Options options{
       .repair = {.changes = job.action == RepairAction::repair,
                  .pushes = !is_refill,
-                 // Before a differing key is compared again, a pause lets writes that are under way
-                 // arrive. The repair of a copy that may lack data needs no pause: it only fetches
-                 // records, and an unnecessary fetch does no harm.
+                 // Pause before rechecking a key that differs, so that writes in flight can arrive.
+                 // Refilling a copy that may be missing data needs no pause: it only fetches
+                 // records, and an unnecessary fetch is harmless.
                  .pause = is_refill ? Duration::zero() : options_.schedule.pause},
       .bucket = job.bucket,
       .salt = random_.next()};
@@ -423,7 +423,8 @@ void AntiEntropy::on_refilled_from(const RoundResult& result) {
   std::size_t definite = 0;
   const auto owners = other_owners(partition);
   for (const auto& [node, passes] : state.passes) {
-    // Count only nodes that still own the partition and have been compared often enough.
+    // Count only current owners with which this copy has completed the required number of
+    // comparisons.
     if (passes < passes_of_a_refill || std::ranges::count(owners, node) == 0) continue;
     ++definite;
     if (!state.unsure.contains(node)) ++full;

@@ -25,17 +25,17 @@
 
 namespace coterie::transfer {
 
-/// Anti-entropy of one shard (docs/architecture.md, Anti-entropy). It compares this node's copies
-/// with those of the other owners and repairs what differs.
+/// Runs anti-entropy for one shard (docs/architecture.md, Anti-entropy): it compares this node's
+/// copies with those of the other owners and repairs any differences.
 ///
-/// Of each pair of owners, the one with the lower node id makes the comparison. It does so at
-/// regular intervals, and also soon after this node has started or the other one has come back.
-/// Copies that may lack data, and records with a bad checksum, are repaired from the other owners
-/// even if regular comparisons are switched off.
+/// In each pair of owners, the one with the lower node id starts the comparison. It does so
+/// periodically, and also soon after it has started or the other owner has come back. Copies that
+/// may lack data, and records with a bad checksum, are repaired from the other owners even if
+/// periodic comparisons are disabled.
 ///
-/// A comparison with one other owner is called a round. One round runs at a time, and it waits for
-/// only a few replies at once. Limits keep its network traffic and its CPU time low, and it pauses
-/// while clients wait. Used by one thread, on the shard's loop.
+/// A comparison with one other owner is called a round. One round runs at a time, with only a few
+/// requests in flight. Its network traffic and CPU time are throttled, and it pauses while client
+/// requests are waiting. Used only on the shard's event loop.
 class AntiEntropy {
  public:
   struct Environment {
@@ -48,11 +48,11 @@ class AntiEntropy {
     std::function<bool()> should_yield;
     /// Called when two copies have been compared and made equal. The comparison began at `began`.
     std::function<void(PartitionId, NodeId other, Instant began)> made_equal;
-    /// Returns the owners that are known to lack writes at the time `now`. If this function is not
-    /// set, there are none.
+    /// Returns the owners that are known to lack writes at the time `now`. May be left unset, which
+    /// is the same as returning an empty list.
     std::function<std::vector<NeedsRepair>(Instant now)> marks;
-    /// Called to report that the owner `other` may lack writes. When the comparison with a marked
-    /// copy brings this node new writes, this is called for each of the remaining owners.
+    /// Reports that the owner `other` may lack writes. If this node receives new writes while
+    /// comparing with a marked copy, this callback runs for each of the remaining owners.
     std::function<void(PartitionId, NodeId other)> may_lack;
   };
   struct Options {
@@ -65,17 +65,17 @@ class AntiEntropy {
   AntiEntropy& operator=(const AntiEntropy&) = delete;
   ~AntiEntropy();
 
-  /// Call this when the ring has changed, or when nodes have died or come back. `alive` has the
-  /// nodes that are alive. Give the new epoch to the shard's copies first.
+  /// Call this when the ring has changed, or when nodes have died or come back. `alive` lists the
+  /// live nodes. The shard's copies must already have been given the new epoch.
   void on_view(std::shared_ptr<const Epoch> epoch, const std::vector<NodeId>& alive);
   /// Call this after handling a reply from another owner, to continue the comparison. `began` is
-  /// when the handling began. The time since then counts towards the limit for CPU time.
+  /// when that handling started; the time since then counts against the CPU limit.
   void on_answer(Instant began);
   /// Call this when a record with a bad checksum was found. If `key` is empty, the whole copy may
   /// lack data.
   void on_damaged(PartitionId partition, BytesView key);
-  /// Call this when there may be new marks. The marked copies are compared soon, and the comparison
-  /// is repeated until they are equal.
+  /// Call this when copies may have been newly marked for repair. Each marked copy is compared
+  /// soon, and repeatedly until no differences remain.
   void look_at_marks();
 
   /// Starts an operator's command, which repairs copies or only reports differences. Returns how
@@ -83,14 +83,14 @@ class AntiEntropy {
   /// scope with another owner), refused (another command is running), unknown_bucket, unavailable
   /// (the node is starting).
   Result<std::size_t> start(const RepairScope& scope, RepairAction action);
-  /// Ends the running command early. Returns false if there is none.
+  /// Cancels the repair command that start() began. Returns false if none is running.
   bool cancel();
-  /// Accepts that data is lost, for one partition or for all. Copies that may lack data count as
-  /// complete from now on, and records with a bad checksum are deleted. Only an operator may decide
-  /// this. Returns how many copies changed. Errors: unavailable, those of the store.
+  /// Accepts the loss of data in one partition or in all of them. Copies that may lack data count
+  /// as complete from now on, and records with a bad checksum are deleted. Only an operator may
+  /// decide this. Returns the number of copies affected. Errors: unavailable, those of the store.
   Result<std::size_t> accept_loss(std::optional<PartitionId> only);
-  /// Stops the regular comparisons until resume(). Commands still run, and copies that may lack
-  /// data are still repaired.
+  /// Suspends the periodic comparisons until resume() is called. Repairs that an operator requests
+  /// still run, and copies that may lack data are still repaired.
   void pause() { is_paused_ = true; }
   void resume();
 
@@ -120,13 +120,13 @@ class AntiEntropy {
     bool is_alive = false;
     Instant due;
     RepairReason reason = RepairReason::started;
-    /// This peer's marked copies are not compared again before this time. The pause is as long as
-    /// their last comparison took, but has a minimum and a maximum.
+    /// The earliest time at which this peer's marked copies may be compared again. The delay equals
+    /// the duration of their last comparison, clamped to a fixed range.
     Instant marks_rest;
   };
   struct Refill {
-    // Number of complete comparisons with each owner. A comparison that found equal copies counts
-    // as two.
+    // The number of completed comparisons with each owner. A refill needs two, but one that finds
+    // the copies equal counts as both.
     std::map<NodeId, unsigned> passes;
     std::set<NodeId> unsure;
   };
@@ -180,7 +180,7 @@ class AntiEntropy {
   Instant refill_due_;
   Instant marks_due_ = Instant::max();
   Instant marks_read_at_ = Instant::min();
-  std::deque<Job> jobs_;  // comparisons that wait to begin, except the regular ones
+  std::deque<Job> jobs_;  // queued comparisons, not including the periodic ones
   std::optional<Running> running_;
   DamagedRecords damaged_;
   VerifiedThrough verified_;
@@ -188,7 +188,7 @@ class AntiEntropy {
   Instant command_began_;
   bool is_paused_ = false;
   bool is_pumping_ = false;
-  bool was_marked_ = false;  // whether a mark caused the last comparison
+  bool was_marked_ = false;  // whether the last comparison was of marked copies
   AntiEntropyStatus counts_;
   TimerId timer_;
   std::optional<Instant> wake_at_;

@@ -4,8 +4,8 @@
 #include "base/limits.h"
 #include "node/transfer/anti_entropy.h"
 
-// This file has the commands of operators: to repair or verify copies, to cancel that, and to
-// accept that data is lost.
+// Implements the operator commands for anti-entropy: repairing or verifying copies, cancelling a
+// repair or verification, and accepting data loss.
 
 namespace coterie::transfer {
 

@@ -13,7 +13,8 @@
 
 namespace coterie::transfer {
 
-/// Gives comparisons and repairs access to the copies of this shard. Used on the shard's thread.
+/// Gives anti-entropy access to this shard's copies, to compare and repair them. Used on the
+/// shard's thread.
 class RepairedCopies {
  public:
   virtual ~RepairedCopies() = default;
@@ -34,15 +35,15 @@ class RepairedCopies {
   /// Removes a damaged local record that no owner can replace.
   [[nodiscard]] virtual Result<void> drop_damaged(PartitionId partition, BytesView key) = 0;
   /// Call this when a copy that may have lacked data has been repaired from the other owners. From
-  /// then on it counts as complete, also after a restart.
+  /// then on it counts as complete, even after a restart.
   [[nodiscard]] virtual Result<void> refilled(PartitionId partition) = 0;
-  /// Call this when another owner has applied a purge of generation `purged`. All owners had
-  /// reached that generation before. So a local copy with a lower one has lost data, unless it is
-  /// filling.
+  /// Call this when another owner has applied the purge of generation `purged`. A purge starts only
+  /// after all owners have reached its generation. So if the local copy has a lower generation and
+  /// is not filling, it has lost data.
   virtual void heard_of_purge(PartitionId partition, Generation purged) = 0;
-  /// Call this if another owner has refused a record of a linearizable bucket, because it has
-  /// promised a higher ballot. The coordinator with that ballot may never finish its change. So
-  /// this starts a new vote, which brings all owners to the newest contents.
+  /// Call this when another owner has refused a record of a linearizable bucket because that owner
+  /// has promised a higher ballot. The coordinator of that ballot may never finish its change, so
+  /// this function starts a new vote that brings all owners up to date.
   virtual void settle(PartitionId /*partition*/, BytesView /*key*/) {}
   /// Call this when a record with a bad checksum was found.
   virtual void note_damaged(PartitionId partition, BytesView key) = 0;
@@ -72,7 +73,7 @@ class OtherOwners {
 
   /// Returns how many shards a node has, or nullopt if this node has never heard of it.
   [[nodiscard]] virtual std::optional<std::uint16_t> shards_of(NodeId node) const = 0;
-  /// Returns the size of all frames that ask() has sent, together with their answers.
+  /// Returns the total size of all requests that ask() has sent and of their replies.
   [[nodiscard]] virtual std::uint64_t bytes() const = 0;
 };
 

@@ -18,22 +18,22 @@ namespace coterie::transfer {
 /// The settings of anti-entropy ([anti_entropy], docs/configuration.md).
 struct AntiEntropyOptions {
   bool enabled = true;
-  /// Regular comparisons of all partitions begin this often.
+  /// The interval between periodic comparisons of all partitions.
   Duration interval = std::chrono::minutes(10);
   /// How long to wait before a differing key is compared again.
   Duration pause = std::chrono::seconds(1);
-  /// The most bytes that anti-entropy sends and receives in a second.
+  /// The maximum number of bytes per second that anti-entropy may send and receive.
   std::uint64_t bytes_a_second = 16U << 20;
-  /// The most CPU time that anti-entropy may use, in percent of one core.
+  /// The maximum CPU usage of anti-entropy, as a percentage of one core.
   std::uint32_t cpu_percent = 20;
-  /// Regular comparisons begin only between these two hours (UTC). If both are equal, they begin at
-  /// any hour.
+  /// Periodic comparisons start only between these two hours of the day (UTC). If the two are
+  /// equal, there is no restriction.
   std::uint32_t from_hour = 0;
   std::uint32_t to_hour = 0;
 };
 
-/// Says what a command compares: everything that this shard holds, only what it shares with one
-/// node, one partition, or the records of one bucket.
+/// What a repair or verify compares: all of this shard's data, the partitions shared with one node,
+/// one partition, or one bucket.
 using RepairScope = std::variant<std::monostate, NodeId, PartitionId, BucketId>;
 
 enum class RepairAction : std::uint8_t {
@@ -42,9 +42,9 @@ enum class RepairAction : std::uint8_t {
 };
 
 enum class RepairReason : std::uint8_t {
-  started,  ///< this node has started
+  started,  ///< this node has just started
   scheduled,
-  returned,   ///< the other node has come back
+  returned,   ///< the other node is reachable again
   marked,     ///< the other node is known to lack writes
   refilling,  ///< this node's copy may lack data
   command,
@@ -74,7 +74,8 @@ struct RepairCommand {
   std::uint64_t repaired = 0;
   std::uint64_t failed_keys = 0;
   std::uint64_t bytes = 0;
-  /// The estimated time until the command ends. nullopt until the first partition is done.
+  /// The estimated time until the repair or verify finishes. nullopt until the first partition is
+  /// done.
   std::optional<std::chrono::seconds> left;
   /// The differing keys that a `verify` found, at most limits::verify_keys.
   std::vector<DifferingKey> keys;
@@ -91,7 +92,8 @@ struct AntiEntropyStatus {
     std::size_t partitions_done = 0;
   };
   std::optional<Round> running;
-  std::optional<RepairCommand> command;  ///< the latest command, which may have ended
+  /// The most recent repair or verify, whether running or finished.
+  std::optional<RepairCommand> command;
   std::size_t waiting_rounds = 0;
   /// For each partition, the time up to which it is verified: all owners have every write that any
   /// of them held then. Only the owner with the lowest node id knows this time, because it compares
@@ -104,14 +106,14 @@ struct AntiEntropyStatus {
   std::uint64_t rounds = 0;
   std::uint64_t rounds_failed = 0;
   std::uint64_t partitions_compared = 0;
-  /// Comparisons that ended at once, because the whole copies were equal.
+  /// Comparisons that ended immediately because the two copies were identical.
   std::uint64_t partitions_equal = 0;
   std::uint64_t keys_looked_at = 0;  ///< keys that seemed to differ and were compared a second time
   std::uint64_t keys_differing = 0;  ///< keys that still differed in the second comparison
   std::uint64_t keys_failed = 0;
   std::uint64_t records_pulled = 0;
   std::uint64_t records_pushed = 0;
-  std::uint64_t bytes = 0;  ///< size of the frames that were sent and received
+  std::uint64_t bytes = 0;  ///< total size of the frames sent and received
 };
 
 }  // namespace coterie::transfer

@@ -16,8 +16,8 @@ bool is_unsure(wire::TreeState state) {
   return state == wire::TreeState::equal_unsure || state == wire::TreeState::differing_unsure;
 }
 
-/// `token` is one bound of a key range. This removes its trailing zero bytes. The range stays the
-/// same, because every stored key is longer than a token.
+/// Removes the trailing zero bytes from `token`, a bound of a key range. The range still covers the
+/// same keys, because every stored key is longer than a token.
 void shorten(Bytes& token) {
   while (token.size() > 1 && token.back() == '\0') token.pop_back();
 }
@@ -78,8 +78,8 @@ bool Comparison::step() {
   return true;
 }
 
-/// Sends the other owner one request about a partition. Calls `take` with the answer, unless it is
-/// an error. In both cases, calls finish() afterwards.
+/// Sends the other owner one request about a partition. If the request succeeds, calls `take` with
+/// the reply. Then calls finish(), even after an error.
 template <class Reply, class Message, class Take>
 void Comparison::ask(PartitionId partition, const Message& message, Take take) {
   const std::weak_ptr<bool> alive = alive_;
@@ -149,8 +149,8 @@ void Comparison::take(const wire::TreeRootsReply& reply) {
   }
 }
 
-/// Returns the level down to which both hash trees can be compared: the depth of the tree with
-/// fewer levels. Returns 0 if this copy has no tree.
+/// Returns the deepest level at which the two Merkle trees can be compared, which is the depth of
+/// the shallower tree. Returns 0 if this copy has no tree.
 unsigned Comparison::common_depth(PartitionId partition, unsigned theirs) const {
   const auto* tree = env_.store.tree(partition);
   return tree == nullptr ? 0 : std::min(tree->depth(), theirs);
@@ -168,8 +168,8 @@ void Comparison::open_difference(const wire::TreeDifference& difference, bool is
   }
 }
 
-/// Compares the children of the cells `parents` with those in the other owner's tree. `theirs` has
-/// the other owner's cells, 16 for each parent.
+/// Compares the children of each cell in `parents` with the corresponding cells in the other
+/// owner's tree. `theirs` holds the other owner's cells, 16 per parent.
 void Comparison::descend(PartitionId partition, unsigned level,
                          const std::vector<std::uint32_t>& parents,
                          const std::vector<std::uint32_t>& theirs) {
@@ -213,8 +213,8 @@ void Comparison::ask(PartitionId partition, const Cells& cells) {
                                 .parents = cells.parents};
   ask<wire::TreeCellsReply>(
       partition, message, [this, partition, cells](const wire::TreeCellsReply& reply) {
-        // Since the last answer, either tree may have got more or fewer levels. Go down only if
-        // both still have the next level.
+        // The depth of either tree may have changed since the previous reply. Descend only if both
+        // trees still have the next level.
         const bool is_deep_enough = common_depth(partition, reply.depth) > cells.level &&
                                     reply.cells.size() == cells.parents.size() * tree_fan_out;
         if (!is_deep_enough) {

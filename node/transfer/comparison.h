@@ -23,22 +23,20 @@ struct Compared {
   Result<void> outcome;
   /// True if the roots of both hash trees were equal.
   bool is_equal = false;
-  /// True if the other copy may lack data.
+  /// True if the other owner's copy may be missing acknowledged writes.
   bool is_unsure = false;
 };
 
-/// Finds the keys at which this node's copies of some partitions differ from those of one other
-/// owner (docs/architecture.md, Anti-entropy).
+/// Finds the keys whose records differ between this node and one other owner, for a set of
+/// partitions (docs/architecture.md, Anti-entropy).
 ///
-/// Each copy has a hash tree. The roots are compared first. Below roots that differ, the cells of
-/// the next levels are compared, and at last the records in the leaves that differ. If a leaf has
-/// few records, their hashes are compared. If it has many, it is first divided into ranges, and
-/// each range is compared by one hash.
+/// Each copy has a Merkle tree. The comparison starts at the roots and descends through differing
+/// cells to the leaves. In a small leaf, it compares the hashes of individual records. It splits a
+/// large leaf into ranges first, and compares one hash per range.
 ///
-/// The caller drives the comparison with step(). The comparison waits for only a few replies at
-/// once, and changes no data. A write that happens at the same time may look like a difference.
-/// Shortened hashes (folded.h) may hide a difference, but the next comparison finds it. Used by one
-/// thread.
+/// The caller drives the comparison with step(). Only a few requests are in flight at a time, and
+/// no data is modified. A concurrent write may look like a difference. A collision of shortened
+/// hashes (folded.h) may hide a difference, but the next comparison finds it. Used by one thread.
 class Comparison {
  public:
   struct Events {
@@ -52,9 +50,8 @@ class Comparison {
     OtherOwners& others;
   };
 
-  /// This node must hold all these partitions, and they must all belong to the same shard of
-  /// `other`. There may be at most limits::tree_roots_a_frame. The environment must outlive this
-  /// object.
+  /// This node must hold all of `partitions`, and the node `other` must hold them all on one shard.
+  /// Pass at most limits::tree_roots_a_frame partitions. The environment must outlive this object.
   Comparison(const Environment& environment, NodeId other, std::vector<PartitionId> partitions,
              std::uint64_t salt, Events events);
   Comparison(const Comparison&) = delete;
@@ -81,7 +78,8 @@ class Comparison {
     std::variant<Cells, Range> what;
   };
   struct Open {
-    std::size_t items = 0;  // requests about this partition that are queued or not answered yet
+    // the number of requests for this partition that are queued or in flight
+    std::size_t items = 0;
     unsigned their_depth = 0;
     bool is_unsure = false;
     Result<void> outcome;
@@ -109,8 +107,8 @@ class Comparison {
   [[nodiscard]] unsigned common_depth(PartitionId partition, unsigned theirs) const;
   void add(PartitionId partition, std::variant<Cells, Range> what);
   void add_leaf(PartitionId partition, unsigned level, std::size_t cell);
-  /// Call this when a request about a partition is finished, with or without an error. After the
-  /// last one, the comparison of the partition ends.
+  /// Call this when a request for `partition` completes, even with an error. The partition's
+  /// comparison ends when its last request completes.
   void finish(PartitionId partition, Result<void> outcome = {});
   void end(PartitionId partition, const Compared& compared);
 
@@ -120,13 +118,13 @@ class Comparison {
   std::uint64_t salt_;
   Events events_;
   bool has_asked_roots_ = false;
-  // Compare longer hashes from now on, because the short ones of a range gave no clear result.
+  // True once short hashes were inconclusive for some range. Later requests use longer hashes.
   bool is_wide_ = false;
   std::size_t in_flight_ = 0;
   std::map<PartitionId, Open> open_;
   std::deque<Item> items_;
-  /// Callbacks check this pointer. If an answer comes after this object is destroyed, it is
-  /// ignored.
+  /// Callbacks hold a weak pointer to this flag, so that they can ignore replies that arrive after
+  /// this object is destroyed.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

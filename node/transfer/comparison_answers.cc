@@ -150,9 +150,9 @@ Result<Bytes> ComparisonAnswers::answer(const wire::RangeDigests& message,
   };
   std::vector<std::uint32_t> sent = message.hashes;
   if (is_short) sent.assign(message.short_hashes.begin(), message.short_hashes.end());
-  // For each shortened hash, how often the other side sent it, minus how often it occurs in this
-  // copy. If several records have the same shortened hash, any of them may be the one that differs,
-  // so all their keys are returned.
+  // For each shortened hash: the number of times the other owner sent it, minus the number of times
+  // it occurs in this copy. If several records have the same shortened hash, any of them may be the
+  // one that differs, so all their keys are returned.
   std::map<std::uint32_t, std::int64_t> surplus;
   for (const auto hash : sent) ++surplus[hash];
   for (const auto& entry : contents->entries) --surplus[fold(entry)];
@@ -190,7 +190,7 @@ Result<Bytes> ComparisonAnswers::answer(const wire::ReplicaRecords& message,
   wire::ReplicaRecordsReply reply{.generation = (*copy)->generation(),
                                   .is_unsure = (*copy)->may_lack_data()};
   std::vector<Bytes> records;
-  // The reply points to these records, so the vector must not grow later.
+  // The reply points into these records, so the vector must never reallocate.
   records.reserve(message.wanted.size());
   std::size_t bytes = 0;
   for (const auto& wanted : message.wanted) {

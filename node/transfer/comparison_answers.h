@@ -12,9 +12,9 @@
 
 namespace coterie::transfer {
 
-/// Answers the requests of other owners that compare their copies with those of this shard. If a
-/// copy may lack data, the answer says so, but the other owner can still use the records in it.
-/// This class changes nothing. Used by one thread.
+/// Answers anti-entropy requests from other owners, which compare their copies with this shard's.
+/// If a copy may lack data, the answer says so, but the other owner can still use its records. This
+/// class never modifies a copy. Used by one thread.
 class ComparisonAnswers {
  public:
   ComparisonAnswers(const Store& store, RepairedCopies& copies) : store_(store), copies_(copies) {}
@@ -46,8 +46,8 @@ class ComparisonAnswers {
   RepairedCopies& copies_;
 };
 
-/// Returns the cells on one level of a partition's hash tree, as shortened hashes. If there is no
-/// tree, all are 0. `level` must not be greater than the depth of the tree.
+/// Returns the cells on one level of a partition's Merkle tree, as shortened hashes. If `tree` is
+/// null, all hashes are 0. `level` must not exceed the depth of the tree.
 [[nodiscard]] std::vector<std::uint32_t> folded_level(const PartitionTree* tree, unsigned level,
                                                       std::uint64_t salt);
 

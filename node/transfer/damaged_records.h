@@ -15,9 +15,9 @@
 
 namespace coterie::transfer {
 
-/// Decides whether enough other owners have answered to replace damaged data of this node. N-W+1
-/// complete copies are enough, because every acknowledged write is in at least one of them. The
-/// answers of all other owners are also enough, because no other node has more data.
+/// Decides whether enough other owners have answered for this node to replace its damaged data.
+/// N-W+1 complete copies are enough, because every acknowledged write is in at least one of them.
+/// It is also enough if all other owners have answered, because there is no one left to ask.
 struct RefillQuorum {
   std::size_t others = 0;
   /// The number of complete copies that must answer: N - W + 1, with the smallest W of all buckets.
@@ -47,17 +47,16 @@ class DamagedRecords {
   DamagedRecords(const DamagedRecords&) = delete;
   DamagedRecords& operator=(const DamagedRecords&) = delete;
 
-  /// Adds a key to repair. If limits::damaged_keys_a_shard keys wait already, the key is ignored. A
-  /// later comparison finds it again.
+  /// Queues a key for repair. If limits::damaged_keys_a_shard keys are already queued, the key is
+  /// ignored; anti-entropy will find it again later.
   void add(PartitionId partition, BytesView key);
-  /// Begins to repair the next key. Returns false if there is none, if one is being repaired, or if
-  /// all have failed recently.
+  /// Starts repairing the next key. Returns false if no key is queued, if a repair is in progress,
+  /// or if all queued keys are waiting for a retry.
   bool step(Instant now);
-  /// Deletes the damaged records of a partition without a replacement, and returns how many there
+  /// Deletes a partition's damaged records instead of repairing them, and returns how many there
   /// were. Errors: those of the store.
   Result<std::size_t> give_up(PartitionId partition);
-  /// Returns when the keys that have failed are tried again. Use the result only if size() is not
-  /// 0.
+  /// Returns the time at which failed repairs will be retried. Meaningful only if size() is not 0.
   [[nodiscard]] Instant due() const { return retry_at_; }
   [[nodiscard]] std::size_t size() const { return keys_.size(); }
   [[nodiscard]] std::uint64_t refilled() const { return refilled_; }
@@ -80,14 +79,13 @@ class DamagedRecords {
 
   Environment env_;
   std::set<Key> keys_;
-  /// The key that was tried last. The keys are tried in ascending order.
+  /// The key of the most recent repair attempt. Keys are repaired in ascending order.
   Key last_;
   Instant retry_at_;
   Instant now_;
   std::uint64_t refilled_ = 0;
   std::unique_ptr<Gathered> gathered_;
-  /// Callbacks check this pointer. If an answer comes after this object is destroyed, it is
-  /// ignored.
+  /// Lets callbacks detect that this object has been destroyed, so that they ignore late replies.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -4,16 +4,15 @@
 
 namespace coterie::transfer {
 
-/// Shortens a 64-bit hash to 32 bits (Dietzfelbinger's multiply-shift). The number `salt` decides
-/// how. Two different hashes get the same short value for about one salt in 2^31, and each
-/// comparison uses a new random salt. These values are part of the wire protocol
-/// (docs/protocol.md).
+/// Shortens a 64-bit hash to 32 bits (Dietzfelbinger's multiply-shift). `salt` selects the mapping.
+/// Two different hashes collide for about one salt in 2^31, and each anti-entropy comparison uses a
+/// new random salt. The results are part of the wire protocol (docs/protocol.md).
 [[nodiscard]] constexpr std::uint32_t folded(std::uint64_t hash, std::uint64_t salt) {
   return static_cast<std::uint32_t>((hash * (salt | 1)) >> 32);
 }
 
-/// Shortens a hash to 16 bits. Two different hashes get the same short value for about one salt in
-/// 2^15, so the result of a comparison must be checked with whole hashes.
+/// Shortens a hash to 16 bits. Two different hashes collide for about one salt in 2^15, so the
+/// result of a comparison must be verified with the full hashes.
 [[nodiscard]] constexpr std::uint16_t folded_short(std::uint64_t hash, std::uint64_t salt) {
   return static_cast<std::uint16_t>(folded(hash, salt) >> 16);
 }

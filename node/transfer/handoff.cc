@@ -8,12 +8,13 @@
 namespace coterie::transfer {
 namespace {
 
-/// How long handoff waits after a new hint before it sends the record. The owner has just missed a
-/// write, so it is probably still away, and more hints may follow.
+/// The delay between storing a new hint and sending its record. The owner has just missed a write,
+/// so it is probably still unreachable, and more hints may follow.
 constexpr auto first_wait = std::chrono::milliseconds(100);
-/// While clients wait, each byte that is sent counts as this many bytes, so that handoff is slower.
+/// While client requests are waiting, each byte sent counts as this many bytes against the rate
+/// limit, which slows handoff down.
 constexpr std::uint64_t busy_cost = 8;
-/// How long to wait after an error of the store.
+/// The retry delay after the store has returned an error.
 constexpr auto store_wait = std::chrono::seconds(1);
 
 }  // namespace
@@ -66,7 +67,7 @@ void Handoff::run() {
     if (!was_counted && env_.records.is_counted() && book_.is_counted()) forget_moved(nullptr);
   }
   if (!book_.is_counted() || !env_.records.is_counted()) return;
-#ifdef COTERIE_PLANT_AGED_HINT  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_AGED_HINT  // A deliberately planted bug that a test must detect.
   env_.records.drop_older_than(env_.clock.wall_now() - options_.book.age);
 #endif
   if (now - age_checked_at_ >= limits::hint_age_check) {
@@ -103,10 +104,12 @@ void Handoff::on_view(std::shared_ptr<const Epoch> epoch) {
   wake_at(env_.clock.now());
 }
 
-/// Drops a hint or mark if this node, or the node that missed the writes, no longer owns the
-/// partition. No write is lost, because the new owner's copy is compared with all others
-/// (Upkeep::on_gained()). Hints that hold records counted towards W, so they are never dropped
-/// here. If the node that they are for is no longer an owner, they are readdressed to an owner.
+/// Drops a hint or mark if this node or the target (the node that missed the writes) no longer owns
+/// the partition. No write is lost, because the new owner's copy is compared with all others
+/// (Upkeep::on_gained()).
+///
+/// Hints that contain records were counted towards W, so they are never dropped here. If their
+/// target is no longer an owner, they are readdressed to a current owner.
 void Handoff::forget_moved(const Epoch* before) {
   for (const auto& [target, groups] : book_.counts().targets()) {
     for (const auto& [partition, tally] : groups) {
@@ -134,8 +137,8 @@ bool Handoff::are_owners(NodeId target, PartitionId partition) const {
   return epoch_->holds(target, partition) && epoch_->holds(options_.self, partition);
 }
 
-/// Returns an owner that did not own the partition before. If there is none, or if the earlier
-/// owners are unknown, returns any owner except this node.
+/// Returns an owner that did not own the partition in the epoch `before`. If there is none, or if
+/// `before` is null, returns any owner except this node.
 std::optional<NodeId> Handoff::successor(PartitionId partition, const Epoch* before) const {
   std::optional<NodeId> out;
   for (const auto owner : epoch_->owners(partition)) {
@@ -161,15 +164,15 @@ void Handoff::tell_of_marks() {
 void Handoff::mark(PartitionId partition, NodeId target) {
   const std::size_t before = book_.marks().size();
   book_.marks().add(partition, target, env_.clock.wall_now());
-  // Handoff logs a warning when new marks replace dropped hints. No hints were dropped here, so
-  // count this mark as reported already.
+  // A new mark normally means that hints were dropped, and causes a warning in the log. No hints
+  // were dropped here, so suppress the warning by counting this mark as already reported.
   marks_told_ += book_.marks().size() - before;
   wake_at(env_.clock.now());
 }
 
 void Handoff::leave(PartitionId partition, BytesView key, NodeId target) {
-  // The owners may have changed while the put ran. A hint is then useless, because the new owner's
-  // copy is compared with all others anyway.
+  // The owners may have changed while the put was in flight. A hint is then unnecessary, because
+  // anti-entropy compares the new owner's copy with all others anyway.
   if (epoch_ != nullptr && !are_owners(target, partition)) {
     ++counts_.forgotten;
     return;

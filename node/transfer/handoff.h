@@ -24,10 +24,10 @@
 
 namespace coterie::transfer {
 
-/// The state of a shard's handoff at one moment, and what blocks it; for status and metrics.
+/// A snapshot of a shard's handoff state, including what blocks it. Used for status and metrics.
 struct HandoffStatus {
   enum class State {
-    counting,  ///< the node has just started and counts the hints of its earlier run
+    counting,  ///< the node has just restarted and is still counting its stored hints
     replaying,
     away,         ///< the node that missed the writes is not alive
     unreachable,  ///< the node that missed the writes is alive, but cannot be reached
@@ -53,7 +53,7 @@ struct HandoffStatus {
   RecordHints::Counters records;
   std::uint64_t replayed = 0;
   std::uint64_t replayed_bytes = 0;
-  /// Records that a node refused, and records for which no answer came.
+  /// The number of sent records that were refused or never acknowledged.
   std::uint64_t failures = 0;
   /// Number of hints that were dropped because there was no record to send, or because the
   /// partition's owners had changed.
@@ -62,7 +62,7 @@ struct HandoffStatus {
   std::size_t needs_repair = 0;
   /// The number of partitions that have marks.
   std::size_t marked_partitions = 0;
-  /// The time of the oldest mark.
+  /// When the oldest mark was created.
   WallTime marked_since = WallTime::max();
 
   /// Returns the number of hints for all targets together.
@@ -70,18 +70,18 @@ struct HandoffStatus {
   [[nodiscard]] std::uint64_t hints(HintKind kind) const;
 };
 
-/// Hinted handoff of one shard (docs/architecture.md, Hinted handoff). A strict hint notes that an
-/// owner (the target) missed a write. When the target is alive again, this class sends it the
-/// current record, if it still owns the partition. The hint is dropped only when the target has
-/// answered that it holds the record durably.
+/// The hinted handoff of one shard (docs/architecture.md, Hinted handoff). A strict hint holds only
+/// a key, and notes that an owner (the target) missed a write. When the target is back and still
+/// owns the partition, this class sends it the current record. The hint is dropped only after the
+/// target has confirmed that the record is durable.
 ///
-/// Only a limited number of records to each target may be unanswered at once. All targets share one
-/// speed limit, which is lower while clients wait. Used by one thread, on the shard's loop.
+/// The number of records in flight to each target is limited. All targets share one rate limit,
+/// which is lower while clients are waiting. Use this class only on the shard's thread.
 ///
 /// This class also delivers the records that this node keeps as a fallback (RecordHints). Each
-/// record goes first to its target, then to further owners, until as many owners hold it as its
-/// hint demands. Only then is the hint dropped. While the target is away, other owners get the
-/// record, if enough of them can be reached.
+/// record goes first to its target, then to other owners, until as many owners hold it as its hint
+/// requires. Only then is the hint dropped. While the target is down, the record goes to the other
+/// owners, if enough of them are reachable.
 class Handoff {
  public:
   struct Environment {
@@ -91,7 +91,7 @@ class Handoff {
     RecordHints& records;
     HandoffPort& port;
     Log& log;
-    /// Called when needs_repair() returns more marks than before.
+    /// Called when marks have been added or renewed; see needs_repair().
     std::function<void()> on_marks = {};
   };
   struct Options {
@@ -113,27 +113,28 @@ class Handoff {
   /// Erases a hint, with or without a record, because its bucket was deleted. Returns false if that
   /// is not possible yet.
   [[nodiscard]] bool discard(const Bytes& hint);
-  /// Stores a mark: `target` lacks writes of the partition, and it is unknown which keys are
-  /// concerned. Only a comparison of the copies can find them.
+  /// Stores a mark, which says that `target` has missed writes to unknown keys of the partition.
+  /// Only comparing the copies can find those keys.
   void mark(PartitionId partition, NodeId target);
 
-  /// Sends nothing until resume(), also after a restart. New hints are still stored.
+  /// Stops delivering hints until resume() is called, even across restarts. New hints are still
+  /// stored.
   void pause();
   void resume();
-  /// Drops the hints for `target` that only name a key, and marks the partitions concerned, so that
-  /// anti-entropy compares them. Returns how many hints there were. Hints that hold records stay,
-  /// because they were counted towards W.
+  /// Drops the key-only hints for `target` and marks their partitions for anti-entropy. Returns the
+  /// number of dropped hints. Hints that hold records are kept, because they were counted towards
+  /// W.
   std::uint64_t cancel(NodeId target);
-  /// Returns the number of hints for the target that hold records.
+  /// Returns how many of the hints for `target` hold a record.
   [[nodiscard]] std::uint64_t counted_hints(NodeId target) const {
     return env_.records.counts().of(target).hints;
   }
 
-  /// Returns the marks. Each names a partition and an owner that lacks writes for which there are
-  /// no hints any more. Anti-entropy compares the copies, and then calls repaired().
+  /// Returns the marks. Each names a partition and an owner whose missed writes are no longer
+  /// covered by hints. Anti-entropy compares the copies and then calls repaired().
   [[nodiscard]] std::vector<NeedsRepair> needs_repair() const { return book_.marks().list(); }
-  /// Removes a mark that needs_repair() returned. The mark stays if its owner was found to lack
-  /// more writes since that call.
+  /// Removes a mark that needs_repair() returned. The mark stays if the owner that it names has
+  /// missed more writes since that call.
   void repaired(const NeedsRepair& mark) { book_.marks().clear(mark); }
 
   [[nodiscard]] HandoffStatus status() const;
@@ -141,15 +142,14 @@ class Handoff {
  private:
   using Stream = HandoffStream;
 
-  /// Stores when the handoff was paused, so that it stays paused after a restart. With nullopt,
-  /// erases that time.
+  /// Persists the time at which handoff was paused, so that the pause survives a restart. Passing
+  /// nullopt erases the stored time.
   void keep_pause(std::optional<Bytes> since);
   void run();
   [[nodiscard]] bool has_hints(NodeId target) const;
   [[nodiscard]] HandoffStatus::Target status_of(NodeId target, HintKind kind, Instant now) const;
   void wake_at(Instant when);
-  /// Counts bytes that are sent, so that the speed stays below its limit. Later records may have to
-  /// wait.
+  /// Charges sent bytes against the rate limit, which may delay later records.
   void charge(Instant now, std::size_t bytes);
   void forget_moved(const Epoch* before);
   [[nodiscard]] bool are_owners(NodeId target, PartitionId partition) const;

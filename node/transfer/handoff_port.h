@@ -22,23 +22,23 @@ class HandoffPort {
   };
   [[nodiscard]] virtual Reach reach(NodeId node) const = 0;
 
-  /// This node's current record of a key. `scope` has the configuration and the generation of the
-  /// copy when the record was read. Errors: those of a replica's read. The error `unsure` means
-  /// that this copy may lack data, so nothing of it may be sent.
+  /// The result of current(): this node's record for a key. `scope` holds the copy's configuration
+  /// and generation at the time of the read. current() fails with the same errors as a replica
+  /// read. `unsure` means that this copy may lack data, so none of its records may be sent.
   struct Current {
     wire::ReplicaScope scope;
     Bytes record;  // empty if there is no record
   };
   [[nodiscard]] virtual Result<Current> current(PartitionId partition, BytesView key) = 0;
 
-  /// Sends a record to a node. Returns false if that is impossible now; then `done` is not called.
-  /// Otherwise `done` is called once, later. It gets a result without an error when the node holds
-  /// the record durably.
+  /// send() sends a record to a node. If that is not possible now, it returns false and never calls
+  /// `done`. Otherwise it calls `done` once, later. A successful result means that the node has
+  /// stored the record durably.
   using Done = std::move_only_function<void(Result<void>)>;
   [[nodiscard]] virtual bool send(NodeId to, const wire::ReplicaWrite& message, Duration patience,
                                   Done done) = 0;
 
-  /// Returns true while clients wait. Handoff is slower then.
+  /// Returns true while client requests are waiting, which makes handoff slow down.
   [[nodiscard]] virtual bool is_busy() const = 0;
 };
 

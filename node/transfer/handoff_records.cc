@@ -1,5 +1,5 @@
-// Functions for hints that hold records. They send these records to owners. A hint is dropped when
-// enough owners hold its record.
+// The part of Handoff that delivers the records stored in hints to their owners. Such a hint is
+// dropped once enough owners hold its record.
 
 #include <algorithm>
 #include <utility>
@@ -138,7 +138,7 @@ void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
     sent.held_by.push_back(owner);
     const auto away = lacking(hint, kept.owners, sent.held_by);
     if (sent.configuration != epoch_->configuration(partition)) {
-      // The owners have changed since the record was sent, so the delivery begins anew.
+      // The owners have changed since the record was sent, so delivery must start over.
       stream.has_failed = true;
       settle_record(stream, hint, false);
     } else if (away == 0) {
@@ -163,7 +163,7 @@ void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
     settle_record(stream, hint, false);
     env_.records.erase(hint, RecordHints::Why::outdated);
   } else if (answer.error().code == ErrorCode::unknown_bucket) {
-    // The owner knows that the bucket was deleted.
+    // The bucket was deleted, so the hint is no longer needed.
     settle_record(stream, hint, false);
     env_.records.erase(hint, RecordHints::Why::outdated);
   } else if (owner != target && send_on(target, hint, sent)) {
@@ -180,8 +180,9 @@ void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
   replay(target, stream, now);
 }
 
-/// Call this when no more answers are expected for a record. If enough owners hold it, the hint is
-/// dropped, unless another write has been merged into the hint since then.
+/// Call this when no more answers are expected for a hint's record. If enough owners hold the
+/// record (`is_held`), drops the hint, unless another write was merged into it after the record was
+/// sent.
 void Handoff::settle_record(Stream& stream, const Bytes& hint, bool is_held) {
   const auto sent = stream.in_flight.extract(hint);
   stream.bytes_in_flight -= sent.mapped().bytes;

@@ -7,9 +7,10 @@ namespace coterie::transfer {
 namespace {
 
 constexpr std::size_t page_hints = 256;
-/// In one turn of the loop, the handoff looks at no more than this many hints for each node.
+/// The maximum number of hints that handoff examines per node in one turn of the loop.
 constexpr std::size_t hints_a_turn = 256;
-/// While clients wait, the limit for unanswered records is divided by this number.
+/// While clients are waiting, handoff divides its maximum number of records in flight by this
+/// factor.
 constexpr std::size_t yield_factor = 8;
 /// After handoff has tried all hints for a node, it waits this long before it retries those that
 /// remain.
@@ -33,15 +34,15 @@ void Handoff::replay(NodeId target, Stream& stream, Instant now) {
   }
 }
 
-/// Returns true if nothing can be sent for this target now. If the target is away, hints that hold
-/// records may still be sent, because other owners may take them.
+/// Returns true if nothing can be sent for this target now. Even if the target is unreachable,
+/// hints that hold records may still be sent to other owners.
 bool Handoff::is_blocked(NodeId target, Stream& stream, Instant now) {
   if (is_paused_ || epoch_ == nullptr) return true;
   const auto reach = env_.port.reach(target);
   const bool is_ready = reach == HandoffPort::Reach::ready;
   if (is_ready == stream.is_detour && stream.in_flight.empty()) {
-    // The target has just come back or gone away. Begin again with its first hint at once, even if
-    // earlier failures have started a pause.
+    // The target has just become reachable or unreachable. Restart from its first hint immediately,
+    // ignoring any backoff from earlier failures.
     stream.is_detour = !is_ready;
     stream.retry_at = now;
     stream.failures = 0;
@@ -51,8 +52,8 @@ bool Handoff::is_blocked(NodeId target, Stream& stream, Instant now) {
     if (reach == HandoffPort::Reach::unreachable) wake_at(now + reach_wait);
     return true;
   }
-  // The target has come back or gone away, but some answers are still missing. Wait for them first.
-  // The last answer calls replay() again.
+  // The target's reachability has changed, but records sent earlier are still in flight. Wait for
+  // their answers; the last one triggers replay() again.
   if (is_ready == stream.is_detour) return true;
   if (now >= stream.retry_at) return false;
   wake_at(stream.retry_at);
@@ -66,8 +67,8 @@ void Handoff::begin_pass(Stream& stream) {
   stream.refused.clear();
 }
 
-/// Reads the next hints for `target` into the queue. Returns false if no hints follow those that
-/// were read already.
+/// Reads the next hints for `target` into the queue. Returns false if there are no more hints to
+/// read.
 bool Handoff::fill(NodeId target, Stream& stream) {
   for (;;) {
     const bool is_strict = stream.kind == HintKind::strict;
@@ -95,7 +96,7 @@ bool Handoff::fill(NodeId target, Stream& stream) {
 }
 
 void Handoff::end_pass(NodeId target, Stream& stream, Instant now) {
-  // Some answers are missing; the last of them calls replay() again.
+  // Some records are still in flight. The last answer triggers replay() again.
   if (!stream.in_flight.empty()) return;
   begin_pass(stream);
   const bool has_failed = std::exchange(stream.has_failed, false);

@@ -16,8 +16,8 @@ std::size_t bytes_of(BytesView hint_key) {
   return hint_key.size() + hint_overhead_bytes;
 }
 
-/// Returns the size and the time of a hint. If the time cannot be read, the hint counts as too old.
-/// So it is dropped, and its partition is marked.
+/// Returns the size and the timestamp of a hint. A hint with an unreadable timestamp counts as
+/// expired, so it will be dropped and its partition marked for anti-entropy.
 HintCounts::Share share_of(BytesView hint_key, BytesView value) {
   return {.bytes = bytes_of(hint_key), .since = decode_since(value).value_or(WallTime{})};
 }
@@ -107,12 +107,12 @@ void HintBook::forget(NodeId target, PartitionId partition) {
   dropping_.insert({target, partition});
 }
 
-/// Returns true if there is room for one more hint. If not, finds the pair of node and partition
-/// with the most hints, and replaces these hints with a mark for anti-entropy.
+/// Returns true if there is room for one more hint. If there is not, frees space: finds the (node,
+/// partition) pair with the most hints, and replaces those hints with a mark for anti-entropy.
 bool HintBook::has_room(WallTime now) {
   if (!counts_.reach(limits_)) return true;
-  // Drop no more hints while others are being dropped, or while the hints of earlier runs are being
-  // counted.
+  // Do not drop more hints while a drop is in progress, or while the hints from before the restart
+  // are still being counted.
   if (!dropping_.empty() || !is_counted()) return false;
   const HintCounts::Tally* largest = nullptr;
   std::pair<NodeId, PartitionId> whose;

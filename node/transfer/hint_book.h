@@ -14,14 +14,14 @@
 
 namespace coterie::transfer {
 
-/// Stores one shard's hints for strict buckets. Each names a key, and an owner (the target) that
-/// missed a write of it. A hint is written to the log together with other records, and nothing
-/// waits for it. Used by one thread.
+/// Stores one shard's hints for strict buckets. Each hint names a key and an owner (the target)
+/// that missed a write to that key. Hints are written to the log along with other records, but no
+/// request waits for them to become durable. Used by one thread.
 ///
-/// All hints of one target for one partition form a group. If the shard has too many hints, it
-/// drops its largest group. It also drops groups that are too old. The partition of a dropped group
-/// is marked (RepairMarks), so that anti-entropy finds the missed writes. Clients can go on
-/// writing.
+/// All hints for one target and one partition form a group. If the shard has too many hints, it
+/// drops its largest group instead of refusing client writes. It also drops groups that are too
+/// old. The partition of a dropped group is marked (RepairMarks), so that anti-entropy finds the
+/// missed writes.
 class HintBook {
  public:
   using Limits = HintLimits;
@@ -35,31 +35,31 @@ class HintBook {
   };
   HintBook(Store& store, const Limits& limits);
 
-  /// Returns true once the hints of an earlier run have been counted. Before that, no record may be
-  /// sent because of a hint.
+  /// Returns true once the hints stored before the last restart have been counted. Handoff must not
+  /// send any records until then.
   [[nodiscard]] bool is_counted() const { return counts_.is_complete(); }
-  /// Returns true while there are hints to count or to drop. Call work() then.
+  /// Returns true as long as work() has hints to count or to drop.
   [[nodiscard]] bool has_work() const { return !is_counted() || !dropping_.empty(); }
-  /// Counts or drops a limited number of hints. If the store returns an error, call this again
-  /// later.
+  /// Does one batch of background work: counts hints stored before the last restart, or erases
+  /// hints that are being dropped. If the store returns an error, call this again later.
   [[nodiscard]] Result<void> work();
 
   /// Stores a hint: `target` lacks the current record of `key`.
   void leave(NodeId target, PartitionId partition, BytesView key, WallTime now);
   /// Erases a hint, because the target has the record or there is nothing to send.
   void erase(NodeId target, PartitionId partition, BytesView key);
-  /// Drops the target's hints for the partition, and marks it, so that anti-entropy finds the
-  /// missed writes.
+  /// Drops the hints for this target and partition, and marks the partition so that anti-entropy
+  /// finds the missed writes.
   void give_up(NodeId target, PartitionId partition, WallTime now);
-  /// Drops the target's hints for the partition without a mark, because a change of owners has made
-  /// them useless.
+  /// Drops the hints for this target and partition after a change of owners has made them obsolete.
+  /// Unlike give_up(), this does not mark the partition for anti-entropy.
   void forget(NodeId target, PartitionId partition);
   /// Finds partitions whose oldest hint for a target is too old, and calls give_up() for them.
   void check_age(WallTime now);
   [[nodiscard]] bool is_dropping(NodeId target, PartitionId partition) const;
 
-  /// Returns the numbers of hints for each target and partition. To list the hints, call page() of
-  /// the result.
+  /// Returns the hint counts per target and partition. To list the hints, call page() on the
+  /// result.
   [[nodiscard]] const HintCounts& counts() const { return counts_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
   [[nodiscard]] RepairMarks& marks() { return marks_; }

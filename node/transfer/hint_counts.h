@@ -15,24 +15,24 @@
 
 namespace coterie::transfer {
 
-/// The most hints that a shard stores.
+/// Limits on the number, total size and age of a shard's hints.
 struct HintLimits {
   std::uint64_t hints = limits::hints_a_shard;
   std::uint64_t bytes = limits::hint_bytes_a_shard;
-  // A hint that only names a key is dropped at this age.
+  // The maximum age of a hint that holds only a key and no record. Older ones are dropped.
   std::chrono::milliseconds age = limits::hint_age;
 };
 
-/// Counts the stored hints of one kind, for each target and partition. After a start it first
-/// counts the hints of earlier runs, a few at a time. It does not store or erase hints. The caller
-/// does that, and calls add() or subtract() each time.
+/// Counts the stored hints of one kind, per target node and partition. After a restart, the
+/// existing hints are counted in small batches. This class does not store or erase hints. The
+/// caller does that, and calls add() or subtract() each time.
 class HintCounts {
  public:
-  /// The number of hints and their size, for one target or for one partition of a target.
+  /// The number and total size of the hints for one target node, or for one of its partitions.
   struct Tally {
     std::uint64_t hints = 0;
     std::uint64_t bytes = 0;
-    // When the oldest hint was written. Erasing that hint may leave this value unchanged.
+    // When the oldest hint was written. This may be stale after that hint is erased.
     WallTime oldest = WallTime::max();
   };
   /// The number and size of the hints for one node, by partition.
@@ -42,19 +42,19 @@ class HintCounts {
     std::size_t bytes = 0;
     WallTime since;
   };
-  /// Returns the size and the time of a stored hint.
+  /// A function that returns a stored hint's size and the time at which it was written.
   using ShareOf = Share (*)(BytesView hint_key, BytesView value);
 
   HintCounts(const Store& store, HintKind kind, ShareOf share_of)
       : store_(store), kind_(kind), share_of_(share_of), counted_to_(hints_of(kind).from) {}
 
-  /// Returns true once the hints of earlier runs have been counted.
+  /// Returns true once the hints stored before the last restart have been counted.
   [[nodiscard]] bool is_complete() const { return is_complete_; }
-  /// Counts the next batch of the hints that earlier runs stored. If the store returns an error,
-  /// call this again later.
+  /// Counts the next batch of hints stored before the last restart. If the store returns an error,
+  /// retry later.
   [[nodiscard]] Result<void> count_page();
-  /// Returns true if count_page() has not reached this hint yet. It will count the hint later, so
-  /// do not call add() for it.
+  /// Returns true if count_page() has yet to reach and count this hint. In that case, calling add()
+  /// would count the hint twice.
   [[nodiscard]] bool will_count(BytesView hint_key) const {
     return !is_complete_ && hint_key >= counted_to_;
   }
@@ -68,9 +68,8 @@ class HintCounts {
     return all_.hints >= limits.hints || all_.bytes >= limits.bytes;
   }
 
-  /// Returns the keys of at most `most` hints for `target`, beginning with the hint key `from`. An
-  /// empty `from` means the first hint. Use decode_hint_key() to read the keys. Errors: those of
-  /// the store.
+  /// Returns the keys of up to `most` hints for `target`, starting at the key `from`, or at the
+  /// first hint if `from` is empty. decode_hint_key() decodes the keys. Store errors are passed on.
   [[nodiscard]] Result<std::vector<Bytes>> page(NodeId target, BytesView from,
                                                 std::size_t most) const;
 
@@ -81,7 +80,7 @@ class HintCounts {
   std::map<NodeId, Groups> targets_;
   Tally all_;
   bool is_complete_ = false;
-  Bytes counted_to_;  // all hints of earlier runs with lower keys have been counted
+  Bytes counted_to_;  // count_page() has counted all hints with keys below this one
 };
 
 }  // namespace coterie::transfer

@@ -96,7 +96,7 @@ Result<MarkKey> decode_mark_key(BytesView bytes) {
 
 HintRange all_marks() {
   auto range = beginning_with(Bytes(1, mark_prefix));
-  range.from += '\0';  // leave out the prefix itself, which is pause_key()
+  range.from += '\0';  // exclude the bare prefix, which is pause_key()
   return range;
 }
 

@@ -10,17 +10,16 @@
 
 namespace coterie::transfer {
 
-/// The format of stored hints and marks (docs/storage-formats.md). Numbers in keys are big-endian.
-/// So the hints for one node lie together, and among them those of one partition, in the order of
-/// their keys.
+/// The format of stored hints and marks (docs/storage-formats.md). Numbers in keys are big-endian,
+/// so the hints of each kind are sorted by target node, then by partition, then by record key.
 ///
 ///   Space::hints  1 | target 16 | partition u32 | stored key  ->  format u8 | first written u64
 ///   Space::hints  2 | target 16 | partition u32 | stored key  ->  RecordHint, below
 ///   Space::meta   'h' | partition u32 | target 16             ->  format u8 | since u64
 ///   Space::meta   'h'                                         ->  format u8 | paused since u64
 enum class HintKind : std::uint8_t {
-  strict = 1,  ///< names only a key; handoff reads the current record when it sends it
-  record = 2,  ///< holds a record that a fallback keeps, which was counted towards W
+  strict = 1,  ///< holds only a key; handoff sends the key's current record
+  record = 2,  ///< holds the record itself, at a fallback whose vote counted towards W
 };
 
 struct HintKey {
@@ -35,8 +34,8 @@ struct HintKey {
 /// (an unknown kind).
 [[nodiscard]] Result<HintKey> decode_hint_key(BytesView bytes);
 
-/// A range of hint keys: for all hints of a kind, for those of one target, or for those of one
-/// partition of a target. `to` is not part of the range.
+/// A range of keys that covers all hints of one kind, optionally limited to one target, or to one
+/// target and partition. `to` is exclusive.
 struct HintRange {
   Bytes from;
   Bytes to;
@@ -45,8 +44,8 @@ struct HintRange {
 [[nodiscard]] HintRange hints_of(HintKind kind, NodeId target);
 [[nodiscard]] HintRange hints_of(HintKind kind, NodeId target, PartitionId partition);
 
-/// The key of a mark. A mark says that the owner `target` lacks writes of the partition, and that
-/// the hints for them were dropped. So the target's copy must be compared with others.
+/// The key of a mark. A mark records that the owner `target` missed writes to the partition and
+/// that their hints were dropped, so anti-entropy must repair that owner's copy.
 struct MarkKey {
   PartitionId partition;
   NodeId target;
@@ -58,8 +57,8 @@ struct MarkKey {
 [[nodiscard]] Result<MarkKey> decode_mark_key(BytesView bytes);
 [[nodiscard]] HintRange all_marks();
 
-/// Returns the key in Space::meta that exists while an operator has paused the handoff. It comes
-/// before the keys of all marks.
+/// Returns the key in Space::meta whose presence means that an operator has paused handoff. It
+/// sorts before the keys of all marks.
 [[nodiscard]] Bytes pause_key();
 
 /// Encodes a time. It is the stored value of a strict hint, of a mark and of pause_key(), and says

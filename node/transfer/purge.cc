@@ -21,8 +21,8 @@ PurgeStatus Purge::status() const {
   return out;
 }
 
-/// Starts the timer after which all partitions are purged again. While they are being purged,
-/// later() uses the same timer for the single steps.
+/// Starts the timer for the next purge pass over all partitions. During a pass, later() uses the
+/// same timer to schedule the individual steps.
 void Purge::arm(Duration after) {
   timers_.cancel(timer_);
   timer_ = timers_.start(after, [this] { begin_pass(); });
@@ -93,9 +93,9 @@ void Purge::end_count() {
   }
 }
 
-/// Begins to purge a partition. If an owner is away, only counts the records that cannot be purged
-/// until it returns. Returns false if another owner purges the partition, or if the partition is
-/// changing owners.
+/// Starts purging a partition. If an owner is down, this function only counts the records that are
+/// waiting to be purged. Returns false if another owner is responsible for the purge, or if the
+/// partition is changing owners.
 bool Purge::begin_partition(PartitionId partition) {
   if (epoch_->stage(partition) != Stage::stable) return false;
   const auto owners = epoch_->owners(partition);
@@ -111,8 +111,8 @@ bool Purge::begin_partition(PartitionId partition) {
   }
   if (lowest != options_.self) return false;
   bystanders_.clear();
-  // In a sloppy bucket, a write may exist only in the hints of fallbacks. So the purge must ask
-  // every member of the cluster, and cannot run while one is away.
+  // In a sloppy bucket, a write may exist only as a hint on a fallback, and any member can be a
+  // fallback. So the purge must ask every member, and cannot run while one is down.
   if (std::ranges::any_of(epoch_->buckets(), &Bucket::sloppy)) {
     for (const auto& member : epoch_->members()) {
       if (std::ranges::find(owners, member.id) != owners.end()) continue;
@@ -122,7 +122,8 @@ bool Purge::begin_partition(PartitionId partition) {
   }
   ++serial_;
   partition_ = partition;
-// A bug planted on purpose that a test must find: it purges while an owner is away.
+// Defining this macro enables a deliberate bug that the tests must catch: purging while an owner is
+// down.
 #ifndef COTERIE_PLANT_PURGE_AWAY
   if (away) {
     count_waiting(partition, *away, {});
@@ -159,7 +160,8 @@ void Purge::ask() {
 void Purge::ask(const PurgeRound::Question& question) {
   const auto owner = owners_[question.owner];
   const auto id = question.id;
-  // Take the next step in a later turn of the loop, so that other work can run in between.
+  // Handles an owner's answer. The purge's next step is deferred to a later turn of the loop, so
+  // that other work can run in between.
   const auto answered = [this, serial = serial_](const auto& take) {
     if (serial != serial_ || !round_) return;
     const auto before = round_->step();
@@ -203,8 +205,8 @@ void Purge::ask(const PurgeRound::Question& question) {
   }
 }
 
-/// Takes the next step of the current partition's purge. If there is none, goes on to the next
-/// partition.
+/// Starts the next step of the current partition's purge. If that purge is done or abandoned, moves
+/// on to the next partition.
 void Purge::end_round() {
   const auto step = round_->step();
   if (step != PurgeRound::Step::done && step != PurgeRound::Step::abandoned) return ask();

@@ -16,8 +16,8 @@
 
 namespace coterie::transfer {
 
-/// Sends the requests of a purge to the owners, one of which is this node. Each `done` is called
-/// once, during the call or later. It is not called if the shard is destroyed before.
+/// Sends the requests of a purge to the owners, including this node. Each `done` callback is called
+/// once, either immediately or later, unless the shard is destroyed first.
 class PurgePort {
  public:
   virtual ~PurgePort() = default;
@@ -42,9 +42,9 @@ class PurgePort {
   [[nodiscard]] virtual WallTime wall_now() const = 0;
 };
 
-/// The state and the counters of a shard's purges. The shard regularly goes through all its
-/// partitions. `waiting` and `differing` describe only the last time; the other counters are
-/// totals.
+/// The state and the counters of a shard's purges. The shard makes periodic passes over all its
+/// partitions. `waiting` and `differing` cover only the latest pass; the other counters are
+/// cumulative.
 struct PurgeStatus {
   bool is_enabled = true;
   bool is_paused = false;
@@ -57,7 +57,7 @@ struct PurgeStatus {
   /// several owners are away, the records are counted for only one of them.
   struct Waiting {
     std::uint64_t records = 0;
-    WallTime since;  ///< since when this owner's absence has blocked purges without a break
+    WallTime since;  ///< the time since which this owner's absence has continuously blocked purges
   };
   std::map<NodeId, Waiting> waiting;
   /// Tombstones and expired values that are not the same at all owners yet.
@@ -87,8 +87,8 @@ class Purge {
   /// Call this with each new epoch. If the partition that is being purged has a new configuration,
   /// its purge ends.
   void set_epoch(std::shared_ptr<const Epoch> epoch);
-  /// Begins to purge the shard's partitions now, even if regular purges are switched off. Does
-  /// nothing if purging is under way or paused.
+  /// Starts purging the shard's partitions now, even if periodic purges are disabled. Does nothing
+  /// if a purge is already running or purging is paused.
   void start_now();
   /// Finishes the partition that is being purged, but begins no other until resume() is called.
   void pause() { status_.is_paused = true; }
@@ -116,10 +116,11 @@ class Purge {
   PartitionId partition_;
   // The nodes that the current partition's purge asks: first its owners, then `bystanders_`.
   std::vector<NodeId> owners_;
-  // Members that are not owners, but may keep hints of the partition.
+  // Members that do not own the current partition, but may hold hints for it.
   std::vector<NodeId> bystanders_;
   std::optional<PurgeRound> round_;
-  // Rises when the purge of a partition begins, so that late answers to earlier purges are ignored.
+  // Incremented each time the purge of a partition starts, so that late answers from earlier purges
+  // can be ignored.
   std::uint64_t serial_ = 0;
   TimerId timer_;
   PurgeStatus status_;

@@ -24,7 +24,7 @@ struct PurgeEntry {
 /// One owner's list of the records that it could purge.
 struct PurgeListing {
   std::vector<PurgeEntry> entries;  // sorted by key
-  // The list has only the records with keys below this one. Empty if it has all records.
+  // The exclusive upper bound of the key range that the list covers; empty if there is no bound.
   Bytes reach;
   Generation generation;  // the generation of the copy when it made the list
   Generation purged;      // the generation of the last purge that the copy has applied
@@ -32,32 +32,31 @@ struct PurgeListing {
 };
 
 /// The purge of one partition (docs/architecture.md, Deletes and expiry). It handles the records
-/// page by page. For each page, it takes three steps:
-/// 1. All N owners list the records that could be purged, and the generation of their copy.
-/// 2. All owners durably raise their generation above all listed ones. An owner must refuse if its
-///    copy is not the one that made the list. Its present copy may have come back from an old
-///    state, and must not get the new generation.
-/// 3. Each owner purges the records that all owners have listed with the same content, if they have
-///    not changed since then.
+/// in batches, with three steps per batch:
+/// 1. All N owners list the records that could be purged, and report their copy's generation.
+/// 2. All owners durably raise their generation above every reported one. An owner must refuse if
+///    its copy is not the one that made the list: the current copy may have been restored to an
+///    older state, and must not get the new generation.
+/// 3. Each owner purges the records that all owners listed with identical content, unless they have
+///    changed since.
 ///
-/// After a purge, data that is older than the purged records cannot come back, for the following
-/// reasons. Let P be the generation of the purge. Every owner already held the record when it
-/// raised its generation to P. From then on, it holds a record that includes the purged one, or it
-/// has purged it, too. An owner that has purged the record refuses all records that were read under
-/// a generation below P. So it never gets older data than the purged record again. Slow owners are
-/// not refused by mistake, because all owners had reached P before any of them purged. If an owner
-/// shows a lower generation after that, it has lost data. If a round ends early, some generations
-/// are higher than before, which does no harm.
+/// Data older than a purged record cannot reappear. Let P be the generation of the purge. Every
+/// owner already held the record when it raised its generation to P. From then on, the owner either
+/// holds that version or a newer one, or has purged the record. An owner that has purged it refuses
+/// all records that were read under a generation below P, and so never accepts older data. Slow
+/// owners are not refused by mistake, because all owners had reached P before any of them purged.
+/// An owner that later reports a lower generation has lost data. A round that ends early only
+/// leaves some generations raised, which is harmless.
 ///
-/// If there are sloppy buckets, members that are not owners may keep hints of the partition. They
-/// are called bystanders. Between steps 2 and 3, each bystander is asked to raise the generation
-/// under which it keeps such hints. It must refuse if it keeps any hints of the partition. Once it
-/// has raised the generation, it accepts no record that was read under a lower generation, so no
-/// hint can bring back purged data. If a bystander refuses an owner's record because its generation
-/// is too low, that owner was restored from an old copy.
+/// If there are sloppy buckets, members that are not owners may hold hints for the partition. These
+/// members are called bystanders. Between steps 2 and 3, each bystander is asked to raise its own
+/// generation for the partition, and must refuse if it still holds any such hints. Afterwards it
+/// accepts no record that was read under a lower generation, so no hint can bring back purged data.
+/// If a bystander refuses an owner's record for this reason, that owner was restored to an older
+/// state.
 ///
-/// This class does no I/O. It can be copied, which the explorer (tests/explore) needs. It ignores
-/// answers to questions of an earlier step, and repeated answers.
+/// This class does no I/O. It is copyable, because the state explorer (tests/explore) needs that.
+/// It ignores duplicate replies, and replies to requests of an earlier step.
 class PurgeRound {
  public:
   enum class Step : std::uint8_t { list, raise, clear, apply, done, abandoned };
@@ -70,19 +69,19 @@ class PurgeRound {
 
   explicit PurgeRound(std::size_t owners, std::size_t bystanders = 0);
 
-  /// Returns the requests to send now, each only once. step() says which kind of request they are.
+  /// Returns the requests to send now, and removes them from the queue. step() gives their kind.
   [[nodiscard]] std::vector<Question> take_questions();
   [[nodiscard]] Step step() const { return step_; }
-  /// For the step `list`: returns the key from which the owners must list their records.
+  /// For the step `list`: returns the key at which the owners must start listing their records.
   [[nodiscard]] const Bytes& from() const { return from_; }
   /// For the steps `raise`, `clear` and `apply`: returns the generation of the purge.
   [[nodiscard]] Generation generation() const { return generation_; }
   /// For the step `raise`: returns the generation of the last purge that any owner has applied. An
-  /// owner with a lower generation was restored from an old copy. It must answer with an error, and
-  /// not raise its generation.
+  /// owner with a lower generation has had its disk restored to an older state. It must reply with
+  /// an error instead of raising its generation.
   [[nodiscard]] Generation purged() const { return purged_; }
   /// For the step `raise`: returns the actor that this owner's copy had when it listed its records.
-  /// If the owner has another copy by now, it must answer with an error.
+  /// If the copy's actor has changed since, the owner must reply with an error.
   [[nodiscard]] ActorId actor(std::size_t owner) const {
     return owner < owners_ ? listings_[owner].actor : ActorId{};
   }
@@ -98,7 +97,7 @@ class PurgeRound {
   /// For the step `abandoned`: returns the owner that made the purge fail. reason() says why.
   [[nodiscard]] std::size_t blamed() const { return blamed_; }
   [[nodiscard]] const std::string& reason() const { return reason_; }
-  /// Returns the number of tombstones and expired values that are not the same at all owners yet.
+  /// Returns the number of tombstones and expired values that still differ between the owners.
   [[nodiscard]] std::uint64_t unequal() const { return unequal_; }
 
  private:

@@ -30,8 +30,8 @@ struct RangeBounds {
   std::size_t bytes = limits::range_scan_bytes;
 };
 
-/// Reads the records in a range of keys. It stops when a limit is reached, but reads at least one
-/// record. If `to` is empty, the range has no end. Errors: those of the store.
+/// Reads the records in a key range. Stops when one of the `bounds` is reached, but not before the
+/// first record. An empty `range.to` means no upper bound. Errors from the store are passed on.
 [[nodiscard]] Result<RangeContents> read_range(const Store& store, const KeyRange& range,
                                                const RangeBounds& bounds);
 

@@ -142,8 +142,8 @@ Result<RecordHints::Keys> RecordHints::keys(PartitionId partition, BytesView fro
                                             std::size_t most) const {
   check(is_counted(), "hints are read once all are counted");
   std::set<Bytes> found;
-  // Set if there are more than `most` hints for one node. `found` is then complete only up to this
-  // key.
+  // The key up to which `found` is complete. Set only if there are more than `most` hints for a
+  // single node.
   std::optional<Bytes> reach;
   for (const auto& [target, groups] : counts_.targets()) {
     if (!groups.contains(partition)) continue;
@@ -212,9 +212,8 @@ void RecordHints::move(NodeId target, PartitionId partition, NodeId to) {
   moves_.push_back({.target = target, .partition = partition, .to = to});
 }
 
-/// Readdresses a limited number of hints from a former owner to a current one. The old hint is
-/// erased and the new one stored in the same append to the log, so that a crash neither loses nor
-/// doubles it.
+/// Reassigns one batch of hints from a former owner to a current one. A single log append erases
+/// the old hint and stores the new one, so a crash can neither lose nor duplicate a hint.
 Result<void> RecordHints::move_page(WallTime now) {
   const Move move = moves_.front();
   const auto range = hints_of(HintKind::record, move.target, move.partition);
@@ -253,7 +252,7 @@ Result<void> RecordHints::move_page(WallTime now) {
   return {};
 }
 
-#ifdef COTERIE_PLANT_AGED_HINT  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_AGED_HINT  // A deliberately planted bug, which the tests must detect.
 void RecordHints::drop_older_than(WallTime when) {
   std::vector<Bytes> old;
   const auto range = hints_of(HintKind::record);

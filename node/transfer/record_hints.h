@@ -14,11 +14,11 @@
 
 namespace coterie::transfer {
 
-/// The hints of one shard that hold records. This node accepted these records as a fallback, in
-/// place of owners (the targets) that could not be reached. Each record was counted towards W once
-/// it was durable. So a hint is never dropped because it is old, because there is no more room, or
-/// because an operator wants it. It is dropped only when enough owners hold its record. If there
-/// are too many hints, new ones are refused. Used by one thread.
+/// Stores one shard's hints that contain whole records. This node accepted these records as a
+/// fallback for unreachable owners (the targets). Each record counted towards W once it was
+/// durable, so a hint is dropped only when enough owners hold its record: never because of its age,
+/// for lack of space, or at an operator's request. If there are too many hints, new ones are
+/// refused. Used by one thread.
 class RecordHints {
  public:
   using Limits = HintLimits;  // these hints have no age limit, so `age` is not used
@@ -27,7 +27,7 @@ class RecordHints {
     std::uint64_t coalesced = 0;  // records that were merged into an existing hint
     std::uint64_t refused = 0;    // records that were refused because there were too many hints
     std::uint64_t held = 0;       // hints that were dropped because enough owners hold the record
-    // Hints that were dropped because their record is older than a purge, or of a deleted bucket.
+    // Hints that were dropped because their record predates a purge or belongs to a deleted bucket.
     std::uint64_t outdated = 0;
     std::uint64_t damaged = 0;  // hints that were dropped because of a bad checksum
   };
@@ -36,12 +36,12 @@ class RecordHints {
 
   RecordHints(Store& store, const Limits& limits, ResolverOf resolver_of);
 
-  /// Returns true once the hints of an earlier run have been counted. Before that, it is unknown
-  /// which targets have hints, so hints are neither read nor sent.
+  /// Returns true once the hints stored before the last restart have been counted. Until then it is
+  /// unknown which targets have hints, so hints are neither read nor sent.
   [[nodiscard]] bool is_counted() const { return counts_.is_complete(); }
   [[nodiscard]] bool has_work() const { return !is_counted() || !moves_.empty(); }
-  /// Counts a batch of the hints of earlier runs, or does a part of the work that move() queued. If
-  /// the store returns an error, call this again later.
+  /// Does one batch of background work: counts hints stored before the last restart, or moves hints
+  /// that move() queued. If the store returns an error, call this again later.
   [[nodiscard]] Result<void> work(WallTime now);
 
   struct Hint {
@@ -67,9 +67,8 @@ class RecordHints {
     bool is_damaged = false;  // whether a hint for this key is damaged
   };
   [[nodiscard]] Result<Found> find(PartitionId partition, BytesView key) const;
-  /// The result of keys(): the keys of a partition that have hints, in ascending order. They begin
-  /// at `from` and end before `to`, and there are at most `most`. Call keys() only when
-  /// is_counted() is true.
+  /// The result of keys(): up to `most` keys of a partition that have hints, in ascending order,
+  /// from the range [from, to). Call keys() only when is_counted() is true.
   struct Keys {
     std::vector<Bytes> keys;
     bool is_truncated = false;
@@ -82,28 +81,28 @@ class RecordHints {
   /// of the keys that HintCounts::page() returns.
   [[nodiscard]] Result<Bytes> get(BytesView hint_key) const;
   enum class Why : std::uint8_t { held, outdated, damaged };
-  /// Erases a hint that is not needed any more, and then calls the handler that on_erased() has
-  /// set. No hint is stored in between.
+  /// Erases a hint that is no longer needed. The on_erased() callback then runs before any other
+  /// hint can be stored.
   void erase(BytesView hint_key, Why why);
-  /// Moves the target's hints for the partition to the owner `to`, because the target is not an
-  /// owner any more.
+  /// Readdresses the partition's hints from `target`, which is no longer an owner, to the owner
+  /// `to`.
   void move(NodeId target, PartitionId partition, NodeId to);
-  /// Sets the handler that is called when a hint of a partition has been erased. This node then
-  /// needs a new actor for the partition, or it might mint a dot twice: a fallback knows its
-  /// earlier dots only from its hints.
+  /// Sets the callback that runs after a hint has been erased. This node must then switch to a new
+  /// actor for the hint's partition. A fallback knows its earlier dots only from its hints, so it
+  /// might otherwise mint the same dot twice.
   void on_erased(std::function<void(PartitionId)> handler) { on_erased_ = std::move(handler); }
-  /// Sets the handler that is called when a hint has been stored, so that its record is sent soon.
+  /// Sets the callback that runs after a hint has been stored, so that handoff can be scheduled.
   void on_kept(std::function<void()> handler) { on_kept_ = std::move(handler); }
 
-  /// Returns the numbers of hints for each target and partition. To list the hints, call page() of
-  /// the result.
+  /// Returns the hint counts per target and partition. To list the hints, call page() on the
+  /// result.
   [[nodiscard]] const HintCounts& counts() const { return counts_; }
   /// Returns the number of hints for all targets together. Call this only when is_counted() is
   /// true.
   [[nodiscard]] std::uint64_t hints() const { return counts_.all().hints; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
   [[nodiscard]] bool is_full() const { return counts_.reach(limits_); }
-#ifdef COTERIE_PLANT_AGED_HINT  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_AGED_HINT  // A deliberately planted bug that a test must detect.
   void drop_older_than(WallTime when);
 #endif
 

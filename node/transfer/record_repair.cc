@@ -54,8 +54,8 @@ bool RecordRepair::step(Instant now) {
     push(std::move(next));
     return true;
   }
-  // Send the waiting records before comparing more keys, because most comparisons add further
-  // records to send.
+  // Do not compare more keys while the send queue is full, because most comparisons add records to
+  // that queue.
   const bool is_due = !waiting_.empty() && waiting_.front().due <= now;
   if (!is_due || questions_ >= questions_most || pushes_.size() >= limits::repair_window) {
     return false;
@@ -78,8 +78,8 @@ void RecordRepair::ask(std::vector<Suspect> suspects) {
   for (auto& suspect : suspects) {
     const auto digest = digest_here(suspect.key);
     if (!digest) {
-      // The local record is damaged. The record of one other owner is not enough to replace it, so
-      // only report the damage.
+      // If the local record is damaged, only report the damage. One other owner's record is not
+      // enough to replace it, because that owner may have missed a write.
       if (digest.error().code == ErrorCode::corrupt) {
         env_.copies.note_damaged(suspect.partition, suspect.key);
       }
@@ -91,8 +91,8 @@ void RecordRepair::ask(std::vector<Suspect> suspects) {
   }
   if (asked.empty()) return;
   const std::weak_ptr<bool> alive = alive_;
-  // The callback and this function share the keys. If ask() refuses, the callback is never called,
-  // and this function needs the keys.
+  // Share the keys with the callback instead of moving them into it. If ask() cannot send the
+  // request, the callback never runs, and this function still needs the keys.
   auto kept = std::make_shared<std::vector<Suspect>>(std::move(asked));
   for (std::size_t i = 0; i < kept->size(); ++i) message.wanted[i].key = (*kept)[i].key;
   const bool is_asked = env_.others.ask(
@@ -110,8 +110,8 @@ void RecordRepair::ask(std::vector<Suspect> suspects) {
 }
 
 void RecordRepair::take(std::vector<Suspect> suspects, const wire::ReplicaRecordsReply& reply) {
-  // A reply may answer only the first keys; the rest are asked for again. If it answers none, all
-  // keys fail, so that the same question is not repeated for ever.
+  // A reply may cover only the first few keys; the rest are requested again. If it covers none,
+  // fail all keys to avoid retrying forever.
   const auto answered = std::min(suspects.size(), reply.answers.size());
   for (std::size_t i = 0; i < answered; ++i) {
     take(std::move(suspects[i]), reply.answers[i], reply.generation);
@@ -170,8 +170,7 @@ void RecordRepair::push(Push push) {
   wire::ReplicaWrite message{.scope = scope_of(push.suspect.partition),
                              .key = push.suspect.key,
                              .record = **stored,
-                             // This record comes from only one owner, so it must not replace a
-                             // damaged one.
+                             // One owner's record is not enough to replace a damaged record.
                              .is_repair = false};
   message.scope.generation = push.generation;
   const std::weak_ptr<bool> alive = alive_;
@@ -191,16 +190,16 @@ void RecordRepair::push(Push push) {
   }
 }
 
-/// Handles a record that was refused. If a purge was the reason, compares the key again, unless
-/// that has happened three times. If an owner had promised a higher ballot, starts a new vote on
-/// the register. After any other error, reports that the key's repair has failed.
+/// Handles an error in the repair of one key. If a purge caused the error, compares the key again,
+/// for up to three attempts in total. If an owner has promised a higher ballot, starts a new vote
+/// on the register. Any other error, except a deleted bucket, fails the key's repair.
 void RecordRepair::try_again(Suspect suspect, const Error& error) {
   if (error.code == ErrorCode::outbid) {
     env_.copies.settle(suspect.partition, suspect.key);
     return finish(suspect, RepairedKey::Outcome::repaired, false, false);
   }
   if (error.code == ErrorCode::unknown_bucket) {
-    // The bucket was deleted, so this node will erase the record, too.
+    // The bucket was deleted, so the record needs no repair: this node will erase it, too.
     return finish(suspect, RepairedKey::Outcome::same, false, false);
   }
   const bool is_stale = error.code == ErrorCode::stale_configuration;

@@ -18,7 +18,7 @@ namespace coterie::transfer {
 /// The result for one key whose records were found to differ.
 struct RepairedKey {
   enum class Outcome {
-    /// The second comparison found no difference. A write was under way during the first one.
+    /// The records matched when compared again, so the difference came from a write in flight.
     same,
     repaired,  ///< the records still differed, and were made equal unless Options::changes is false
     failed,
@@ -26,20 +26,20 @@ struct RepairedKey {
   PartitionId partition;
   Bytes key;
   Outcome outcome = Outcome::same;
-  bool is_pulled = false;  ///< this node lacked something and got it from the other one
-  bool is_pushed = false;  ///< the other node lacked something and got it from this one
+  bool is_pulled = false;  ///< true if this node received data that it lacked
+  bool is_pushed = false;  ///< true if this node sent data that the other node lacked
   Result<void> why;        ///< the error, if the repair of the key has failed
 };
 
-/// Repairs keys whose records differ between this node and one other owner. After a pause, it
-/// compares each key a second time. If the records still differ, the other owner's record is merged
-/// here. Then the other owner is sent what it lacks. Records are only merged, and their generations
-/// are checked, so writes at the same time do no harm. Used by one thread.
+/// Repairs keys whose records differ between this node and one other owner. Each key is compared
+/// again after a pause. If the records still differ, this node merges the other owner's record into
+/// its own, and sends that owner whatever it lacks. Concurrent writes are safe, because records are
+/// merged rather than overwritten, and their generations are checked. Not thread-safe.
 class RecordRepair {
  public:
   struct Options {
-    /// If false, this class only compares and changes nothing. Keys that still differ are reported
-    /// as `repaired` all the same.
+    /// If false, records are compared but never modified. Keys that still differ are nevertheless
+    /// reported as `repaired`.
     bool changes = true;
     /// If false, nothing is sent to the other owner. A copy that may lack data never sends its
     /// records, even if this is true.
@@ -57,15 +57,16 @@ class RecordRepair {
   RecordRepair(const RecordRepair&) = delete;
   RecordRepair& operator=(const RecordRepair&) = delete;
 
-  /// Adds a key to repair. Add all keys of a partition one after another, because then one request
-  /// can compare many of them.
+  /// Queues a key for repair. Add the keys of a partition consecutively, so that they can be
+  /// compared in batches.
   void add(PartitionId partition, BytesView key, Instant now);
   /// Does one small piece of work. Returns false if there is nothing to do until an answer arrives
   /// or due() is reached.
   bool step(Instant now);
-  /// Returns when the next key must be compared again, or Instant::max() if no key waits.
+  /// Returns when the next queued key is due for its second comparison, or Instant::max() if the
+  /// queue is empty.
   [[nodiscard]] Instant due() const;
-  /// Returns the number of keys that wait or are being repaired.
+  /// Returns the number of keys that are queued or being repaired.
   [[nodiscard]] std::size_t size() const { return waiting_.size() + open_; }
 
  private:
@@ -88,8 +89,8 @@ class RecordRepair {
   void try_again(Suspect suspect, const Error& error);
   void finish(const Suspect& suspect, RepairedKey::Outcome outcome, bool is_pulled, bool is_pushed);
   void fail_with(const Suspect& suspect, const Error& error);
-  /// Returns the digest of the local record, or 0 if there is none. Errors: corrupt, those of the
-  /// store.
+  /// Returns the digest of the local record, or 0 if there is none. Errors: corrupt, or any store
+  /// error.
   [[nodiscard]] Result<std::uint64_t> digest_here(BytesView key) const;
   [[nodiscard]] wire::ReplicaScope scope_of(PartitionId partition) const;
 
@@ -100,10 +101,9 @@ class RecordRepair {
   std::deque<Suspect> waiting_;
   std::deque<Push> pushes_;
   std::size_t open_ = 0;       // keys that are being repaired
-  std::size_t questions_ = 0;  // requests to compare keys that are not answered yet
-  std::size_t pushing_ = 0;    // sent records that are not confirmed yet
-  /// Callbacks check this pointer. If an answer comes after this object is destroyed, it is
-  /// ignored.
+  std::size_t questions_ = 0;  // comparison requests in flight
+  std::size_t pushing_ = 0;    // records sent but not yet acknowledged
+  /// Lets callbacks detect that this object was destroyed, so that they ignore late answers.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -11,33 +11,32 @@
 
 namespace coterie::transfer {
 
-/// A mark. It says that an owner lacks writes of a partition, and that there are no hints for them
-/// any more. Only a comparison of the copies can find these writes.
+/// A mark: a note that the owner `target` has missed writes to a partition, and that no hints
+/// remain for them. Only anti-entropy can find these writes.
 struct NeedsRepair {
   PartitionId partition;
   NodeId target;
   WallTime since;
-  /// Rises whenever the owner is found to lack more writes. clear() keeps a mark whose number has
-  /// risen since the caller read it.
+  /// Increases whenever `target` is found to have missed more writes. clear() keeps the mark if
+  /// this number has increased since the caller read it.
   std::uint64_t serial = 0;
 };
 
-/// The marks of one shard. They are stored in Space::meta, so that they survive a restart. Used by
-/// one thread.
+/// One shard's marks of copies that anti-entropy must repair. They are stored in Space::meta, so
+/// that they survive a restart. Not thread-safe.
 class RepairMarks {
  public:
   explicit RepairMarks(Store& store) : store_(store) {}
 
-  /// Loads the stored marks. Call this once, before anything else. There is at most one mark for
-  /// each partition and target. Errors: corrupt, unsupported_version, those of the store.
+  /// Loads the stored marks, at most one per partition and target. Call this once, before any other
+  /// method. Errors: corrupt, unsupported_version, or any store error.
   [[nodiscard]] Result<void> load();
-  /// Adds a mark, or renews it, because the target lacks more writes of the partition.
+  /// Adds or renews the mark that says that `target` has missed writes to the partition.
   void add(PartitionId partition, NodeId target, WallTime now);
-  /// Removes a mark after the copies have been compared and made equal. `mark` must have been read
-  /// before the comparison began. If the target was found to lack more writes since then, the mark
-  /// stays.
+  /// Removes a mark after anti-entropy has repaired the copy. `mark` must have been read before
+  /// that repair began. If add() has renewed the mark since then, the mark stays.
   void clear(const NeedsRepair& mark);
-  /// Stores the marks that could not be stored before because of an error. Until then they are kept
+  /// Retries writing the marks that failed to reach the store. Until that succeeds, they exist only
   /// in memory.
   void save();
 
@@ -45,8 +44,7 @@ class RepairMarks {
   [[nodiscard]] std::vector<NeedsRepair> list() const;
   [[nodiscard]] std::size_t size() const { return marks_.size(); }
   [[nodiscard]] bool is_saved() const { return unsaved_ == 0; }
-  /// Returns a number that rises with each add(), and with load(). So a caller can see whether
-  /// there are new marks.
+  /// Returns a counter that add() and load() increase, so that callers can detect new marks.
   [[nodiscard]] std::uint64_t last_serial() const { return last_serial_; }
 
  private:

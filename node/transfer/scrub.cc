@@ -87,9 +87,9 @@ void Scrub::begin() {
   wake_at(due_);
 }
 
-/// Continues a scrub that the end of the process interrupted. If the process has ended too often in
-/// the same partition, skips that partition. Reading it may be the cause: the system kills the
-/// process if the disk cannot read a page of the mapped LMDB file.
+/// Resumes a scrub that was interrupted by a restart. If the process has died too often while
+/// scrubbing the same partition, skips that partition. Reading it may be the cause: the kernel
+/// kills the process if a page of the mapped LMDB file cannot be read from disk.
 void Scrub::go_on_after_stop() {
   auto& walk = *state_.walk;
   is_careful_ = true;
@@ -106,16 +106,16 @@ void Scrub::go_on_after_stop() {
   save();
 }
 
-/// Returns a duration between zero and `most`. It differs from shard to shard, but is always the
-/// same for one shard. So the shards do not all begin to scrub at the same time.
+/// Returns a delay between zero and `most`. It is fixed for each shard but differs between shards,
+/// so that they do not all start scrubbing at the same time.
 Duration Scrub::spread(Duration most) const {
   const Bytes name = std::to_string(options_.salt) + "/" + std::to_string(options_.shard.value);
   const double share = static_cast<double>(hash64(name) >> 11) * 0x1p-53;
   return Duration{static_cast<std::int64_t>(static_cast<double>(most.count()) * share)};
 }
 
-/// Stores the state. If the store returns an error, the next save() tries again. If the process
-/// ends before that, the next start repeats a part of the scrub.
+/// Saves the scrub's progress. If that fails, the next save() tries again. If the node restarts
+/// before then, part of the scrub is repeated.
 void Scrub::save() {
   saved_at_ = env_.clock.now();
   state_.has_waiting = env_.waiting() > 0;
@@ -216,9 +216,8 @@ bool Scrub::fetch_turn() {
                                             .records = std::numeric_limits<std::size_t>::max(),
                                             .bytes = turn_bytes()}},
                                           until, [this, until, alive = alive_] {
-                                            // If wake_at_ has changed, the timer has continued the
-                                            // scrub without waiting for this fetch. There is
-                                            // nothing left to do then.
+                                            // A different wake_at_ means that this fetch timed out
+                                            // and the scrub has already continued without it.
                                             const bool is_next = *alive && wake_at_ == until;
                                             if (is_next && state_.walk) take_turn();
                                           });
@@ -275,9 +274,9 @@ TreeCell Scrub::cell_of(PartitionId partition, const Leaf& leaf) const {
   return tree == nullptr ? TreeCell{} : tree->leaf(leaf.index);
 }
 
-/// Begins to read the leaf that starts at leaf_->range.from. If that is empty, begins with the
-/// partition's first leaf. The tree may have got more levels since the last leaf; then this leaf
-/// covers a smaller range.
+/// Starts reading the leaf that begins at leaf_->range.from, or the partition's first leaf if that
+/// key is empty. If the tree has grown deeper since the previous leaf, this leaf covers a smaller
+/// range.
 void Scrub::begin_leaf(PartitionId partition) {
   Leaf leaf{.depth = depth_of(partition)};
   if (const auto* tree = env_.store.tree(partition)) {
@@ -328,12 +327,12 @@ Result<bool> Scrub::read_leaf(PartitionId partition, Turn& turn) {
   return false;
 }
 
-/// Compares a leaf of the hash tree with the records that were read for it. Returns false if the
-/// leaf must be read again.
+/// Compares a leaf of the Merkle tree with the records that were read for it. Returns false if the
+/// records must be read again.
 ///
 /// A leaf with a damaged record is not compared, because repairing the record corrects the leaf. If
-/// reading the records took several turns, a mismatch counts only when two readings give the same
-/// result. A single reading may include a record that a client added and removed meanwhile.
+/// reading the records took several turns, a mismatch counts only when two passes give the same
+/// result. A single pass may include a record that a client added and removed in the meantime.
 bool Scrub::compare_leaf(PartitionId partition) {
   auto& leaf = *leaf_;
   if (leaf.found.damaged > 0) return true;
@@ -385,8 +384,8 @@ void Scrub::end_partition(PartitionId partition) {
                    "partition " + std::to_string(partition.value) + ": " + text(found) + why);
   }
   walk.stops = 0;
-  // If Merkle leaves were corrected, save the scrub's state at once. That writes to the log, and so
-  // leads to a checkpoint. Only a checkpoint stores the corrected leaves.
+  // Corrected Merkle leaves are stored only by a checkpoint. So after a correction, save the
+  // scrub's state immediately: that write to the log ensures that a checkpoint follows.
   const bool is_due = env_.clock.now() - saved_at_ >= limits::scrub_saved_every;
   if (!is_clean(found) || is_careful_ || is_due) save();
 }

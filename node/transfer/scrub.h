@@ -20,14 +20,13 @@ namespace coterie::transfer {
 
 /// Slowly reads all records of one shard, to find data that has gone bad on the disk
 /// (docs/architecture.md, Anti-entropy). A record with a bad checksum is reported for repair, as if
-/// a client's read had found it. Each leaf of a partition's hash tree is compared with its records,
-/// and corrected if it is wrong.
+/// a client's read had found it. Each leaf of a partition's Merkle tree is compared with its
+/// records, and corrected if it is wrong.
 ///
-/// Clients can write at the same time. If it takes several turns of the loop to read a leaf, and
-/// the leaf has changed in between or seems wrong, it is read again. A leaf that keeps changing is
-/// left for the next scrub. Turns are short (limits::scrub_turn), and so are the read transactions
-/// of the table. The position of the scrub is stored, so that a restart continues there. Used by
-/// one thread, on the shard's loop.
+/// Clients can keep writing during a scrub. A leaf that took several turns to read is read again if
+/// it changed in the meantime or seems wrong. A leaf that keeps changing is left for the next
+/// scrub. The work per turn is short (limits::scrub_turn), and so are the LMDB read transactions.
+/// The scrub saves its position and resumes there after a restart. Used only on the shard's thread.
 class Scrub {
  public:
   struct Environment {
@@ -36,7 +35,7 @@ class Scrub {
     Store& store;
     RepairedCopies& copies;
     Log& log;
-    /// Returns true while clients wait. The scrub pauses then.
+    /// Returns true if the scrub should pause because client requests are waiting.
     std::function<bool()> should_yield;
     /// Returns how many damaged records are not repaired yet.
     std::function<std::size_t()> waiting;
@@ -54,8 +53,8 @@ class Scrub {
   Scrub& operator=(const Scrub&) = delete;
   ~Scrub();
 
-  /// Call this when the shard has its copies. The first call schedules the regular scrubs; later
-  /// calls do nothing.
+  /// Call this after the shard has received a view and set up its copies. The first call schedules
+  /// the periodic scrubs; later calls do nothing.
   void on_view();
   /// Begins a scrub now. Returns false if one is running, or if on_view() has not been called yet.
   bool start();
@@ -92,19 +91,20 @@ class Scrub {
   void begin_walk();
   void end_walk();
   [[nodiscard]] std::size_t turn_bytes() const;
-  /// Asks the store to read the next records on another thread, so that the loop does not wait for
-  /// the disk. Returns false if there are none.
+  /// Asks the store to prefetch the next records on another thread, so that the event loop does not
+  /// block on the disk. Returns false if there are no records to fetch.
   [[nodiscard]] bool fetch_turn();
   void take_turn();
-  /// Reads and compares leaves until the turn is over.
+  /// Checks Merkle tree leaves against their records until this turn's budget is used up.
   void walk(Turn& turn);
   /// Finds the next partition that this shard holds. Returns false if there is none.
   bool find_partition();
   void begin_leaf(PartitionId partition);
-  /// Reads records of the leaf until the turn is over. Returns true once the whole leaf has been
-  /// read.
+  /// Reads records of the current leaf until this turn's budget is used up. Returns true once the
+  /// whole leaf has been read.
   [[nodiscard]] Result<bool> read_leaf(PartitionId partition, Turn& turn);
-  /// Compares the leaf with its records. Returns false if it must be read again.
+  /// Compares the current Merkle tree leaf with its records. Returns false if the records must be
+  /// read again.
   bool compare_leaf(PartitionId partition);
   void end_leaf(PartitionId partition);
   void end_partition(PartitionId partition);
@@ -117,7 +117,7 @@ class Scrub {
   Throttle throttle_;
   ScrubState state_;
   std::optional<Leaf> leaf_;
-  std::vector<TreeCell> tries_;  // the results of earlier readings of the same leaf
+  std::vector<TreeCell> tries_;  // the results of earlier attempts to check the current leaf
   ScrubFindings in_partition_;
   std::size_t done_here_ = 0;  // partitions that this scrub has finished since the process started
   Instant went_on_at_;
@@ -125,9 +125,9 @@ class Scrub {
   Instant due_ = Instant::max();
   std::optional<Instant> yielding_since_;
   bool has_begun_ = false;
-  /// True if the previous run ended during this scrub, perhaps because of an unreadable page. The
-  /// scrub then syncs its position after each partition. After another crash, the next start knows
-  /// which partition was being read.
+  /// True if the previous process died or stopped during this scrub, perhaps because of an
+  /// unreadable disk page. The scrub then syncs its position after each partition, so that another
+  /// crash can be traced to the partition that was being read.
   bool is_careful_ = false;
   LogPosition saved_position_;
   ScrubFindings total_;

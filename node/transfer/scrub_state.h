@@ -9,14 +9,14 @@
 
 namespace coterie::transfer {
 
-/// What a scrub of all records of a shard has found.
+/// The results of scrubbing one shard.
 struct ScrubFindings {
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
   std::uint64_t damaged = 0;       ///< records with a bad checksum
-  std::uint64_t leaves_wrong = 0;  ///< leaves of hash trees that did not match their records
-  std::uint64_t leaves_busy = 0;   ///< leaves that changed too fast to be compared
-  std::uint64_t unreadable = 0;    ///< ranges of keys that the table could not read
+  std::uint64_t leaves_wrong = 0;  ///< Merkle tree leaves that did not match their records
+  std::uint64_t leaves_busy = 0;   ///< leaves that changed too often to be checked
+  std::uint64_t unreadable = 0;    ///< key ranges that could not be read from the table
 
   bool operator==(const ScrubFindings&) const = default;
 };
@@ -37,15 +37,16 @@ struct ScrubState {
   struct Walk {
     WallTime began;
     std::uint32_t next = 0;  ///< the partition that is being read or comes next
-    std::uint8_t stops = 0;  ///< how often the process has ended while it read the partition `next`
+    /// How many times the process has stopped or crashed while scrubbing partition `next`.
+    std::uint8_t stops = 0;
     ScrubFindings found;
 
     bool operator==(const Walk&) const = default;
   };
   std::optional<Walk> walk;
   std::optional<ScrubPass> last;
-  /// True if damaged records still waited for repair when this state was saved. Their keys are not
-  /// saved.
+  /// True if damaged records were still awaiting repair when this state was saved. Their keys are
+  /// not saved.
   bool has_waiting = false;
 
   bool operator==(const ScrubState&) const = default;

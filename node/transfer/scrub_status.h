@@ -17,7 +17,7 @@ struct ScrubOptions {
   /// The time from the end of one scrub to the beginning of the next. If it is zero, scrubs begin
   /// only when an operator asks for one.
   Duration interval = limits::scrub_interval_default;
-  /// The limit for reading this shard's records.
+  /// The maximum rate at which the scrub reads this shard's records.
   std::uint64_t bytes_a_second = limits::scrub_rate_bytes;
 };
 
@@ -36,7 +36,7 @@ struct ScrubStatus {
   std::optional<ScrubPass> last;  ///< the last completed scrub
   ScrubFindings total;            ///< what all scrubs have found since the process started
   std::uint64_t passes = 0;       ///< scrubs completed since the process started
-  std::string last_trouble;       ///< the last problem; empty if there was none
+  std::string last_trouble;       ///< the latest error message; empty if there was none
 };
 
 }  // namespace coterie::transfer

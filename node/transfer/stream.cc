@@ -84,8 +84,8 @@ void Streams::on_view(std::shared_ptr<const Epoch> epoch) {
   for (const auto& [partition, change] : wanted) {
     if (!incoming_.contains(partition)) add(partition, *change);
     auto& incoming = incoming_.at(partition);
-    // If the change of owners has just been paused, close the stream. A reply that is still under
-    // way is then ignored.
+    // If the change of owners has just been paused, close the stream. Any reply still in flight is
+    // then ignored.
     if (change->is_paused && !incoming.is_paused) incoming.asked = incoming.session = 0;
     incoming.is_paused = change->is_paused;
     for (auto& [node, source] : incoming.sources) {
@@ -107,8 +107,8 @@ void Streams::add(PartitionId partition, const Change& change) {
   incoming.change = change.id;
   incoming.opened = configuration.number;
   incoming.displaced = transition::first_source(configuration, options_.self);
-  // If the log is damaged, records that were received before may be lost. Then all records are
-  // streamed again.
+  // If the log is damaged, records received earlier may have been lost, so the stream restarts from
+  // the beginning.
   const auto damaged = env_.store.status().damaged;
   const auto filling = env_.port.filling(partition);
   const bool is_damaged = std::ranges::count(damaged, partition) != 0;
@@ -135,14 +135,14 @@ void Streams::end(PartitionId partition) {
   for (const auto& [source, state] : incoming_.at(partition).sources) {
     Write write{.space = Space::meta,
                 .key = encode_stream_key({.partition = partition, .source = source})};
-    // If the store returns an error, the stream's saved progress stays on disk. It does no harm,
-    // because its configuration is never used again.
+    // If the erase fails, the stream's saved progress stays on disk. That is harmless, because it
+    // belongs to a configuration that is never used again.
     (void)env_.store.append(std::span(&write, 1));
   }
   incoming_.erase(partition);
 }
 
-// The next functions send requests to the sources, which are the old owners.
+// The following functions send requests to the sources, which are the old owners.
 
 void Streams::run() {
   if (is_running_ || epoch_ == nullptr || incoming_.empty()) return;
@@ -205,7 +205,7 @@ bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {
   const auto own = incoming.sources.find(options_.self);
   if (own != incoming.sources.end() && !own->second.state.is_covered) {
     own->second.state.is_covered = true;
-    // Ignore an error: after a restart, this code runs again and sets the same flag.
+    // A failed save is harmless: after a restart, this code runs again and sets `is_covered` again.
     (void)save(partition, options_.self, own->second.state);
     report(partition, incoming);
     if (is_enough(partition, incoming)) return false;
@@ -304,7 +304,7 @@ bool Streams::ask_batch(PartitionId partition, Incoming& incoming) {
   return false;
 }
 
-// The next functions handle the replies of the sources.
+// The following functions handle replies from the sources.
 
 Streams::Incoming* Streams::asker(PartitionId partition, std::uint64_t question) {
   const auto found = incoming_.find(partition);
@@ -405,8 +405,8 @@ Result<void> Streams::save(PartitionId partition, NodeId source, const StreamSta
 }
 
 /// Calls on_covered for each source whose records have all arrived, once they are durable. If
-/// enough sources are done, first records that the copy is complete. on_covered waits until that is
-/// durable, too: it may lead to the cut-over, after which the copy must answer reads.
+/// enough sources are done, first marks the copy as complete and waits for that to be durable too.
+/// This is because on_covered may trigger the cut-over, after which the copy must answer reads.
 void Streams::report(PartitionId partition, Incoming& incoming) {
   if (!incoming.is_filled && is_enough(partition, incoming)) {
     if (const auto filled = env_.port.filled(partition); !filled) {
@@ -431,8 +431,8 @@ void Streams::on_durable(PartitionId partition, NodeId source, ConfigurationNumb
   if (env_.on_covered) env_.on_covered(partition);
 }
 
-/// Call this when a source has failed. The source may be asked again after a pause. Until then,
-/// another source may be asked.
+/// Call this when a request to a source has failed. That source is retried only after a delay;
+/// another one may be used in the meantime.
 void Streams::on_failed(Incoming& incoming, const Error& error) {
   ++counts_.failures;
   incoming.session = 0;
@@ -441,15 +441,15 @@ void Streams::on_failed(Incoming& incoming, const Error& error) {
   source.retry_at = env_.clock.now() + back_off(++source.failures);
 }
 
-/// Call this when this node itself cannot store records of the partition now. The stream continues
-/// after a pause.
+/// Call this when this node is temporarily unable to store the partition's records. The stream
+/// resumes after a delay.
 void Streams::hold_here(Incoming& incoming, const Error& error) {
   incoming.why = "this node: " + error.message;
   incoming.retry_at = env_.clock.now() + limits::stream_back_off_least;
 }
 
-// The next functions return how far the transfer of a partition is. The change of owners waits for
-// it.
+// The following functions report the progress of a partition's transfer, which determines when its
+// change of owners can advance.
 
 ConfigurationNumber Streams::opened(PartitionId partition) const {
   const auto found = incoming_.find(partition);

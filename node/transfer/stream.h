@@ -26,19 +26,19 @@
 namespace coterie::transfer {
 
 /// Receives the partitions that this node will own, for one shard (docs/architecture.md, Changes of
-/// owners). StreamSource is the other side, and explains why no record is missed.
+/// owners). StreamSource is the sending side; its comment explains why no record is missed.
 ///
 /// While a change is open, the new owner copies the records of the owner that it replaces. If that
-/// owner is gone or may lack data, several others are the sources instead. They must include a
+/// owner is gone or may lack data, several other owners act as sources instead. They must include a
 /// member of every write quorum (ring/transition/sources.h).
 ///
-/// Records come in batches, sorted by key, and are merged into the local copy. The cursor says how
-/// far the stream has come. It is written to the log after the records, so that a stream can
-/// continue after a restart of either side. Each time a stream is opened, it gets a new session id,
-/// and answers with an earlier id are ignored.
+/// Records arrive in batches, sorted by key, and are merged into the local copy. A cursor tracks
+/// the stream's progress. It is written to the log after the records, so that the stream can resume
+/// after either side restarts. Each time a stream is opened, it gets a new session id, and replies
+/// with an earlier id are ignored.
 ///
-/// A few streams run at the same time. Their speed is limited, and they pause while clients wait.
-/// Used by one thread, on the shard's loop.
+/// A few streams run at a time. They are rate-limited, and they pause while client requests are
+/// waiting. Used only on the shard's thread.
 class Streams {
  public:
   struct Environment {
@@ -47,9 +47,10 @@ class Streams {
     Store& store;
     StreamPort& port;
     Log& log;
-    /// Returns true while clients wait. The streams pause then.
+    /// Returns true while client requests are waiting, which makes the streams pause.
     std::function<bool()> should_yield;
-    /// Called when this node durably holds all that it needs from one more source of the partition.
+    /// Called each time the partition's stream from one source is complete and durably stored on
+    /// this node.
     std::function<void(PartitionId)> on_covered;
   };
   struct Options {
@@ -70,9 +71,8 @@ class Streams {
   void on_view(std::shared_ptr<const Epoch> epoch);
   void set_rate(std::uint64_t bytes_a_second);
 
-  /// Returns the old owners from which nothing more is needed, sorted by id. This node durably
-  /// holds everything that their copies held when the change began, that is, when they stored the
-  /// fence for it.
+  /// Returns the old owners from which streaming is complete, sorted by id. This node has durably
+  /// stored everything that their copies held when they stored the fence for the change.
   [[nodiscard]] std::vector<NodeId> covered(PartitionId partition) const;
   /// Returns the configuration with which the change began, or 0 if this shard does not receive the
   /// partition.
@@ -83,9 +83,10 @@ class Streams {
   /// One of the old owners, from which records may be copied.
   struct Source {
     StreamState state;
-    bool is_durable = false;  // whether all that is needed from this source is durable on this node
+    // whether this node has durably stored everything that it needs from this source
+    bool is_durable = false;
     bool is_removed = false;  // whether an operator has removed the node as dead
-    unsigned failures = 0;    // number of failures since the last good answer
+    unsigned failures = 0;    // failures since the last successful reply
     Instant retry_at;
   };
   /// One partition that this node will own.
@@ -98,9 +99,9 @@ class Streams {
     std::optional<NodeId> displaced;  // the source to ask first: see transition::first_source()
     std::uint64_t session = 0;        // the id of the open stream; 0 if none is open
     NodeId current;                   // the source that was asked last
-    std::uint64_t asked = 0;          // the id of the request that waits for its reply, or 0
-    Instant retry_at;  // when to continue after this node itself could not store records
-    std::string why;   // the message of the last problem
+    std::uint64_t asked = 0;          // the id of the request in flight, or 0 if there is none
+    Instant retry_at;                 // when to retry after a local storage error
+    std::string why;                  // the most recent error message
     RateMeter rate;
   };
   using Entry = std::map<PartitionId, Incoming>::value_type;
@@ -112,8 +113,8 @@ class Streams {
   void run();
   [[nodiscard]] std::optional<Instant> held_until(Instant now);
   void wake_at(Instant when);
-  /// Sends a source the next request for the partition, if possible. Returns true if a request now
-  /// waits for its reply.
+  /// Sends the partition's next stream request to a source, if possible. Returns true if a request
+  /// is now in flight.
   bool further(PartitionId partition, Incoming& incoming, Instant now);
   [[nodiscard]] static bool is_useful(const Source& source);
   [[nodiscard]] static bool waits_for_displaced(const Incoming& incoming);
@@ -123,8 +124,8 @@ class Streams {
   [[nodiscard]] bool is_enough(PartitionId partition, const Incoming& incoming) const;
   bool open(PartitionId partition, Incoming& incoming, NodeId source);
   bool ask_batch(PartitionId partition, Incoming& incoming);
-  /// Returns the state of the partition's stream, or null if the stream no longer waits for the
-  /// reply to this request.
+  /// Returns the state of the partition's stream, or null if the stream is no longer waiting for a
+  /// reply to the request with the id `question`.
   [[nodiscard]] Incoming* asker(PartitionId partition, std::uint64_t question);
   void on_opened(PartitionId partition, std::uint64_t question,
                  const Result<wire::StreamOpenReply>& reply);
@@ -148,8 +149,8 @@ class Streams {
   Throttle throttle_;
   StreamPace pace_;
   std::shared_ptr<const Epoch> epoch_;
-  // The progress that earlier runs have stored. An entry leaves this list when the stream of its
-  // partition begins.
+  // Stream progress saved before the last restart. An entry is removed when its partition's stream
+  // resumes.
   std::map<StreamKey, StreamState> known_;
   std::map<PartitionId, Incoming> incoming_;
   std::uint64_t questions_ = 0;

@@ -10,8 +10,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration of_late = 2min;
-/// When the speed is measured, longer pauses than this are left out. A stream never pauses longer
-/// in favour of clients, so a longer pause means that no source was available.
+/// Pauses longer than this are excluded from the measured streaming rate. A stream never yields to
+/// client requests for this long, so such a pause means that no source was available.
 constexpr Duration pause_most = yields_most + 1s;
 
 }  // namespace

@@ -7,21 +7,23 @@
 
 namespace coterie::transfer {
 
-/// Measures how fast records arrive: the bytes of the last minutes, divided by the time in which
-/// streams ran. While nothing is streamed, the result stays the same.
+/// Measures the transfer rate of incoming streams: the bytes received in the last few minutes,
+/// divided by the time during which streams were active. The result does not change while no stream
+/// is active.
 class StreamPace {
  public:
-  /// Call this while a stream waits for a reply. The waiting time is part of the measurement.
+  /// Call this while a stream is waiting for a reply, so that the wait counts as transfer time.
   void wait(Instant now);
-  /// Adds bytes that have arrived to the measurement.
+  /// Adds received bytes to the measurement of the transfer rate.
   void count(Instant now, std::uint64_t bytes);
-  /// Call this when there is nothing to stream. The idle time is left out of the measurement.
+  /// Call this when there is nothing to stream, so that idle time does not lower the measured
+  /// transfer rate.
   void rest();
   /// Returns the measured speed, or 0 if nothing has arrived yet.
   [[nodiscard]] std::uint64_t bytes_a_second() const;
 
  private:
-  std::optional<Instant> since_;  // the time up to which streaming time has been counted
+  std::optional<Instant> since_;  // the start of the period not yet added to took_
   Duration took_{0};
   std::uint64_t bytes_ = 0;
 };

@@ -22,36 +22,37 @@ class StreamPort {
 
   /// Returns true if the node is alive and can be asked now.
   [[nodiscard]] virtual bool is_reachable(NodeId node) const = 0;
-  /// Sends a request to the shard of `to` that holds the message's partition. Returns false if that
-  /// is impossible now; then `done` is not called. Otherwise `done` is called once, later. The data
-  /// in the reply is valid only during that call.
+  /// Sends a request to the shard of node `to` that holds the message's partition. If it cannot be
+  /// sent now, returns false and never calls `done`. Otherwise calls `done` exactly once,
+  /// asynchronously. The reply's data is valid only during that callback.
   virtual bool ask(NodeId to, const wire::StreamOpen& message, Duration patience,
                    Done<wire::StreamOpenReply> done) = 0;
   virtual bool ask(NodeId to, const wire::StreamBatch& message, Duration patience,
                    Done<wire::StreamBatchReply> done) = 0;
 
   struct Filling {
-    /// True if the copy was empty when this process began to hold it. Then it does not have the
-    /// records that an earlier run received.
+    /// True if the copy was empty when this process opened it, so any records received before a
+    /// restart are gone.
     bool began_empty = false;
   };
-  /// Returns the state of a copy that receives its records. Returns nullopt if no change gives this
-  /// node the partition, or if the copy cannot take records now. In a resize, a node that already
-  /// owns the partition also gets nullopt if its copy may lack data.
+  /// Returns the state of a filling copy. Returns nullopt if no change of owners assigns the
+  /// partition to this node, or if the copy cannot accept records right now. During a resize, also
+  /// returns nullopt if this node is already an owner but its copy may lack data.
   [[nodiscard]] virtual std::optional<Filling> filling(PartitionId partition) const = 0;
-  /// Call this before a copy takes records from another owner. It raises the copy's generation, and
-  /// the generation of its last purge, to these values, unless they are higher already. Errors:
-  /// not_owner, those of the store.
+  /// Call this before a copy receives records from another owner. Raises the copy's generation to
+  /// at least `generation`, and the generation of its last purge to at least `purged`. Errors:
+  /// not_owner, or any error from the store.
   [[nodiscard]] virtual Result<void> adopt_purges(PartitionId partition, Generation generation,
                                                   Generation purged) = 0;
-  /// Merges another owner's record into the local copy. `generation` is the one that the other copy
-  /// had when the record was read. Errors: those of RepairedCopies::keep().
+  /// Merges another owner's record into the local copy. `generation` is the source copy's
+  /// generation when the record was read. Passes on errors from RepairedCopies::keep().
   [[nodiscard]] virtual Result<void> keep(PartitionId partition, Generation generation,
                                           BytesView key, BytesView record) = 0;
-  /// Call this when the copy has received everything that it needs. Errors: those of the store.
+  /// Call this when the local copy of the partition has received all its records. Passes on any
+  /// error from the store.
   [[nodiscard]] virtual Result<void> filled(PartitionId partition) = 0;
 
-  /// Calls `then` once the store is synced to `position`, perhaps within this call.
+  /// Calls `then` once the store is synced up to `position`, possibly before this function returns.
   virtual void when_durable(LogPosition position, std::move_only_function<void()> then) = 0;
 };
 

@@ -25,8 +25,8 @@ std::string lacking(const transition::Configuration& now) {
 
 }  // namespace
 
-/// Call this with each new epoch. It ends the streams whose change of owners is not in the stage
-/// `open` any more.
+/// Call this with each new epoch. It closes the streams whose change of owners has left the `open`
+/// stage.
 void StreamSource::on_epoch(std::shared_ptr<const Epoch> epoch) {
   epoch_ = std::move(epoch);
   std::erase_if(sessions_, [this](const auto& entry) {
@@ -128,8 +128,8 @@ Result<Bytes> StreamSource::batch(const wire::StreamBatch& message, const wire::
   if (auto scanned = store_.scan(Space::records, from, range.to, visit); !scanned) {
     return std::unexpected(scanned.error());
   }
-  // A damaged record can neither be sent nor left out. The stream stops here until the record is
-  // repaired.
+  // A damaged record cannot be sent, and skipping it would leave the new copy incomplete. So the
+  // stream stops here until the record is repaired.
   if (is_damaged) copies_.note_damaged(message.scope.partition, reach);
   if (is_damaged && held.empty()) {
     return fail(ErrorCode::unsure, "a record of this copy is damaged and must be repaired first");

@@ -15,22 +15,23 @@
 
 namespace coterie::transfer {
 
-/// Sends the copies of partitions that change owners to their new owners (docs/architecture.md,
-/// Changes of owners). A copy is sent only if it is complete, if the change is in the stage `open`
-/// and not paused, and if this node has durably stored the fence for the change.
+/// Sends this shard's copies of partitions to their new owners (docs/architecture.md, Changes of
+/// owners). A copy is sent only if it is complete, the change is in the stage `open` and not
+/// paused, and this node has durably stored the fence for the change.
 ///
-/// The copy changes while it is being sent. Still, the receiver gets everything that the copy held
-/// when the fence was stored:
+/// Writes continue while a copy is being sent. Even so, the receiver gets everything that the copy
+/// held when the fence was stored:
 /// - The receiver asks for all keys in ascending order, and each record is read after the fence was
-///   stored. So the copy still holds what it held then, or a record that includes it. Records are
-///   only merged. No purge can remove them, because a purge that began before the change has an
-///   older configuration, which the fence refuses.
-/// - A key may be added that the receiver has already passed. This copy did not hold it when the
-///   fence was stored. If the write belongs to the new configuration, its coordinator has sent it
-///   to the new owners, and W of them hold it. If it belongs to an older one, this copy never
-///   accepted it from a coordinator, so it was not counted towards W.
-/// - The receiver writes the records to its log before it writes how far it has come. So after a
-///   crash, it has all records up to that key.
+///   stored. Writes only merge into a record, so the version read includes the version at the time
+///   of the fence. No purge can remove the record, because a purge that began before the change has
+///   an older configuration, which the fence refuses.
+/// - A write may add a key behind the receiver's cursor. This copy did not hold that key when the
+///   fence was stored, so the stream can safely miss it. If the write belongs to the new
+///   configuration, its coordinator has sent it to the new owners, and W of them hold it. If it
+///   belongs to an older one, this copy never accepted it from a coordinator, so this copy did not
+///   count towards W.
+/// - The receiver logs the records before it logs its cursor. So after a crash, it has all records
+///   up to the cursor.
 class StreamSource {
  public:
   /// Returns the latest configuration for which this shard has durably stored a fence, or 0 if
@@ -42,11 +43,11 @@ class StreamSource {
 
   void on_epoch(std::shared_ptr<const Epoch> epoch);
 
-  /// Returns the reply to stream_open or stream_batch. The reply may contain the newest data
-  /// in the store, so it must not be sent before that is durable. Errors: those of decoding;
+  /// Returns the reply to stream_open or stream_batch. The reply may include writes that are not
+  /// durable yet, so the caller must hold it back until they are. Errors: decoding errors;
   /// not_owner; stale_configuration; unsure (this copy may lack data, or does not know the
-  /// configuration yet); refused (the session has ended, or there is nothing to stream); those of
-  /// the store.
+  /// configuration yet); refused (the session has ended, or there is nothing to stream); store
+  /// errors.
   [[nodiscard]] Result<Bytes> answer(wire::Kind kind, BytesView body,
                                      const wire::Envelope& envelope);
   /// Returns the number of streams that this shard is sending.

@@ -13,7 +13,8 @@ namespace coterie::transfer {
 ///   't' | partition u32, big-endian | source 16 -> format u8 | opened u64 | flags u8 |
 ///     records u64 | bytes u64 | records_total u64 | cursor
 struct StreamState {
-  /// The configuration with which the change began. The state is valid only for this change.
+  /// The partition's configuration when the change of owners began. This StreamState is valid only
+  /// for that change.
   ConfigurationNumber opened;
   /// True if this node holds everything that the source held when the change began.
   bool is_covered = false;
@@ -35,8 +36,7 @@ struct StreamKey {
   auto operator<=>(const StreamKey&) const = default;
 };
 
-/// The keys of all these states are in the range from `stream_keys` up to, but without,
-/// `stream_keys_end`.
+/// Each StreamState is stored under a key in the range [stream_keys, stream_keys_end).
 inline constexpr BytesView stream_keys = "t";
 inline constexpr BytesView stream_keys_end = "u";
 

@@ -53,7 +53,8 @@ StreamStatus Streams::status_of(PartitionId partition, const Incoming& incoming,
     out.why = "the change is paused; resume it";
   } else if (!incoming.why.empty()) {
     out.phase = held;
-    // If the store has a problem, such as a full disk, report that as the reason.
+    // If the local store has a problem, such as a full disk, report that instead of the stream's
+    // last error.
     out.why = store.state == StoreState::healthy ? incoming.why : "this node: " + store.reason;
   } else if (yielding_since_) {
     out.phase = held;

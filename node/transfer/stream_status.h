@@ -14,36 +14,36 @@ namespace coterie::transfer {
 /// The state of one partition that this node receives, for status and metrics.
 struct StreamStatus {
   enum class Phase {
-    queued,     ///< the partition waits until others of this shard are done
-    streaming,  ///< records arrive
-    held,       ///< something blocks the stream; `why` says what
+    queued,     ///< waiting for the shard's other streams to finish
+    streaming,  ///< records are being received
+    held,       ///< the stream is blocked; `why` gives the reason
     paused,     ///< an operator has paused the change
-    covered,    ///< this node has received everything that it needs
+    covered,    ///< this node has received all records of the partition
   };
   PartitionId partition;
   std::uint64_t change = 0;
   Phase phase = Phase::queued;
-  NodeId source;    ///< the node that was asked last; zero if none was
+  NodeId source;    ///< the source that was asked most recently; zero if none yet
   std::string why;  ///< what blocks the stream; empty if nothing does
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;
-  /// Number of records in the copies of those sources that have been asked.
+  /// The total number of records to transfer, as reported by the sources asked so far.
   std::uint64_t records_total = 0;
-  /// The estimated size of these records, based on those that have arrived. nullopt until the first
-  /// record has arrived.
+  /// The estimated size of the whole transfer, extrapolated from the records received so far.
+  /// nullopt until the first record arrives.
   std::optional<std::uint64_t> bytes_total;
   std::uint64_t bytes_a_second = 0;
   std::optional<std::chrono::seconds> left;
 };
 [[nodiscard]] const char* name(StreamStatus::Phase phase);
 
-/// The state of all streams by which one shard receives partitions.
+/// The state of all incoming streams of one shard.
 struct StreamsStatus {
   std::vector<StreamStatus> streams;  // sorted by partition
   std::uint64_t bytes_a_second_most = 0;
-  /// The speed that was measured when streams ran last, or 0 if none has run yet.
+  /// The most recently measured transfer rate, or 0 if no stream has run yet.
   std::uint64_t bytes_a_second_measured = 0;
-  // The next four numbers are counted from the start of the process.
+  // The next four counters are totals since the process started.
   std::uint64_t batches = 0;
   std::uint64_t records = 0;
   std::uint64_t bytes = 0;

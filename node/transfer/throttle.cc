@@ -23,7 +23,7 @@ Instant Throttle::take(Instant now, std::uint64_t bytes) {
 }
 
 Duration Throttle::time_of(std::uint64_t bytes) const {
-  // Whole seconds and the rest are computed separately. Otherwise the numbers could overflow.
+  // Compute the whole seconds and the remainder separately, to avoid overflow.
   const std::uint64_t seconds = bytes / bytes_a_second_;
   const double rest =
       static_cast<double>(bytes % bytes_a_second_) / static_cast<double>(bytes_a_second_);

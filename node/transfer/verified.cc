@@ -67,8 +67,7 @@ void VerifiedThrough::forget(PartitionId partition) {
   verified_.erase(partition);
   if (saved_.erase(partition) == 0) return;
   Write write{.space = Space::meta, .key = key_of(partition)};
-  // If the store returns an error, the entry stays on disk. The next start loads it, and it is
-  // erased then.
+  // Errors can be ignored: the entry then stays on disk, and is erased after the next restart.
   (void)store_.append({&write, 1});
 }
 

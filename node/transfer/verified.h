@@ -13,9 +13,9 @@
 
 namespace coterie::transfer {
 
-/// Stores the time up to which each partition is verified: all owners have every write that any of
-/// them held then. This node knows that time only for partitions that it compares with all other
-/// owners. It uses its own wall clock.
+/// Tracks each partition's verification time: every write that any owner held at that time is known
+/// to have reached all owners. This node has such a time only for partitions that it compares with
+/// all other owners. Times come from this node's wall clock.
 ///
 /// A pass is a complete comparison with every other owner. If all copies were equal in a pass, the
 /// stored time is the beginning of that pass. Otherwise, two passes are needed: in the first one,
@@ -28,15 +28,14 @@ class VerifiedThrough {
  public:
   explicit VerifiedThrough(Store& store) : store_(store) {}
 
-  /// Loads for each partition the time up to which all owners are known to have all writes. Errors:
-  /// corrupt, those of the store.
+  /// Loads each partition's saved verification time. Errors: corrupt, or any error from the store.
   [[nodiscard]] Result<void> load();
 
   struct Comparison {
     PartitionId partition;
     NodeId other;
     WallTime began;
-    bool is_equal = false;   ///< whether the roots of both hash trees were equal
+    bool is_equal = false;   ///< whether the two Merkle trees had the same root
     std::uint64_t root = 0;  ///< the root hash of this node's copy after the comparison
   };
   /// Call this when two copies have been compared and all their differences repaired. `others` are

@@ -16,19 +16,19 @@ struct AcceptorState {
   Value value;      ///< the accepted epoch; null if nothing was accepted
 };
 
-/// A voter's part in the decision on the next epoch (L. Lamport, Paxos Made Simple, 2001, section
-/// 2.2; docs/architecture.md, Topology). It does no I/O: the caller makes its state durable and
-/// sends its votes.
+/// The Paxos acceptor that each voter runs to decide the next epoch (L. Lamport, Paxos Made Simple,
+/// 2001, section 2.2; docs/architecture.md, Topology). It does no I/O: the caller saves the state
+/// durably and sends the votes.
 ///
-/// An acceptor promises each ballot only once. If a proposer restarts, it may forget its last
-/// ballot and use the same one for another value. The acceptors then refuse it, so two values
-/// cannot win with one ballot.
+/// An acceptor promises each ballot only once. A restarted proposer may forget its last ballot and
+/// reuse it for another value. The acceptors refuse the repeated ballot, so one ballot can never
+/// decide two values.
 class Acceptor {
  public:
   struct Answer {
     Vote vote;
-    /// If true, state() must be durable before the vote is sent. If state() cannot be stored, do
-    /// not send the vote, and make a new acceptor from the state that was stored before.
+    /// If true, state() must be durable before the vote is sent. If saving it fails, do not send
+    /// the vote, and recreate the acceptor from the last saved state.
     bool must_keep = false;
   };
 
@@ -43,8 +43,8 @@ class Acceptor {
   [[nodiscard]] Result<Answer> on_prepare(const Prepare& message);
   [[nodiscard]] Result<Answer> on_accept(const Accept& message);
 
-  /// Call this when `epoch` was decided and is durable on this node. An epoch that is not newer is
-  /// ignored.
+  /// Call this once `epoch` has been decided and is durable on this node. Does nothing if the
+  /// acceptor already knows this epoch or a later one.
   void on_decided(Value epoch);
 
   [[nodiscard]] const AcceptorState& state() const { return state_; }

@@ -7,8 +7,8 @@
 
 namespace coterie::paxos {
 
-/// Names one attempt to decide an epoch, and orders the attempts. Two nodes never have the same
-/// ballot. Round 0 means no ballot.
+/// Identifies one attempt to decide an epoch. Ballots are ordered, and no two nodes use the same
+/// one. Round 0 means no ballot.
 struct Ballot {
   std::uint64_t round = 0;
   NodeId proposer;

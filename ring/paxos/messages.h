@@ -33,28 +33,28 @@ struct Prepare {
   Ballot ballot;
 };
 
-/// Asks an acceptor to accept this value, unless it has promised a higher ballot.
+/// Asks an acceptor to accept a value. The acceptor refuses if it has promised a higher ballot.
 struct Accept {
   Slot slot;
   Ballot ballot;
-  Value value;  ///< not null
+  Value value;  ///< the proposed epoch; never null
 };
 
 /// The answers of an acceptor. The numbers are part of the wire protocol.
 enum class Verdict : std::uint8_t {
-  granted = 1,  ///< the acceptor promised or accepted
-  outbid = 2,   ///< the acceptor has promised a ballot that is at least as high
+  granted = 1,  ///< the acceptor promised the ballot or accepted the value
+  outbid = 2,   ///< the acceptor has already promised an equal or higher ballot
   decided = 3,  ///< the slot is decided; `epoch` is the decided epoch or a later one
-  behind = 4,   ///< the acceptor lacks the epoch before the slot, and fetches it
+  behind = 4,   ///< the acceptor does not have the previous epoch yet, and will fetch it
 };
 
 /// An acceptor's answer to a `Prepare` or `Accept` message.
 struct Vote {
   Verdict verdict = Verdict::granted;
-  Ballot promised;  ///< the highest promised ballot, after this request was handled
+  Ballot promised;  ///< the acceptor's highest promised ballot after handling the request
   Ballot accepted;  ///< in a promise, the ballot under which `epoch` was accepted
-  /// In a promise, the epoch that the acceptor accepted last. With the verdict `decided`, the
-  /// decided epoch. Otherwise null.
+  /// In a promise, this is the epoch that the acceptor last accepted. If `verdict` is `decided`, it
+  /// is the decided epoch. Otherwise it is null.
   Value epoch;
 };
 

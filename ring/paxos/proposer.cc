@@ -14,7 +14,7 @@ constexpr bool carries_on = false;
 constexpr bool carries_on = true;
 #endif
 
-/// Adds the node unless the list has it already.
+/// Adds the node unless it is already in the list.
 void add(std::vector<NodeId>& to, NodeId node) {
   const auto place = std::ranges::lower_bound(to, node);
   if (place == to.end() || *place != node) to.insert(place, node);

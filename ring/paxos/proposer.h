@@ -29,8 +29,8 @@ class Proposer {
   struct Options {
     NodeId self;
     Value base;  ///< the newest epoch that this node knows; not null
-    /// The epoch to propose, which must follow `base`. If null, the proposer only completes what
-    /// another proposer began.
+    /// The epoch to propose, which must follow `base`. If null, this proposer only completes a
+    /// proposal that another node started.
     Value own;
   };
   enum class Phase : std::uint8_t {
@@ -53,9 +53,9 @@ class Proposer {
                                                  const Vote& vote);
   /// Handles a voter's answer to the `Accept` with this ballot.
   void on_accepted(NodeId from, const Ballot& ballot, const Vote& vote);
-  /// Call this if a voter answered a message of `ballot` with an error, or not at all.
+  /// Call this if a request for `ballot` to the voter `from` failed or timed out.
   void on_failed(NodeId from, const Ballot& ballot);
-  /// Call this if this node learned in another way that `epoch` is decided.
+  /// Call this if the node learns from another source that `epoch` has been decided.
   void on_decided(const Value& epoch);
 
   [[nodiscard]] Phase phase() const { return phase_; }

@@ -11,8 +11,8 @@
 namespace coterie::plan {
 namespace {
 
-/// Returns the greatest R or W of all buckets. Without buckets it returns a majority, which is what
-/// most buckets have.
+/// Returns the largest R or W of any bucket. If there are no buckets, returns a majority of
+/// `replicas`, which is the usual quorum.
 std::uint32_t greatest_quorum(const Epoch& epoch, std::uint32_t replicas) {
   std::uint32_t out = 0;
   for (const Bucket& bucket : epoch.buckets()) {

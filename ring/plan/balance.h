@@ -15,19 +15,19 @@
 /// `owners` is ordered like EpochContents::owners, and `members` are the members of the same ring.
 namespace coterie::plan {
 
-/// The node that has the most copies compared with its share.
+/// The node that holds the most copies relative to its fair share.
 struct FullestNode {
   NodeId node;
-  /// The node's copies divided by its share. 1 means exactly its share. The share follows from the
-  /// node's weight, as far as the zones and the number of nodes allow.
+  /// The node's number of copies divided by its fair share, so 1 is ideal. The fair share is
+  /// proportional to the node's weight, as far as the zones and the number of nodes allow.
   double load = 0;
 };
 
 [[nodiscard]] FullestNode fullest_node(std::span<const Member> members,
                                        std::span<const NodeId> owners, std::uint32_t replicas);
 
-/// How many nodes, or whole zones, may fail while every partition keeps the quorums of all buckets.
-/// It does not matter which nodes or zones fail.
+/// How many nodes, or whole zones, can fail in the worst case without any partition losing a quorum
+/// for any bucket.
 struct Tolerance {
   std::uint32_t nodes = 0;
   std::uint32_t zones = 0;
@@ -35,14 +35,14 @@ struct Tolerance {
   bool operator==(const Tolerance&) const = default;
 };
 
-/// Returns how many more nodes and zones may fail. `lost` nodes and `unsure` copies count as failed
-/// already. The buckets are those of `epoch`.
+/// Returns how many more nodes and zones can fail before a bucket of `epoch` loses a quorum. `lost`
+/// nodes and `unsure` copies count as already failed.
 [[nodiscard]] Tolerance tolerance_of(const Epoch& epoch, std::span<const Member> members,
                                      std::span<const NodeId> owners, std::span<const NodeId> lost,
                                      const MarkedCopies& unsure);
 
-/// Returns how many zones may fail while at most `spare` copies are lost, no matter which zones
-/// fail. `copies` has the number of copies in each zone.
+/// Returns how many zones can fail in the worst case without losing more than `spare` copies.
+/// `copies` maps each zone to its number of copies.
 [[nodiscard]] std::uint32_t zones_to_spare(const std::map<std::string_view, std::uint32_t>& copies,
                                            std::uint32_t spare);
 

@@ -18,7 +18,7 @@ namespace coterie::plan {
 /// fences of these nodes, because the operator has made sure that they are dead.
 [[nodiscard]] std::vector<NodeId> removed_nodes(std::span<const StagedChange> staged);
 
-/// Chooses the voters that decide the epochs after `next`, sorted. It compares two groups:
+/// Returns a sorted list of the voters for the epochs after `next`. It compares two groups:
 /// - voters chosen from the members that are left when all changes have ended
 /// - voters chosen from the current owners that are not dead
 ///
@@ -26,15 +26,15 @@ namespace coterie::plan {
 /// change can still be aborted if its new nodes cannot be reached.
 [[nodiscard]] std::vector<NodeId> voters_of(const EpochContents& next);
 
-/// Takes the nodes in `leaving` out of the members, and chooses the voters again. Nodes that are
+/// Removes the nodes in `leaving` from the members, and chooses the voters again. Nodes that are
 /// not members are ignored.
 ///
-/// A node must stay a member while it owns or gets a partition, and while a change lists it as
-/// removed. So call this for the epoch that finishes the change, after transition::take_step, or
-/// for a later one.
+/// A node must stay a member while it owns or is receiving a partition, and while a change lists it
+/// as removed. So call this on the epoch that finishes the change (after transition::take_step), or
+/// on a later epoch.
 ///
-/// Error: `refused` if a node must stay, or if fewer members than replicas would be left. `next` is
-/// unchanged then.
+/// Error: `refused` if a node must stay, or if fewer members than replicas would be left. In that
+/// case `next` is unchanged.
 [[nodiscard]] Result<void> settle_members(EpochContents& next, std::span<const NodeId> leaving);
 
 }  // namespace coterie::plan

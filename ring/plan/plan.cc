@@ -22,9 +22,9 @@ std::unexpected<Error> no_plan(std::string why) {
   return fail(ErrorCode::refused, std::move(why));
 }
 
-/// Checks that the staged changes are still valid for `base`. Joins come first, because members may
-/// be able to leave only after others have joined. A resize is also checked before the leaves,
-/// because fewer copies need fewer members.
+/// Checks that the staged changes are still valid for `base`. Joins and a resize are checked before
+/// leaves, because a member may only be able to leave once other nodes have joined or the number of
+/// copies has been reduced.
 Result<std::vector<StagedChange>> staged_again(const Epoch& base,
                                                std::span<const StagedChange> staged,
                                                std::span<const NodeId> former) {
@@ -42,8 +42,8 @@ Result<std::vector<StagedChange>> staged_again(const Epoch& base,
   return out;
 }
 
-/// Chooses the owners of all partitions for the members after the change. A replacement node counts
-/// as the previous owner of the replaced node's partitions, so that it gets them.
+/// Chooses the owners that each partition will have after the change. A replacement node is treated
+/// as if it already owned the replaced node's partitions, so that it inherits them.
 Result<std::vector<NodeId>> target_owners(const Epoch& base, std::span<const StagedChange> staged,
                                           const std::vector<Member>& members) {
   PlacementInput wanted{.nodes = {},
@@ -78,8 +78,9 @@ std::vector<Handover> handovers_to(const Epoch& base, std::span<const NodeId> ow
   return out;
 }
 
-/// Returns the leaving nodes that must stay members until a change finishes. Nodes that leave with
-/// an earlier change always stay. Nodes that leave with this plan stay only if it moves partitions.
+/// Returns the leaving nodes that must remain members until a change finishes. These are the nodes
+/// that an earlier change is removing and, if `plan` moves any partitions, the nodes that `plan`
+/// removes.
 std::vector<Member> staying_on(const Epoch& base, const Plan& plan) {
   const auto already = already_leaving(base);
   std::vector<Member> out;
@@ -132,8 +133,8 @@ std::vector<NodeId> ids_of(const std::vector<Member>& members) {
   return out;
 }
 
-/// Refuses the plan if it can do less than half of the needed moves of copies now. The other moves
-/// must wait, because their partitions take part in changes under way.
+/// Rejects the plan if fewer than half of the copies that must move can move now. A copy cannot
+/// move while its partition is part of another running change.
 Result<void> check_worth(const Epoch& base, const Plan& plan) {
   std::size_t moves = 0;
   for (const Handover& handover : plan.handovers) {

@@ -27,9 +27,10 @@ constexpr std::array all_steps = {QuorumStep::before, QuorumStep::open, QuorumSt
 /// In the sets of owners, bit i stands for the owner at index i in the partition's list.
 struct Shape {
   Places old_owners = 0;
-  Places new_owners = 0;  // 0 if the partition does not change
+  Places new_owners = 0;  // 0 if the partition's owners do not change
   Places lost = 0;
-  // If the partition takes part in an earlier change that still runs, the stage of that change.
+  // If the partition is part of an earlier change that is still in progress, the stage of that
+  // change.
   Stage other = Stage::stable;
 
   auto operator<=>(const Shape&) const = default;
@@ -40,8 +41,8 @@ struct Shape {
 
 using Numbers = transition::Quorums;
 
-/// Returns the groups of owners whose answers count at a step. `open` has the old and new owners of
-/// the change. The stage in `open` is ignored.
+/// Returns the groups of owners whose answers count at the given step of a change of owners. `open`
+/// supplies the old and new owners; its stage is ignored.
 Groups groups_at(QuorumStep step, const Groups& open) {
   const Groups stable{.stage = Stage::stable, .old_owners = open.old_owners};
   if (open.new_owners == 0) return stable;
@@ -81,7 +82,7 @@ RequestQuorums quorums_at(QuorumStep step, const Groups& open, Numbers numbers) 
           .read = PlaceQuorum::of_read(groups, step == QuorumStep::cut_over ? after.r : numbers.r)};
 }
 
-/// Returns the steps whose reads must see what was written at `step`.
+/// Returns the steps of a change during which reads must see the writes made at `step`.
 std::vector<QuorumStep> readers_of(QuorumStep step) {
   switch (step) {
     case QuorumStep::before:
@@ -108,8 +109,8 @@ bool meet(const PlaceQuorum& write, const PlaceQuorum& read, Places all) {
   return true;
 }
 
-/// Returns the steps at which a partition may be while the plan is at `step`. If another change
-/// includes the partition, there are several, because that change may go on or be aborted at any
+/// Returns the steps that a partition may be at while the plan is at `step`. There are several if
+/// the partition is also part of another change of owners, which may advance or be aborted at any
 /// time.
 std::vector<QuorumStep> steps_of(const Shape& shape, QuorumStep step) {
   switch (shape.other) {
@@ -134,7 +135,8 @@ bool all_meet(const Shape& shape, QuorumStep step, const std::set<Numbers>& numb
   });
 }
 
-/// Tells whether a partition can be written and read at a step, and how many more nodes may fail.
+/// Whether a partition is writable and readable at one step of a change, and how many more node
+/// failures it can tolerate.
 struct Reach {
   bool is_written = true;
   bool is_read = true;
@@ -177,8 +179,9 @@ Shape shape_of(const Epoch& next, PartitionId partition, std::span<const NodeId>
   return out;
 }
 
-/// Returns the current and the lowest R and W of each bucket. The lowest matter because nodes with
-/// an older epoch still use them. If there are no buckets, returns majorities, the usual setting.
+/// Returns each bucket's current R and W, and the lowest values that it has had, which nodes with
+/// an older epoch may still use. If there are no buckets, returns majority quorums, the usual
+/// setting.
 std::set<Numbers> numbers_of(const Epoch& epoch) {
   std::set<Numbers> out;
   for (const Bucket& bucket : epoch.buckets()) {

@@ -12,21 +12,23 @@
 
 namespace coterie::plan {
 
-/// The steps of a partition during a change. `aborting` leads back to `before`.
+/// The steps that a partition goes through in a change of owners. `aborting` leads back to
+/// `before`.
 enum class QuorumStep : std::uint8_t { before, open, cut_over, finished, aborting };
 
-/// Returns the name of a step, for people and for JSON.
+/// Returns the name of a step, as used in text and JSON output.
 [[nodiscard]] std::string_view name(QuorumStep step);
 
-/// Checks that reads at `step` and the steps that may follow see all writes acknowledged at `step`.
-/// They do if every write quorum for `w` shares an owner with every read quorum for `r`.
+/// Checks that reads at `step` and at each possible next step see all writes acknowledged at
+/// `step`. They do if every write quorum for `w` shares an owner with every read quorum for `r`.
 ///
-/// `open` has the old owners and, if the partition changes, the new ones. In a resize, `r` and `w`
-/// are those of the old owners.
+/// `open` contains the old owners and, if the partition is moving, the new ones. In a resize, `r`
+/// and `w` are the values for the old owners.
 [[nodiscard]] bool reads_meet_writes(QuorumStep step, const transition::Groups& open,
                                      std::uint32_t r, std::uint32_t w);
 
-/// The state of the quorums at a step, over all partitions and all buckets.
+/// Counts the partitions that have quorum problems, in any bucket, at one step of a change of
+/// owners.
 struct StepQuorums {
   QuorumStep step = QuorumStep::before;
   /// The number of partitions that cannot be written, because too few owners are left.
@@ -35,8 +37,8 @@ struct StepQuorums {
   /// The number of partitions in which a read of some bucket could miss an acknowledged write (see
   /// reads_meet_writes()).
   std::uint32_t not_met = 0;
-  /// How many more nodes may fail while all partitions can be read and written. It does not matter
-  /// which nodes fail.
+  /// How many more node failures the cluster tolerates in the worst case, with all partitions still
+  /// readable and writable.
   std::uint32_t may_fail = 0;
 
   [[nodiscard]] bool holds() const {
@@ -44,10 +46,10 @@ struct StepQuorums {
   }
 };
 
-/// Returns the quorums at each step, in the order of QuorumStep. A plan that moves no partition has
-/// only the step `before`. A partition that is in another change is counted at every stage that
-/// this change may still reach. `lost` nodes never answer, and `unsure` copies count towards no
-/// quorum.
+/// Returns the state of the quorums at each step of `plan`, in QuorumStep order. A plan that moves
+/// no partition has only the step `before`. A partition that is already part of another change is
+/// checked at every stage that the other change may still reach. Assumes that `lost` nodes never
+/// answer, and that `unsure` copies do not count towards any quorum.
 [[nodiscard]] std::vector<StepQuorums> quorum_steps(const Plan& plan, std::span<const NodeId> lost,
                                                     const MarkedCopies& unsure);
 

@@ -21,7 +21,7 @@ bool has(Owners nodes, NodeId node) {
   return std::ranges::count(nodes, node) != 0;
 }
 
-/// Returns the number of partitions whose owners are in fewer zones than possible.
+/// Returns the number of partitions whose owners could be spread over more zones than they are.
 std::uint32_t zones_violated(std::span<const Member> members, Owners owners,
                              std::uint32_t replicas) {
   std::map<NodeId, std::string_view> zone_of;
@@ -52,7 +52,7 @@ std::string trouble_of(const StepQuorums& step) {
   return out;
 }
 
-/// Fills a report part by part.
+/// Builds the report on a planned change, one section at a time.
 class Reporter {
  public:
   Reporter(const Epoch& base, const Plan& plan, const PlanFacts& facts)
@@ -126,8 +126,8 @@ class Reporter {
     }
   }
 
-  /// `change` is an earlier change that may still stream copies to nodes. Adds the size of these
-  /// copies to the disk space that each node needs, but only if this plan also gives it partitions.
+  /// The earlier `change` may still be streaming copies. Adds their size to the disk space that
+  /// each receiver needs, but only if the receiver also gains partitions in this plan.
   void count_room(const Change& change) {
     if (change.stage != Stage::open) return;
     for (const Handover& handover : change.handovers) {
@@ -139,9 +139,9 @@ class Reporter {
     }
   }
 
-  /// Counts the nodes that send a new owner its copy. Normally this is only the old owner that it
-  /// replaces. If that owner has failed, or in a resize, several other owners must send their
-  /// copies.
+  /// Counts the nodes that stream the partition to a new owner. Normally the only source is the
+  /// owner being replaced. If that owner has failed, or in a resize, several other owners must send
+  /// their copies.
   void count_sources(const transition::Configuration& configuration, NodeId new_owner,
                      PartitionId partition) {
     const auto smallest = transition::smallest_quorums(base_);
@@ -188,8 +188,9 @@ class Reporter {
     }
   }
 
-  /// Compares how many nodes and zones may fail before the change and after it. Unsure copies
-  /// matter only before it, because the new copies are complete once the change has ended.
+  /// Computes how many node and zone failures the cluster tolerates before and after the change.
+  /// Unsure copies affect only the first result, because the new copies are complete once the
+  /// change has ended.
   void compare_tolerance() {
     const auto before = [this](Owners lost, const MarkedCopies& unsure) {
       return tolerance_of(base_, members_, owners_, lost, unsure);
@@ -215,8 +216,8 @@ class Reporter {
     };
     out_.seconds_least = seconds(facts_.bytes_a_second_most);
     out_.seconds = seconds(facts_.bytes_a_second);
-    // The estimate must not be faster than the rate limit allows. An operator may have lowered the
-    // limit after the rate was measured.
+    // The estimated duration must not be shorter than the rate limit allows. An operator may have
+    // lowered the limit after the transfer rate was measured.
     if (out_.seconds) out_.seconds = std::max(out_.seconds, out_.seconds_least);
   }
 
@@ -230,7 +231,7 @@ class Reporter {
                               std::to_string(node.needs.spare_bytes) +
                               " in reserve), but only has " + std::to_string(*node.bytes_free));
     }
-    // Each problem, with the names of all steps that have it.
+    // Maps each problem to the names of the steps that it affects.
     std::map<std::string, std::string> steps_with;
     for (const StepQuorums& step : out_.steps) {
       if (step.holds()) continue;
@@ -255,12 +256,12 @@ class Reporter {
   const Epoch& base_;
   const Plan& plan_;
   const PlanFacts& facts_;
-  std::vector<NodeId> owners_;   // the owners once the changes under way have ended
-  std::vector<Member> members_;  // the members once the changes under way have ended
+  std::vector<NodeId> owners_;   // the owners after all changes in progress have ended
+  std::vector<Member> members_;  // the members after all changes in progress have ended
   std::vector<NodeId> lost_;
   std::map<NodeId, NodeReport> nodes_;
   std::map<std::pair<NodeId, NodeId>, PairReport> pairs_;
-  std::map<NodeId, std::uint64_t> bytes_into_;  // bytes that streams bring to each node
+  std::map<NodeId, std::uint64_t> bytes_into_;  // the number of bytes to stream to each node
   PlanReport out_;
 };
 

@@ -16,21 +16,21 @@
 
 namespace coterie::plan {
 
-/// Facts for the report that the epoch does not contain. If a fact is unknown, the report leaves
-/// out the numbers that need it.
+/// Inputs to the plan report that are not part of the epoch. If an input is unknown, the report
+/// omits the figures that depend on it.
 struct PlanFacts {
   /// For each partition: the size of one copy. Empty if unknown.
   std::vector<std::uint64_t> partition_bytes;
   std::map<NodeId, std::uint64_t> free_bytes;  ///< free disk space of each node
   std::map<NodeId, std::uint64_t> held_bytes;  ///< size of the data that each node holds
-  std::map<NodeId, std::uint32_t> shards;      ///< number of shards of each node
+  std::map<NodeId, std::uint32_t> shards;      ///< how many shards each node has
   /// The measured rate at which data streams into one node, or 0 if unknown. Several nodes can
   /// receive at this rate at the same time.
   std::uint64_t bytes_a_second = 0;
-  /// The highest rate that the settings allow; 0 if unknown.
+  /// The maximum streaming rate that the settings allow; 0 if unknown.
   std::uint64_t bytes_a_second_most = 0;
   std::vector<NodeId> unreachable;  ///< members that do not answer when the report is made
-  /// Copies that may lack data, so that they count towards no quorum.
+  /// Copies that may lack acknowledged writes, and therefore do not count towards quorums.
   MarkedCopies unsure;
 };
 
@@ -44,20 +44,21 @@ struct PairReport {
 
 struct NodeReport {
   NodeId node;
-  std::string zone;  ///< the zone after the change; if the node leaves, the zone before
+  std::string zone;  ///< the node's zone after the change; for a leaving node, its current zone
   std::uint32_t partitions_before = 0;
   std::uint32_t partitions_after = 0;
-  /// The node's fair share: its weight divided by the sum of all weights, or 0 if it is not a
-  /// member. A node with a very high weight owns less, because it holds at most one copy of each
-  /// partition.
+  /// The node's fair share of the data: its weight divided by the sum of all weights, or 0 if it is
+  /// not a member. A node with a very high weight gets less than its share, because it holds at
+  /// most one copy of each partition.
   double fair_before = 0;
   double fair_after = 0;
-  double share_before = 0;  ///< the part of all copies that the node owns
+  double share_before = 0;  ///< the fraction of all copies that the node owns
   double share_after = 0;
   std::uint32_t gained = 0;  ///< number of partitions that the node gets
   std::uint32_t lost = 0;
-  /// The disk space for the node's new copies, which it needs before it can delete old ones. If
-  /// this plan gives the node any copies, those that earlier changes still bring count, too.
+  /// The disk space that the node needs for its new copies, which arrive before old ones are
+  /// deleted. If this plan gives the node any copies, this also includes the copies still due from
+  /// earlier changes.
   Room needs;
   std::optional<std::uint64_t> bytes_free;  ///< free disk space; empty if unknown
   /// Size of the data that the node holds; empty if unknown.
@@ -66,13 +67,15 @@ struct NodeReport {
   [[nodiscard]] bool has_room() const { return !bytes_free || needs.bytes() <= *bytes_free; }
 };
 
-/// The consequences of a plan in numbers, for people and tools. Fields with "before" in their name
-/// describe the ring without this plan, once the changes under way have ended.
+/// The effects of a plan in numbers, for operators and tools. Fields with "before" in their name
+/// describe the ring as it would be without this plan, after the changes in progress have ended.
 struct PlanReport {
   std::vector<PairReport> pairs;  ///< sorted by source, then by new owner
-  std::vector<NodeReport> nodes;  ///< all nodes that are members before or after, sorted by id
-  std::uint32_t changing = 0;     ///< number of partitions that the plan changes
-  /// The number of partitions in which only the order of the owners changes. They move no data.
+  /// All nodes that are members before or after the change, sorted by id.
+  std::vector<NodeReport> nodes;
+  std::uint32_t changing = 0;  ///< number of partitions that the plan changes
+  /// The number of partitions in which only the order of the owners changes. No data moves for
+  /// these partitions.
   std::uint32_t reordered = 0;
   FullestNode fullest_before;
   FullestNode fullest_after;
@@ -87,14 +90,15 @@ struct PlanReport {
   std::optional<double> seconds;
   /// The time until all new owners have their copies, at the highest rate that the settings allow.
   std::optional<double> seconds_least;
-  /// The quorums at each step. Removed nodes, nodes that do not answer, and unsure copies do not
-  /// count.
+  /// The quorums at each step of the change. Removed nodes, unreachable nodes and unsure copies do
+  /// not count towards them.
   std::vector<StepQuorums> steps;
-  /// How many more nodes and zones may fail before the change. Unreachable nodes count as failed.
+  /// How many more node and zone failures the cluster tolerates before the change. Unreachable
+  /// nodes count as already failed.
   Tolerance may_fail_before;
-  /// How many more nodes and zones may fail after the change.
+  /// How many more node and zone failures the cluster tolerates after the change.
   Tolerance may_fail_after;
-  std::vector<std::string> warnings;  ///< what gets worse with the plan; it can still be committed
+  std::vector<std::string> warnings;  ///< drawbacks of the plan that do not prevent committing it
   /// Why the plan should not be committed. Empty if nothing is wrong.
   std::vector<std::string> problems;
   std::string why_never;  ///< why the plan cannot be committed even by force; empty if it can
@@ -102,7 +106,7 @@ struct PlanReport {
   [[nodiscard]] bool has_quorums() const;
 };
 
-/// Makes the report of a plan, which must have been made from `base`.
+/// Builds the report for `plan`. `base` must be the epoch from which the plan was computed.
 [[nodiscard]] PlanReport report_of(const Epoch& base, const Plan& plan, const PlanFacts& facts);
 
 }  // namespace coterie::plan

@@ -7,11 +7,12 @@
 namespace coterie::plan {
 namespace {
 
-// A log needs one segment for new writes and one for erasures.
+// A log needs one segment for new writes, and one in reserve so that data can still be erased when
+// the disk is full.
 constexpr std::uint64_t segments_at_rest = 2;
 // Writes go to one overlay while a checkpoint moves the other one into LMDB.
 constexpr std::uint64_t overlays = 2;
-constexpr std::uint64_t spare_part = 8;  // the spare space is the data's size divided by this
+constexpr std::uint64_t spare_part = 8;  // the spare disk space is 1/8 of the data size
 
 }  // namespace
 

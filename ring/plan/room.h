@@ -7,10 +7,10 @@ namespace coterie::plan {
 /// The free disk space that a node needs before it is given partitions.
 struct Room {
   std::uint64_t data_bytes = 0;
-  /// Space for the log segments of the node's shards. A segment is created in full size, and
-  /// without one nothing can be written.
+  /// Space for the log segments of the node's shards. Segments are preallocated at full size, and a
+  /// shard cannot write anything without one.
   std::uint64_t log_bytes = 0;
-  std::uint64_t spare_bytes = 0;  ///< space for pages that LMDB copies, and for future writes
+  std::uint64_t spare_bytes = 0;  ///< headroom for LMDB's copy-on-write pages and for future writes
 
   [[nodiscard]] std::uint64_t bytes() const { return data_bytes + log_bytes + spare_bytes; }
 };

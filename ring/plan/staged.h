@@ -23,7 +23,7 @@ struct Join {
 struct Replace {
   NodeId node;
   Member by;
-  /// True if `node` never comes back; the change then does not wait for its fences.
+  /// True if `node` is gone for good. The change then does not wait for that node's fences.
   bool is_dead = false;
 
   bool operator==(const Replace&) const = default;
@@ -49,8 +49,8 @@ struct Leave {
   bool operator==(const Leave&) const = default;
 };
 
-/// Removes a dead node. A change does not wait for the fences of this node, so the caller must make
-/// sure that it is really dead.
+/// Removes a dead node. The resulting change of owners does not wait for that node's fences, so the
+/// caller must make sure that the node is really dead.
 struct Remove {
   NodeId node;
 
@@ -84,7 +84,7 @@ using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, R
 [[nodiscard]] std::uint32_t target_replicas(const Epoch& base,
                                             std::span<const StagedChange> staged);
 
-/// Describes the change for people, as in "leave 0011...".
+/// Returns a human-readable description of the change, such as "leave 0011...".
 [[nodiscard]] std::string words(const StagedChange& change);
 
 }  // namespace coterie::plan

@@ -30,8 +30,8 @@ NodeId goer_of(const StagedChange& staged) {
   return {};
 }
 
-/// Returns advice for the operator when `staged` must wait for `change`. Waiting is not always
-/// enough: if `change` waits for a dead node, it ends only when the operator acts.
+/// Returns advice for the operator when `staged` is blocked by the running `change`. Waiting does
+/// not always help: a change that is stuck on a dead node ends only if the operator intervenes.
 std::string way_on(const StagedChange& staged, const Change& change) {
   const auto* replace = std::get_if<Replace>(&staged);
   const bool may_wait = replace != nullptr && replace->is_dead &&

@@ -131,8 +131,9 @@ Result<void> open_fence(EpochContents& next) {
     return fail(ErrorCode::refused, "change " + std::to_string(next.changes.front().id) +
                                         " is under way; wait until that has ended");
   }
-  // A change that only makes new fences has two uses. It ends requests with a bucket's former,
-  // lower R. In linearizable buckets, it also lets copies vote again that had lost their data.
+  // A change that only raises fences, and moves no data, has two uses. It shuts out requests that
+  // still use a bucket's old, lower R. In linearizable buckets, it also lets copies that had lost
+  // their data vote again.
   if (!has_linearizable(next.buckets) &&
       std::ranges::none_of(next.buckets, [](const Bucket& one) { return one.least_r != 0; })) {
     return fail(ErrorCode::refused,

@@ -11,26 +11,26 @@
 #include "ring/transition/sources.h"
 #include "ring/transition/step.h"
 
-/// These functions make the epochs of a change of owners. Each function changes `next`, the
-/// contents of the next epoch, which following() made. The caller adds what else changes with it,
-/// such as members, weights and voters. Epoch::make and check_succession verify the result.
+/// These functions build the epochs for a change of owners. Each one modifies `next`, the contents
+/// of the next epoch as returned by following(). The caller makes any related updates, for example
+/// to members, weights and voters. Epoch::make and check_succession verify the result.
 namespace coterie::transition {
 
 /// Returns the smallest R and the smallest W that any bucket of the epoch ever had. Without
 /// buckets, both are the number of replicas.
 [[nodiscard]] SmallestQuorums smallest_quorums(const Epoch& epoch);
 
-/// Returns the bucket with the R and W that apply to the new owners. They differ from the current
-/// ones only during a resize.
+/// Returns the bucket with the R and W that apply to the new owners in a change. These values
+/// differ from the current R and W only during a resize.
 [[nodiscard]] Bucket among_new(const Epoch& epoch, const Bucket& bucket);
 
 /// Returns the contents of `base` with the next epoch number.
 [[nodiscard]] EpochContents following(const Epoch& base);
 
-/// Opens a change, whose id is next.number.number. `removed` are members that an operator has
-/// declared dead, so the change does not wait for their fences. `leaving` are the members that
-/// leave when the change finishes. Errors: `invalid_argument` if there is no handover, or a
-/// partition does not exist; `refused` if a partition is in another change, which must end first.
+/// Opens a change with the id next.number.number. `removed` lists the members that an operator has
+/// declared dead; the change does not wait for their fences. `leaving` lists the members that leave
+/// when the change finishes. Errors: `invalid_argument` if `handovers` is empty or names an unknown
+/// partition; `refused` if a partition is already part of another change.
 [[nodiscard]] Result<void> open_change(EpochContents& next, std::vector<Handover> handovers,
                                        std::vector<NodeId> removed,
                                        std::vector<NodeId> leaving = {});
@@ -45,15 +45,16 @@ namespace coterie::transition {
 /// lower R.
 [[nodiscard]] Result<void> open_fence(EpochContents& next);
 
-/// Returns the change under way that includes every partition, or null if there is none. While it
-/// runs, R and W of buckets cannot change.
+/// Returns the change in progress that covers all partitions, or null if there is none. No bucket's
+/// R or W may be altered during such a change.
 [[nodiscard]] const Change* change_of_all(const EpochContents& contents);
 
-/// Takes all partitions of the change to its next stage, with their next configuration numbers.
-/// After `finish` and `end_abort` they are stable, and the change is no longer listed. Before the
-/// call, missing_for() must say for every partition that nothing is missing. The members stay as
-/// they are: plan::settle_members removes those that leave with a finished change. Errors:
-/// `not_found`; `refused` if the change is at another stage or paused.
+/// Advances a change to its next stage, and increments the configuration numbers of its partitions.
+/// After the step `finish` or `end_abort`, the partitions are stable and the change is removed from
+/// `next`. Call this only when missing_for() reports nothing missing for any of the partitions.
+///
+/// Does not remove leaving members; plan::settle_members does that. Errors: `not_found`; `refused`
+/// if the change is paused or at the wrong stage for `step`.
 [[nodiscard]] Result<void> take_step(EpochContents& next, std::uint64_t change, Step step);
 
 /// Marks `node` as dead in each change that still waits for it. Returns true if there was such a

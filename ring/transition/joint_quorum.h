@@ -12,28 +12,29 @@
 
 namespace coterie::transition {
 
-/// The owners that must answer a request at the current stage of a partition. Normally they are one
-/// group. While writes need old and new owners they are two groups, and enough owners of each group
-/// must answer. An owner in both groups counts for both. So if the groups differ in one owner, a
-/// request needs at most one more answer. (etcd's raft counts joint configurations the same way,
-/// quorum/joint.go. Other stores ask for W plus the number of pending owners, which refuses some
-/// writes that are safe.)
+/// Determines which owners must answer a request in a partition's current configuration. Normally
+/// the owners form one group. During a change of owners, a write may need two groups, the old
+/// owners and the new, and enough of each group must answer. An owner in both groups counts for
+/// both. So if the groups differ by one owner, a request needs at most one extra answer. (etcd's
+/// raft counts joint configurations the same way, in quorum/joint.go. Other stores require W plus
+/// the number of pending owners, which rejects some safe writes.)
 ///
-/// It borrows the owners of the configuration, and can be copied.
+/// A Quorum is copyable. It points into the configuration's owner lists, which must outlive it.
 class Quorum {
  public:
-  /// `w` and `r` are those of the bucket or the request, from 1 to the number of owners.
+  /// These functions build the quorum for a write or a read. `w` and `r` come from the bucket's
+  /// settings or from the request, and range from 1 to the number of owners.
   [[nodiscard]] static Quorum of_write(const Configuration& configuration, Needed w);
   [[nodiscard]] static Quorum of_write(const Configuration& configuration, std::uint32_t w) {
     return of_write(configuration, {w, w});
   }
   [[nodiscard]] static Quorum of_read(const Configuration& configuration, std::uint32_t r);
 
-  /// Returns all owners of both groups without duplicates, the first group first, in the order of
-  /// the epoch.
+  /// Returns the owners that must be asked, without duplicates: those of the first group, then
+  /// those of the second, each in the order listed in the epoch.
   [[nodiscard]] std::vector<NodeId> targets() const;
-  /// Returns true if the nodes in `answered` are enough. Their order does not matter, and nodes
-  /// that are not targets() are ignored.
+  /// Returns true if the nodes in `answered` form a quorum. Their order does not matter, and nodes
+  /// that are not in targets() are ignored.
   [[nodiscard]] bool is_reached(std::span<const NodeId> answered) const;
   /// Returns true if the quorum can still be reached when the nodes in `lost` never answer.
   [[nodiscard]] bool is_reachable_without(std::span<const NodeId> lost) const;
@@ -47,7 +48,9 @@ class Quorum {
 
   Needed needed_;
   std::span<const NodeId> first_;
-  std::span<const NodeId> second_;  // empty if there is only one group
+  // The second group of owners, during a change that needs a quorum in both groups. Otherwise
+  // empty.
+  std::span<const NodeId> second_;
 };
 
 }  // namespace coterie::transition

@@ -10,8 +10,8 @@
 
 namespace coterie::transition {
 
-/// A set of owners as bits. Bit i stands for the node at index i of Epoch::holders(). The
-/// Quorum::targets() of a write have the same order.
+/// A set of owners as a bit mask. Bit i stands for the node at index i of Epoch::holders(). For a
+/// write, Quorum::targets() uses the same order.
 using Places = std::uint32_t;
 
 /// How many of the old and of the new owners must answer. The numbers differ only in a resize.
@@ -27,11 +27,11 @@ struct Needed {
   }
 };
 
-/// The old and new owners of a configuration as sets of bits.
+/// The old and the new owners of a partition, as bit masks.
 struct Groups {
   Stage stage = Stage::stable;
   Places old_owners = 0;
-  Places new_owners = 0;  ///< 0 while the partition is stable
+  Places new_owners = 0;  ///< 0 unless the partition's owners are changing
 
   [[nodiscard]] Places readers() const {
     return stage == Stage::cut_over ? new_owners : old_owners;
@@ -40,12 +40,12 @@ struct Groups {
 
 [[nodiscard]] Groups groups_of(const Configuration& configuration);
 
-/// A faster form of the class `Quorum`, which uses sets of bits instead of node ids. It can be
-/// copied.
+/// A faster, copyable variant of `Quorum` that uses bit masks instead of node ids.
 class PlaceQuorum {
  public:
   PlaceQuorum() = default;
-  /// `needed.of_old` applies to the group `first`. `second` is 0 if there is only one group.
+  /// The quorum requires `needed.of_old` answers from the owners in `first`, and `needed.of_new`
+  /// from those in `second`. Pass 0 as `second` if there is only one group of owners.
   PlaceQuorum(Needed needed, Places first, Places second)
       : needed_(needed), first_(first), second_(second) {}
   [[nodiscard]] static PlaceQuorum of_write(const Groups& groups, Needed w) {
@@ -55,9 +55,8 @@ class PlaceQuorum {
     return {{r, r}, groups.readers(), 0};
   }
 
-  /// Lets a fallback's answer count as a stand-in for an owner's, in each quorum (old or new
-  /// owners) that includes this owner. `place` and `owner` are the bit numbers of the fallback and
-  /// the owner.
+  /// Lets a fallback's answer count in place of an owner's, in each group (old or new owners) that
+  /// includes that owner. `place` is the fallback's bit index, and `owner` is the owner's.
   void add_stand_in(std::size_t place, std::size_t owner) {
     first_ |= (first_ >> owner & 1) << place;
     second_ |= (second_ >> owner & 1) << place;
@@ -90,7 +89,8 @@ class PlaceQuorum {
     if (second_ == 0) return of_first;
     return std::min(of_first, std::popcount(answered & second_) - static_cast<int>(needed_.of_new));
   }
-  /// Returns all owners of each group (old owners, new owners) in which too few have answered.
+  /// Returns the groups that have too few answers, as a bit mask: all old owners, all new owners,
+  /// both or neither.
   [[nodiscard]] Places lacking(Places answered) const {
     return (has(needed_.of_old, answered & first_) ? 0 : first_) |
            (has(needed_.of_new, answered & second_) ? 0 : second_);

@@ -8,8 +8,8 @@ Quorums resized(Quorums before, Resize resize) {
   if (resize.from == resize.to) return before;
   const std::uint32_t old_majority = resize.from / 2 + 1;
   const std::uint32_t new_majority = resize.to / 2 + 1;
-  // With one or two copies, the same number can mean "a majority" or "all owners". If both R and W
-  // have that number, assume a majority, because that is the default setting.
+  // With one or two copies, "a majority" and "all owners" are the same number. If both R and W
+  // equal that number, assume that a majority was meant, because that is the default.
   if (before.r == old_majority && before.w == old_majority) return {new_majority, new_majority};
   const auto scaled = [&](std::uint32_t count) {
     if (count == resize.from) return resize.to;

@@ -21,16 +21,15 @@ struct Resize {
   std::uint32_t to = 0;
 };
 
-/// Returns a bucket's R and W after a resize. A number that was a majority of the owners becomes
-/// the new majority. A number that was all owners becomes all new owners. Other numbers stay as
-/// they are, if the new number of copies allows it.
+/// Returns a bucket's R and W after a resize. A quorum that meant "a majority" or "all owners"
+/// keeps that meaning. Other values stay the same if they are valid for the new number of copies.
 ///
-/// Each node computes this for itself, so changing these rules needs a new version of the epoch
-/// format.
+/// Each node computes this independently, so changing these rules requires a new version of the
+/// epoch format.
 [[nodiscard]] Quorums resized(Quorums before, Resize resize);
 
-/// Returns the bucket with its R and W after a resize. This also resets `least_r` and `least_w`,
-/// because a resize brings every older write to all new owners.
+/// Returns the bucket with R and W adjusted for a resize. Also resets `least_r` and `least_w`: a
+/// resize copies all earlier writes to every new owner, so past values of R and W no longer matter.
 [[nodiscard]] Bucket resized(Bucket bucket, Resize resize);
 
 }  // namespace coterie::transition

@@ -42,7 +42,7 @@ std::optional<NodeId> first_source(const Configuration& configuration, NodeId re
 }
 
 bool may_serve_stream(ConfigurationNumber fenced, ConfigurationNumber opened) {
-#ifdef COTERIE_PLANT_UNFENCED_SOURCE  // a bug planted on purpose, which a test must find
+#ifdef COTERIE_PLANT_UNFENCED_SOURCE  // a deliberate bug that the tests must catch
   return fenced <= opened || fenced > opened;
 #else
   return fenced >= opened;
@@ -61,7 +61,7 @@ bool is_covered(const Configuration& configuration, NodeId new_owner,
   const auto sources = std::ranges::count_if(configuration.old_owners, [covered](NodeId owner) {
     return std::ranges::count(covered, owner) != 0;
   });
-#ifdef COTERIE_PLANT_ARBITRARY_SOURCE  // a bug planted on purpose, which a test must find
+#ifdef COTERIE_PLANT_ARBITRARY_SOURCE  // a deliberate bug that the tests must catch
   return sources > 0;
 #endif
   const std::size_t wanted = configuration.old_owners.size() - smallest.w + 1;

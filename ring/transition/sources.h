@@ -10,21 +10,21 @@
 
 namespace coterie::transition {
 
-/// The smallest R and W that any bucket ever had. Requests with them may still be under way, so the
-/// conditions for the next stage of a change use these numbers.
+/// The smallest R and W that any bucket has ever had. Requests that use these values may still be
+/// in flight, so a change of owners must allow for them before it moves to its next stage.
 struct SmallestQuorums {
   std::uint32_t r = 1;
   std::uint32_t w = 1;
-  /// In a resize, the smallest R and W that any bucket has among the new owners.
+  /// The smallest R and W that any bucket will have after a resize. They apply to the new owners.
   std::uint32_t new_r = r;
   std::uint32_t new_w = w;
 };
 
-/// Returns the owners that the partition gains by the change, sorted by id. Here and below,
-/// `configuration` must not be stable.
+/// Returns the nodes that the change adds to the partition's owners, sorted by id. In this function
+/// and those below, `configuration` must have a change in progress.
 [[nodiscard]] std::vector<NodeId> gained(const Configuration& configuration);
-/// Returns the new owners that need records from old ones before the cut-over, sorted by id. These
-/// are the gained owners. In a resize they are all new owners, also those that stay.
+/// Returns the new owners that need records from the old ones before the cut-over, sorted by id.
+/// Normally this equals gained(). In a resize it also includes the owners that keep the partition.
 [[nodiscard]] std::vector<NodeId> receivers(const Configuration& configuration);
 /// Returns the old owner that `new_owner` replaces. Each gained owner replaces a different one.
 /// Returns nullopt if `new_owner` was an owner before, or if the change is a resize.

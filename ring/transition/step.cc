@@ -9,7 +9,7 @@ bool has(const std::vector<NodeId>& nodes, NodeId node) {
   return std::ranges::count(nodes, node) != 0;
 }
 
-/// Returns how many more owners of the group must have a fence, and adds those without one to
+/// Returns how many more owners in `group` need a fence, and appends the owners that have none to
 /// `unfenced`.
 std::size_t lacking(std::span<const NodeId> group, const Evidence& evidence, std::size_t needed,
                     std::vector<NodeId>& unfenced) {
@@ -38,7 +38,7 @@ void require_coverage(const Configuration& configuration, const Evidence& eviden
 
 void require_fences(const Configuration& configuration, const Evidence& evidence,
                     SmallestQuorums smallest, Missing& out) {
-#ifndef COTERIE_PLANT_SKIPPED_FENCE  // a bug planted on purpose, which a test must find
+#ifndef COTERIE_PLANT_SKIPPED_FENCE  // a deliberate bug that a test must detect
   const auto needed = fences_needed(configuration.old_owners.size(), smallest);
   out.old_fences = lacking(configuration.old_owners, evidence, needed, out.unfenced);
 #endif
@@ -67,7 +67,7 @@ Stage stage_before(Step step) {
 }
 
 std::size_t fences_needed(std::size_t replicas, SmallestQuorums smallest) {
-#ifdef COTERIE_PLANT_FENCES_BY_W  // a bug planted on purpose, which a test must find
+#ifdef COTERIE_PLANT_FENCES_BY_W  // a deliberate bug that a test must detect
   return replicas - smallest.w + 1;
 #else
   return replicas - std::min(smallest.r, smallest.w) + 1;

@@ -11,19 +11,19 @@
 
 namespace coterie::transition {
 
-/// The steps of a change after it was opened. Each step is a new epoch.
+/// The steps that can follow the opening of a change of owners. Each step creates a new epoch.
 enum class Step : std::uint8_t { cut_over, finish, abort, end_abort };
 
-/// Returns the stage in which the step is allowed.
+/// Returns the stage that a change must be in for `step` to be allowed.
 [[nodiscard]] Stage stage_before(Step step);
 
-/// Facts about what the owners of a partition have made durable. A fact stays true, so the facts
-/// can be collected one after the other.
+/// Facts about what the owners of a partition have made durable. These facts never become false, so
+/// they need not all be collected at the same moment.
 struct Evidence {
   struct Coverage {
     NodeId new_owner;
-    /// The old owner whose records `new_owner` has copied completely, up to the fence that the old
-    /// owner made when the change opened.
+    /// An old owner from which `new_owner` has copied every record written before that old owner
+    /// set its fence at the opening of this change.
     NodeId source;
   };
   std::vector<NodeId> fenced;  ///< owners with a durable fence for the current configuration
@@ -33,12 +33,12 @@ struct Evidence {
   std::vector<NodeId> removed;
 };
 
-/// The reasons why a step cannot be proposed yet, for people and for the code that drives the
-/// change.
+/// The reasons why the next step of a change cannot be proposed yet. They are shown to operators
+/// and used by the code that drives the change.
 struct Missing {
   bool is_wrong_stage = false;
-  /// Owners that have no fence yet. At least `old_fences` old owners and `new_fences` new owners of
-  /// this list must make one before the step can begin.
+  /// Owners that have no fence yet. At least `old_fences` old owners and `new_fences` new owners
+  /// from this list must set their fence before the step can begin.
   std::vector<NodeId> unfenced;
   std::size_t old_fences = 0;
   std::size_t new_fences = 0;
@@ -49,12 +49,13 @@ struct Missing {
   }
 };
 
-/// Returns how many owners of a group must have a fence before the next stage may begin. The owners
-/// without a fence are then too few to form a read or write quorum of an earlier stage.
+/// Returns how many of the old owners, or of the new owners, must have a fence before the next
+/// stage may begin. The remaining owners are then too few to form a read or write quorum for an
+/// earlier stage.
 [[nodiscard]] std::size_t fences_needed(std::size_t replicas, SmallestQuorums smallest);
 
-/// Returns what the partition still lacks before `step` may be proposed. A step needs all
-/// partitions of its change to be ready.
+/// Returns what the partition still lacks before `step` may be proposed. The step is proposed only
+/// when every partition in the change is ready.
 [[nodiscard]] Missing missing_for(Step step, const Configuration& configuration,
                                   const Evidence& evidence, SmallestQuorums smallest);
 

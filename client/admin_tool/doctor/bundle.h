@@ -13,8 +13,8 @@ struct BundlePart {
   Result<std::string> text;  ///< a JSON document, or lines of metrics
 };
 
-/// Joins the parts into one JSON document, and leaves out the fields that contain keys of records.
-/// Parts with an error are listed under "missing".
+/// Combines the parts of a bundle into one JSON document, omitting all fields that contain record
+/// keys. Parts that could not be collected are listed under "missing".
 [[nodiscard]] std::string bundle_document(const std::vector<BundlePart>& parts);
 
 }  // namespace coterie::admin_tool::doctor

@@ -1,4 +1,4 @@
-// The commands doctor and bundle.
+// The `doctor` and `bundle` commands.
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -29,8 +29,8 @@ struct DoctorOptions {
   std::string file;
 };
 
-/// The command `bundle` collects the answers of each node to these URL paths. No answer contains a
-/// secret or the value of a record.
+/// The URL paths that the `bundle` command fetches from each node. None of the responses contains a
+/// secret or a record's value.
 constexpr std::string_view bundled_routes[] = {"/v1/status",  "/v1/config", "/v1/transfers",
                                                "/v1/handoff", "/v1/repair", "/v1/scrub",
                                                "/metrics"};
@@ -105,7 +105,7 @@ std::string dated_bundle_name() {
   return name.data();
 }
 
-/// Writes a new file that only its owner may read. Removes the file if writing fails.
+/// Creates a file that only the current user can read. Removes the file if writing fails.
 Result<void> write_bundle(const std::string& path, const std::string& text) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (file < 0) return fail(ErrorCode::io, "cannot make " + path + ": " + std::strerror(errno));

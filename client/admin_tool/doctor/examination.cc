@@ -39,7 +39,7 @@ std::string key_label(const Json& entry) {
   return out + (entry.value("key_is_cut", false) ? " (the key is longer)" : "");
 }
 
-/// Reads the "report" of a node's /v1/status.
+/// Parses the "report" field of a /v1/status response into `node`.
 void read_report(const Json& report, ExaminedNode& node) {
   const std::uint64_t shards = report.at("shards").size();
   node.data = {number(report, "disk_used_bytes"), limits::map_bytes_a_node};
@@ -115,7 +115,7 @@ void read_keys(const Json& activity, Examination& out) {
   }
 }
 
-/// The same part of a node's activity counters in two samples, an earlier and a later one.
+/// An earlier and a later sample of the same group of a node's activity counters.
 struct TwoLooks {
   const Json& before;
   const Json& after;

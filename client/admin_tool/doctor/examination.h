@@ -13,7 +13,7 @@ namespace coterie::admin_tool::doctor {
 enum class Severity : std::uint8_t { warning, critical };
 
 struct Finding {
-  std::string code;  ///< a fixed name that programs can recognise
+  std::string code;  ///< a stable, machine-readable name for this kind of finding
   Severity severity = Severity::warning;
   std::string node{};  ///< the id of the node, or empty if the finding is about the cluster
   std::string text;
@@ -44,7 +44,7 @@ struct ExaminedNode {
   std::string zone{};
   std::string build{};
   std::uint64_t partitions = 0;
-  /// How far this node's clock is ahead of the clock of the node that --node names.
+  /// How far this node's clock is ahead of the clock of the node given with --node.
   std::optional<double> clock_ahead_ms{};
   double clock_error_ms = 0;
   /// The seconds until each certificate expires, by its kind: node, authority, client_authority.
@@ -55,7 +55,8 @@ struct ExaminedNode {
   Usage descriptors{};
   Usage connections{};
   Usage hints{};
-  /// The node's load. It is nullopt unless two samples came from the same run of the node.
+  /// The node's load, computed from two samples. It is nullopt if a sample is missing or the node
+  /// restarted between them.
   std::optional<Work> work{};
 
   [[nodiscard]] std::string name() const { return id.substr(0, 8); }
@@ -67,7 +68,7 @@ struct Timing {
   double mean_ms = 0;
 };
 
-/// The times that one coordinator waited for each of the other owners.
+/// The response times of the other owners, as measured by one coordinator.
 struct Comparison {
   enum class Task : std::uint8_t { writes, reads };
   Task task = Task::writes;
@@ -76,7 +77,7 @@ struct Comparison {
 
 /// The facts about a cluster that `doctor` checks for problems.
 struct Examination {
-  std::vector<Finding> problems{};    ///< as `cluster-admin status` reports them
+  std::vector<Finding> problems{};    ///< the problems that `cluster-admin status` reports
   std::vector<ExaminedNode> nodes{};  ///< the members that are alive
   std::uint64_t replicas = 0;
   std::uint64_t partitions = 0;
@@ -85,7 +86,8 @@ struct Examination {
   std::vector<Comparison> comparisons{};
   std::map<std::string, std::uint64_t> siblings_by_key{};
   std::map<std::string, double> requests_a_second_by_key{};
-  std::vector<std::string> unchecked{};  ///< says which figures are missing, and why
+  /// Messages that say which measurements are unavailable, and why.
+  std::vector<std::string> unchecked{};
 };
 
 /// The JSON documents that `doctor` has fetched from the nodes. All but `status` may be empty.
@@ -96,7 +98,8 @@ struct Documents {
   std::string activity{};
 };
 
-/// Error: `corrupt` if a document does not have the expected form.
+/// Extracts the facts that `doctor` checks from the admin door's JSON documents. Error: `corrupt`
+/// if a document does not have the expected form.
 [[nodiscard]] Result<Examination> examine(const Documents& documents);
 
 }  // namespace coterie::admin_tool::doctor

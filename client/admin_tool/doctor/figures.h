@@ -13,7 +13,7 @@ namespace coterie::admin_tool::doctor {
   return values[values.size() / 2];
 }
 
-/// Formats the share 0.42 as "42 %".
+/// Formats a fraction as a percentage, for example 0.42 as "42 %".
 [[nodiscard]] inline std::string percent_of(double share) {
   return std::to_string(std::lround(share * 100)) + " %";
 }

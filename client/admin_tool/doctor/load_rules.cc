@@ -14,25 +14,25 @@
 namespace coterie::admin_tool::doctor {
 namespace {
 
-// A mean latency counts only if it covers this many requests. With fewer, it is too random.
+// The minimum number of requests for a mean latency to be used. Smaller samples are too noisy.
 constexpr std::uint64_t timed_requests_least = 20;
 constexpr double slow_factor = 3;
 constexpr double slow_difference_ms = 5;
 constexpr double refused_warning_share = 0.01;
 constexpr double cpu_warning_share = 0.9;
-// Differences between nodes do no harm while each uses less than this share of its CPU or disk.
+// Uneven load is harmless as long as every node uses less than this fraction of its CPU or disk.
 constexpr double uneven_least_share = 0.5;
 constexpr double uneven_factor = 1.5;
-// The nodes' CPU use is compared only if the cluster gets this many requests. Below this rate,
-// background work causes most of the CPU use.
+// The minimum cluster-wide request rate for comparing the nodes' CPU use. Below it, most CPU use
+// comes from background work.
 constexpr double busy_requests_a_second = 100;
 constexpr double hot_key_share = 0.2;
 // The smallest node weight that `doctor` proposes. Weights are whole numbers, so with at least 10,
 // rounding changes no weight by more than 5 %.
 constexpr double smallest_weight = 10;
 
-/// The mean latencies of one node and of its peers. Each `Comparison` that includes the node adds
-/// one entry to both vectors.
+/// The mean latencies of one node and of its peers. Both vectors have one entry for each latency
+/// comparison that includes the node.
 struct Speeds {
   std::vector<double> own_ms;
   std::vector<double> peers_ms;
@@ -51,7 +51,7 @@ Finding slow_node(const std::string& id, Comparison::Task task, const Speeds& sp
               "network to it (ping). If the machine is faulty, use `cluster-admin replace`."};
 }
 
-/// The share of a resource that a node uses.
+/// The fraction of its CPU or disk that a node uses.
 struct Burden {
   const ExaminedNode* node;
   double share;
@@ -64,8 +64,8 @@ std::optional<Burden> outlier_of(const std::vector<Burden>& burdens) {
   return most;
 }
 
-/// Returns true if a much less loaded node could take over partitions from the node `from`. The
-/// rule that owners are spread over zones may prevent this.
+/// Returns true if a node with much less load could take over partitions from the node `from` while
+/// owners stay spread over zones.
 bool can_weights_help(const Examination& cluster, const std::vector<Burden>& burdens,
                       const Burden& from) {
   std::map<std::string, std::uint64_t> partitions_by_zone;
@@ -169,8 +169,8 @@ void check_speed(const Examination& cluster, Diagnosis& out) {
   }
   std::set<std::string> reported;
   for (const auto& [which, speeds] : all) {
-    // A node counts as slow only if it was slow in over 3/4 of the comparisons. If only some peers
-    // find it slow, they may just be far away from it.
+    // Report a node only if it was slow in more than 3/4 of the latency comparisons. If only some
+    // peers see it as slow, the cause may just be network distance.
     const bool is_slow = speeds.times_slower * 4 > speeds.own_ms.size() * 3;
     if (is_slow && reported.insert(which.first).second) {
       out.findings.push_back(slow_node(which.first, which.second, speeds));

@@ -7,7 +7,7 @@ namespace coterie::admin_tool::doctor {
 /// Finds nodes that answer much more slowly than their peers.
 void check_speed(const Examination& cluster, Diagnosis& out);
 
-/// Finds nodes that refuse requests, or have no CPU time left.
+/// Finds nodes that are refusing requests or whose CPUs are saturated.
 void check_overload(const Examination& cluster, Diagnosis& out);
 
 /// Finds a node that is much fuller or busier than the others. Proposes weights if they can help.

@@ -33,7 +33,7 @@ class Descriptor {
     if (number_ >= 0) ::close(number_);
   }
   [[nodiscard]] int get() const { return number_; }
-  /// Gives up the descriptor, so that the destructor does not close it.
+  /// Releases ownership of the descriptor, so that the destructor does not close it.
   void release() { number_ = -1; }
 
  private:
@@ -54,8 +54,7 @@ Result<void> write_all(int file, std::string_view bytes) {
   return {};
 }
 
-/// Copies the input to a temporary file without a name. The system deletes the file when it is
-/// closed.
+/// Copies the input to an unnamed temporary file, which the system deletes when it is closed.
 Result<Descriptor> copy_of(int from, const std::string& name) {
   const char* chosen = std::getenv("TMPDIR");
   const std::string folder = chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
@@ -86,7 +85,7 @@ struct Kind {
   std::string_view name;
 };
 
-/// Kinds of files that people import by mistake, and the bytes with which they begin.
+/// File types that users import by mistake, and the magic bytes that identify them.
 constexpr std::array known_kinds = {
     Kind{"PK\x03\x04"sv, "a ZIP archive or a spreadsheet (.xlsx, .ods)"},
     Kind{"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"sv, "an old Microsoft Office file (.xls)"},
@@ -118,8 +117,7 @@ Result<void> refuse_what_is_no_text(int file, off_t begin, const std::string& na
 std::string_view kind_without_text(std::string_view head) {
   const auto kind = std::ranges::find_if(
       known_kinds, [&](const Kind& known) { return head.starts_with(known.begin); });
-  // A text may begin with "BZh", too. In a bzip2 file, one more byte follows, and then six bytes
-  // that are always the same.
+  // A text file may also begin with "BZh", so check bzip2's six-byte magic number at offset 4 too.
   const bool is_text = kind != known_kinds.end() && kind->begin == "BZh" &&
                        (head.size() < 10 || head.substr(4, 6) != "\x31\x41\x59\x26\x53\x59"sv);
   return kind == known_kinds.end() || is_text ? std::string_view() : kind->name;

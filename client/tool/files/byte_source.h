@@ -12,9 +12,9 @@ struct gzFile_s;
 
 namespace coterie::tool {
 
-/// Looks at the first bytes of a file. If they show that the file cannot be plain text, returns the
-/// kind of the file, such as "a ZIP archive". Otherwise returns an empty text. The result is also
-/// empty for gzip files, because a ByteSource unpacks them.
+/// Detects binary formats from `head`, the first bytes of a file. Returns a description such as "a
+/// ZIP archive", or an empty string if the file may be plain text. The result is also empty for
+/// gzip files, because ByteSource decompresses them.
 [[nodiscard]] std::string_view kind_without_text(std::string_view head);
 
 /// Reads the bytes of a file, or of standard input if the path is "-". The bytes can be read
@@ -22,12 +22,13 @@ namespace coterie::tool {
 /// first copied to a temporary file.
 class ByteSource {
  public:
-  /// Errors: `invalid_argument` if the file cannot be opened, or is of a kind that holds no plain
-  /// text (the message names the kind); `io` if the temporary file cannot be written.
+  /// Opens the input. Errors: `invalid_argument` if the file cannot be opened or has an unsupported
+  /// format such as ZIP (the message names it); `io` if piped input cannot be copied to a temporary
+  /// file.
   [[nodiscard]] static Result<ByteSource> open(const std::string& path);
 
-  /// Reads as many bytes as fit and returns their number, or 0 at the end. Errors:
-  /// `invalid_argument` if gzip data is damaged, `io`.
+  /// Reads into `buffer` and returns the number of bytes read, or 0 at the end of the input.
+  /// Errors: `io`, or `invalid_argument` if gzip data is damaged.
   [[nodiscard]] Result<std::size_t> read(std::span<char> buffer);
   /// Goes back to the first byte.
   [[nodiscard]] Result<void> rewind();

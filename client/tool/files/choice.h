@@ -8,19 +8,20 @@
 
 namespace coterie::tool {
 
-/// What the user said about how to read a file. Everything else is recognized from the file itself.
+/// The user's options for reading an input file. Options that are not set are detected from the
+/// file.
 struct FileChoice {
   std::string path = "-";
   std::optional<Format> format;
-  std::string encoding;  // if empty, the encoding is recognized from the file
-  // Used only for CSV files. If it is '\0', the separator is recognized from the file.
+  std::string encoding;  // the character encoding; if empty, it is detected from the file
+  // The field separator of a CSV file, or '\0' to detect it from the file.
   char separator = '\0';
-  std::optional<bool> has_escapes;  // used only for TSV files
-  std::optional<bool> has_header;   // used only for TSV and CSV files
+  std::optional<bool> has_escapes;  // whether a TSV file uses backslash escapes
+  std::optional<bool> has_header;   // whether a TSV or CSV file starts with column names
   std::optional<std::string> key;   // column name, column number or JSON field of the key
   std::optional<std::string> sort_key;
-  // The column or JSON field of the value. If only `key` is set, the value is the whole row as
-  // JSON.
+  // The column or JSON field that holds the value. If only `key` is set, the whole row becomes the
+  // value, as JSON.
   std::optional<std::string> value;
 
   [[nodiscard]] bool has_columns() const { return key || sort_key || value; }

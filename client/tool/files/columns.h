@@ -10,10 +10,10 @@
 
 namespace coterie::tool {
 
-/// Makes records from the rows of a CSV or TSV file.
+/// Converts the rows of a CSV or TSV file to records.
 class Columns {
  public:
-  /// Makes an object for a file without rows.
+  /// Use this constructor for a file that has no rows.
   Columns() = default;
   /// Decides which columns hold the key, the sort key and the value. `first` is the first row of
   /// the table. Error: `invalid_argument` if a column does not exist, or if it is unclear which
@@ -23,12 +23,12 @@ class Columns {
 
   /// Returns true if the first row contains the names of the columns, and not a record.
   [[nodiscard]] bool has_header() const { return has_header_; }
-  /// Returns a note for the user if the columns could also be understood in another way, and
-  /// otherwise an empty string.
+  /// Returns a note for the user if the file's layout was ambiguous and had to be guessed.
+  /// Otherwise returns an empty string.
   [[nodiscard]] const std::string& note() const { return note_; }
 
-  /// Makes a record from a row. It may move the fields out of the row. Error: `invalid_argument`;
-  /// the message says why the row does not make a record.
+  /// Converts `row` to a record, possibly moving its fields out. If the row is invalid, fails with
+  /// `invalid_argument` and a message that says why.
   [[nodiscard]] Result<FileRecord> record(Row& row) const;
 
  private:

@@ -11,7 +11,7 @@ namespace coterie::tool {
 /// quotation marks.
 class CsvParser {
  public:
-  /// If `trims` is true, blanks around a field are left out. Otherwise they belong to the field.
+  /// If `trims` is true, leading and trailing spaces are stripped from unquoted fields.
   CsvParser(char separator, bool trims) {
     csv_init(&parser_, CSV_STRICT | CSV_STRICT_FINI);
     csv_set_delim(&parser_, static_cast<unsigned char>(separator));

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view separators = ",;\t|";
 
-/// Tries one of the separators on a text, and counts the fields of each row.
+/// Parses text with one candidate separator, and counts the fields in each row.
 class Trial {
  public:
   Trial(std::string_view text, bool is_whole, char separator) {
@@ -37,8 +37,8 @@ class Trial {
   bool is_csv_ = false;
 };
 
-/// Returns true if a blank follows each separator. Separators before an empty field or a quotation
-/// mark do not count.
+/// Returns true if every separator is followed by a space. Separators before an empty field or a
+/// quotation mark are ignored.
 bool blanks_follow(std::string_view head, char separator) {
   bool is_seen = false;
   bool is_quoted = false;

@@ -7,17 +7,17 @@
 
 namespace coterie::tool {
 
-/// Describes how a CSV file is written.
+/// The dialect of a CSV file, such as its separator.
 struct CsvShape {
   char separator = ',';
-  /// True if a blank follows each separator. Blanks around a field are then ignored.
+  /// True if a space follows each separator. Spaces around a field are then ignored.
   bool has_blanks = false;
 };
 
-/// Finds out how a CSV file is written. `head` is the beginning of the file, or all of it. If
-/// `separator` is '\0', the function looks for a first line such as `sep=;`, which names the
-/// separator. If there is none, it tries a comma, a semicolon, a tab and a bar. Error:
-/// `invalid_argument` if several of them are possible.
+/// Detects the dialect of a CSV file from `head`, which is the beginning of the file or all of it.
+/// If `separator` is '\0', takes the separator from a first line such as `sep=;`. Without such a
+/// line, tries comma, semicolon, tab and `|`. Fails with `invalid_argument` if the separator is
+/// ambiguous.
 [[nodiscard]] Result<CsvShape> find_shape(const std::string& name, std::string_view head,
                                           bool is_whole, char separator);
 

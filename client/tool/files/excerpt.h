@@ -10,8 +10,8 @@
 
 namespace coterie::tool {
 
-/// Returns the beginning of a text in quotes, for a message. Bytes that a terminal cannot show are
-/// written as \xNN.
+/// Returns the start of `text`, quoted for use in an error message. Unprintable bytes are escaped
+/// as \xNN.
 [[nodiscard]] inline std::string excerpt(std::string_view text) {
   constexpr std::size_t most = 40;
   std::string_view shown = text.substr(0, most);

@@ -19,7 +19,7 @@ Result<std::optional<JsonObjects::Object>> JsonObjects::next() {
   return *object;
 }
 
-/// Reads the next piece of text. Returns false at the end.
+/// Reads the next chunk of the input. Returns false at the end of the input.
 Result<bool> JsonObjects::read_more() {
   const auto got = text_.read();
   if (!got) return std::unexpected(got.error());

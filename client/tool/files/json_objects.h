@@ -44,7 +44,7 @@ class JsonObjects {
  public:
   struct Object {
     std::string_view text;
-    std::uint64_t line = 0;  // the line in which the object begins
+    std::uint64_t line = 0;  // the line on which the object begins
   };
 
   explicit JsonObjects(Text& text) : text_(text) {}
@@ -63,8 +63,8 @@ class JsonObjects {
   [[nodiscard]] std::unexpected<Error> wrong(std::uint64_t line, const std::string& why) const;
 
   Text& text_;
-  std::string_view piece_;  // the unread rest of the current piece of text
-  std::string object_;      // the beginning of an object that continues in the next piece
+  std::string_view piece_;  // the unread part of the current chunk of input
+  std::string object_;      // buffers an object that spans several chunks of input
   std::uint64_t line_ = 1;
   Around around_ = Around::nothing_yet;
 };

@@ -16,8 +16,8 @@ std::unexpected<Error> no_record(const std::string& why) {
   return fail(ErrorCode::invalid_argument, why);
 }
 
-/// Removes the blanks between the parts of JSON text. Works on the characters, because a JSON
-/// library could change long numbers.
+/// Removes the whitespace between JSON tokens. It edits the text directly, because a JSON library
+/// could round long numbers.
 std::string compact(std::string_view json) {
   std::string out;
   out.reserve(json.size());
@@ -32,10 +32,10 @@ std::string compact(std::string_view json) {
 
 struct Member {
   std::string name;
-  std::string value;  // JSON without blanks between its parts
+  std::string value;  // compact JSON, with no whitespace between tokens
 };
 
-/// Returns the members of an object, which must be valid JSON without blanks between its parts.
+/// Returns the members of `object`, which must be valid JSON with no whitespace between tokens.
 std::vector<Member> members_of(const std::string& object) {
   std::vector<Member> members;
   JsonNesting nesting;

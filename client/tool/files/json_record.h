@@ -10,9 +10,9 @@
 
 namespace coterie::tool {
 
-/// Makes a record from a JSON object. The object has the form that `coterie export` writes, or the
-/// fields that `choice` names. Strings are stored as their text, all other values as JSON. Error:
-/// `invalid_argument`; the message says why the object does not make a record.
+/// Converts a JSON object to a record. The object must either be in the format of `coterie export`
+/// or have the fields named in `choice`. Strings are stored as plain text, and all other values as
+/// JSON. Error: `invalid_argument`, with a message that says what is wrong with the object.
 [[nodiscard]] Result<FileRecord> record_of_object(std::string_view object,
                                                   const FileChoice& choice);
 

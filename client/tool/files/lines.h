@@ -10,13 +10,13 @@
 
 namespace coterie::tool {
 
-/// Reads a text line by line. A line ends with a line feed, or with a carriage return and a line
-/// feed. If a text has no line feeds, as on old Macs, a carriage return ends a line.
+/// Reads text line by line. Lines end with LF or CRLF. If the text contains no LF, as in old Mac
+/// files, lines end with CR.
 class Lines {
  public:
   struct Line {
     std::string_view text;
-    /// The line, including the characters that end it.
+    /// The line, including its line ending.
     std::string_view whole;
     std::uint64_t number = 0;
   };
@@ -24,15 +24,15 @@ class Lines {
   explicit Lines(Text& text) : text_(text) {}
 
   /// Returns the next line, or nullopt at the end. The line is valid until the next call. Errors:
-  /// those of Text::read(); `invalid_argument` if a line is longer than any record.
+  /// those of Text::read(); `invalid_argument` if a line is too long to be a valid record.
   [[nodiscard]] Result<std::optional<Line>> next();
 
  private:
   std::optional<Line> cut(std::size_t size);
 
   Text& text_;
-  std::string_view piece_;  // the unread rest of the current piece of text
-  std::string begun_;       // the beginning of a line that continues in the next piece
+  std::string_view piece_;  // the unread part of the current chunk of input
+  std::string begun_;       // the start of a line that continues in the next chunk of input
   bool is_handed_out_ = false;
   char end_ = '\0';  // the character that ends a line; '\0' until it is known
   std::uint64_t number_ = 0;

@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t problems_shown = 10;
 
-/// Returns the format that the name of a file suggests. An ending .gz is ignored.
+/// Guesses the format from the file extension, ignoring a final ".gz".
 std::optional<Format> format_of(std::string path) {
   std::ranges::transform(path, path.begin(), [](unsigned char letter) {
     return static_cast<char>(std::tolower(letter));
@@ -39,7 +39,7 @@ std::optional<Format> format_of(std::string path) {
   return found == endings.end() ? std::nullopt : std::optional(found->second);
 }
 
-/// Returns the first line that is not blank, or an empty text.
+/// Returns the first non-blank line, or an empty string if there is none.
 std::string_view first_line(std::string_view head) {
   const std::size_t begin = head.find_first_not_of(" \t\r\n");
   if (begin == std::string_view::npos) return {};
@@ -51,7 +51,7 @@ bool has_csv_separator(std::string_view line) {
   return line.find_first_of(",;|") != std::string_view::npos;
 }
 
-/// Guesses the format from the first line. A line with a tab is taken for TSV.
+/// Guesses the format from the first line. A line that contains a tab is treated as TSV.
 Format format_of_line(std::string_view line) {
   if (line.empty() || line.contains('\t')) return Format::tsv;
   const char begin = line[line.find_first_not_of(' ')];

@@ -16,22 +16,22 @@ namespace coterie::tool {
 /// Describes which records of a file cannot be read.
 struct Problems {
   std::uint64_t count = 0;
-  std::vector<std::string> first;  // messages for the user about the first few of these records
+  std::vector<std::string> first;  // error messages for the first few unreadable records
 };
 
-/// Reads the records of a file. check() looks at the whole file before the first record is used.
+/// Reads records from a file. Call check() to validate the whole file before using any record.
 class RecordFile {
  public:
-  /// Opens a file and finds out how to read it. Errors: `invalid_argument` if the file is refused
-  /// (the message says why, and which option helps); `io`.
+  /// Opens a file and detects its format. Errors: `io`, or `invalid_argument` if the file is
+  /// rejected (the message says why and suggests an option).
   [[nodiscard]] static Result<RecordFile> open(FileChoice choice);
   RecordFile(RecordFile&& other) noexcept;
   RecordFile& operator=(RecordFile&& other) noexcept;
   ~RecordFile();
 
-  /// Reads all records, then goes back to the first one. Errors: those of open().
+  /// Reads all records to find the invalid ones, then rewinds. Errors: the same as open().
   [[nodiscard]] Result<Problems> check();
-  /// Skips this many records. Errors: those of next().
+  /// Skips the given number of records. Errors: the same as next().
   [[nodiscard]] Result<void> skip(std::uint64_t records);
 
   /// Returns the next record, or nullopt at the end. Error: `io` if the file has changed since
@@ -39,8 +39,7 @@ class RecordFile {
   [[nodiscard]] Result<std::optional<FileRecord>> next();
   /// Returns the number of records in the file. Call check() first.
   [[nodiscard]] std::uint64_t total() const { return total_; }
-  /// Returns notes for the user. Each describes something in the file that could also be read in
-  /// another way.
+  /// Returns notes that tell the user where the file is ambiguous and could be parsed differently.
   [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }
 
   struct Entry {

@@ -9,7 +9,7 @@
 
 namespace coterie::tool {
 
-/// A row of a CSV or TSV file. It spans several lines if a quoted field contains line ends.
+/// A row of a CSV or TSV file. It spans several lines if a quoted field contains line breaks.
 struct Row {
   std::uint64_t line = 0;
   std::vector<Bytes> fields;
@@ -17,12 +17,12 @@ struct Row {
   std::string problem;
 };
 
-/// Reads the rows of a CSV or TSV file. Empty rows are left out.
+/// Reads the rows of a CSV or TSV file, skipping empty ones.
 class Rows {
  public:
   virtual ~Rows() = default;
-  /// Reads the next row. Returns false at the end. Errors: those of Lines::next(). After an error,
-  /// nothing more can be read.
+  /// Reads the next row. Returns false at the end of the file. Errors from Lines::next() are passed
+  /// on, and no more rows can be read after an error.
   [[nodiscard]] virtual Result<bool> next(Row& row) = 0;
 };
 

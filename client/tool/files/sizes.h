@@ -6,8 +6,8 @@
 
 namespace coterie::tool {
 
-/// The greatest length of a record in a file. It allows for JSON, which may need six characters for
-/// one byte.
+/// The maximum length of a record in a file. It allows for JSON escaping, which may turn one byte
+/// into six characters.
 inline constexpr std::size_t record_text_most =
     6 * (limits::value_bytes_most + limits::key_bytes) + 1024;
 

@@ -22,8 +22,8 @@ struct Mark {
   std::string_view encoding;
 };
 
-/// The known byte-order marks. The first one that fits is used. Longer marks come first, because
-/// the mark of UTF-32LE begins with the mark of UTF-16LE.
+/// The known byte-order marks. The first match is used. Longer marks come first, because the
+/// UTF-32LE mark begins with the UTF-16LE mark.
 constexpr std::array marks = {
     Mark{"\xff\xfe\0\0"sv, "UTF-32LE"}, Mark{"\0\0\xfe\xff"sv, "UTF-32BE"},
     Mark{"\xef\xbb\xbf"sv, "UTF-8"},    Mark{"\xff\xfe"sv, "UTF-16LE"},
@@ -35,7 +35,7 @@ constexpr std::array marks = {
 /// do not have in other encodings.
 std::string_view encoding_by_zeros(std::string_view head) {
   // If `head` has a tab but no line feed, it may be the start of a long binary record from `coterie
-  // export`. Zero bytes beside so few tabs do not prove that the file is UTF-16.
+  // export`. There, a zero byte can be next to a tab by chance, so it does not indicate UTF-16.
   const bool is_one_line = head.size() == piece_bytes && !head.contains('\n');
   if (is_one_line && head.contains('\t')) return {};
   for (std::size_t i = 0; i + 1 < head.size(); i += 2) {
@@ -153,8 +153,8 @@ Result<std::string_view> Text::convert() {
     std::copy_n(from, left, raw_.data());
     raw_size_ = left;
     if (is_end) {
-      // Some converters hold the last letter back, because an accent may follow it. This call makes
-      // them write it.
+      // Flush the converter. Some converters buffer the last letter, because a combining accent may
+      // follow it.
       iconv(converter_.get(), nullptr, nullptr, &to, &space);
       break;
     }

@@ -11,18 +11,18 @@
 
 namespace coterie::tool {
 
-/// Advice for messages about bytes that are not UTF-8.
+/// Advice that is added to error messages about invalid UTF-8.
 inline constexpr const char* encoding_help =
     "If the file has another encoding, name it: --encoding windows-1252 is common in Western "
     "Europe";
 inline constexpr const char* bytes_help = "; --encoding bytes stores the bytes as they are";
 
-/// Returns true if an import would mistake a text file that begins with these bytes for something
-/// else. This happens if they look like a byte-order mark, or like the beginning of a packed file
-/// or of another known kind of file.
+/// Returns true if an import would misidentify a text file that begins with `head`. This happens if
+/// `head` looks like a byte-order mark, or like the magic bytes of a compressed file or another
+/// known file type.
 [[nodiscard]] bool may_be_mistaken(std::string_view head);
 
-/// Reads a file as UTF-8 text, without a byte-order mark at its beginning.
+/// Reads a file as UTF-8 text, skipping any byte-order mark.
 class Text {
  public:
   /// Opens a file. `encoding` is a name that iconv knows, or "bytes" to leave all bytes unchanged.
@@ -31,15 +31,15 @@ class Text {
   /// encoding, or if the file begins with the byte-order mark of another encoding.
   [[nodiscard]] static Result<Text> open(const std::string& path, const std::string& encoding);
 
-  /// Returns the next piece of text, or an empty text at the end. The piece is valid until the next
-  /// call. Errors: those of ByteSource::read(); `invalid_argument` if the bytes are not valid in
-  /// the file's encoding.
+  /// Returns the next chunk of text, or an empty string at the end of the file. The chunk is valid
+  /// until the next call. Errors: those of ByteSource::read(); `invalid_argument` if the bytes are
+  /// not valid in the file's encoding.
   [[nodiscard]] Result<std::string_view> read();
   [[nodiscard]] Result<void> rewind();
 
   [[nodiscard]] const std::string& name() const { return source_.name(); }
-  /// Returns the encoding that the user gave or that was recognized. An empty string means that the
-  /// bytes are left unchanged, and are probably UTF-8.
+  /// Returns the encoding that the user specified or that was detected. An empty string means that
+  /// the bytes are not converted, and are probably UTF-8.
   [[nodiscard]] const std::string& encoding() const { return encoding_; }
   /// Returns true if the file begins with a byte-order mark.
   [[nodiscard]] bool has_mark() const { return mark_bytes_ > 0; }
@@ -56,7 +56,7 @@ class Text {
   ByteSource source_;
   std::string encoding_;
   std::size_t mark_bytes_ = 0;
-  std::unique_ptr<void, Close> converter_;  // null if the bytes are left unchanged
+  std::unique_ptr<void, Close> converter_;  // null if the encoding needs no conversion
   std::vector<char> raw_;
   // The number of bytes at the beginning of raw_ that belong to an incomplete character.
   std::size_t raw_size_ = 0;

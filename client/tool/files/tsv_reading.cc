@@ -15,13 +15,14 @@ namespace {
 
 constexpr std::string_view mark = "\xef\xbb\xbf";
 
-/// Identifies a field in messages: the number of its line, and the beginning of its text.
+/// Identifies a field in error messages and warnings, by its line number and the start of its text.
 struct Place {
   std::uint64_t line = 0;
   std::string text;
 };
 
-/// Text in a TSV file that can be read in two ways. For each kind, the first such field is kept.
+/// The ambiguities found in a TSV file. For each kind of ambiguity, only the first affected field
+/// is recorded.
 struct Findings {
   bool has_windows_ends = false;
   std::optional<Place> lone_return;
@@ -32,8 +33,8 @@ struct Findings {
   std::optional<Place> quoted;
 };
 
-/// Finds the first field of a line for which `test` returns true, and notes it in `found`. `test`
-/// gets the field, and the rest of the line beginning with this field.
+/// Finds the first field of a line for which `test` returns true, and records it in `found`. `test`
+/// receives the field, and the rest of the line from the start of that field.
 template <typename Test>
 void look(std::optional<Place>& found, const Lines::Line& line, const Test& test) {
   std::string_view rest = line.text;
@@ -45,8 +46,8 @@ void look(std::optional<Place>& found, const Lines::Line& line, const Test& test
   }
 }
 
-/// Returns true if the field opens a quotation that ends in this field or a following one.
-/// Following fields count because quoted text may contain tabs.
+/// Returns true if the field starts with a quote that is closed in this field or a later one. Later
+/// fields count because quoted text may contain tabs.
 bool begins_quoted(std::string_view field, std::string_view rest) {
   return field.starts_with('"') && rest.size() > 1 &&
          (rest.ends_with('"') || rest.find("\"\t", 1) != std::string_view::npos);
@@ -130,8 +131,8 @@ class Judge {
   }
 
   void judge_quotes() {
-    // Only spreadsheets put fields in quotation marks, and spreadsheets write no escapes. So if a
-    // file has escapes, its quotation marks belong to the fields.
+    // Only spreadsheets quote fields, and they never write backslash escapes. So in a file with
+    // escapes, quotation marks are part of the data.
     reading_.has_quotes = !may_be_exported() && choice_.has_escapes != true;
     note(
         *found_.quoted,

@@ -13,27 +13,27 @@ namespace coterie::tool {
 struct TsvReading {
   /// True if \t, \n, \r and \\ stand for a tab, a line feed, a carriage return and a backslash.
   bool has_escapes = true;
-  /// True if a spreadsheet has written the file. Fields may then be in quotation marks, as in CSV.
+  /// True if the file was written by a spreadsheet program. Fields may then be quoted, as in CSV.
   bool has_quotes = false;
-  /// Notes for the user. Each describes something in the file that could also be read in another
-  /// way.
+  /// Notes for the user, each describing an ambiguity in the file.
   std::vector<std::string> notes;
 };
 
 struct TsvChoice {
   std::optional<bool> has_escapes;
-  /// True if the user said that the file is TSV. Quotation marks then belong to the fields.
+  /// True if the user specified that the file is TSV. Quotation marks are then ordinary characters.
   bool is_declared = false;
-  /// True if the user said which columns to use. The file then does not come from `coterie export`,
-  /// whose files need no such option.
+  /// True if the user specified which columns to use. This implies that the file was not written by
+  /// `coterie export`, because exported files do not need that option.
   bool has_columns = false;
 };
 
-/// Reads the whole text and decides how its lines must be read. If `coterie export` may have
-/// written the file, it is read like an exported file. Any other file is refused if a backslash or
-/// a byte in it can have two meanings.
-/// Errors: those of Text::read(); `invalid_argument`. The message names the line, and the option
-/// with which the user can choose a meaning.
+/// Scans the whole file to decide how to parse its lines. A file that `coterie export` could have
+/// written is parsed as an export. Any other file is refused if it contains an ambiguous backslash
+/// or byte.
+///
+/// Errors: those of Text::read(); `invalid_argument`, whose message names the line and the option
+/// that resolves the ambiguity.
 [[nodiscard]] Result<TsvReading> read_tsv_how(Text& text, const TsvChoice& choice);
 
 }  // namespace coterie::tool

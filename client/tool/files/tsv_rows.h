@@ -5,7 +5,7 @@
 
 namespace coterie::tool {
 
-/// Reads the lines of a TSV file as rows, in the way that a TsvReading describes.
+/// Parses the lines of a TSV file into rows. For `has_escapes`, see TsvReading.
 class TsvRows final : public Rows {
  public:
   TsvRows(Text& text, bool has_escapes) : lines_(text), has_escapes_(has_escapes) {}

@@ -49,7 +49,8 @@ void expire_at(Keyspace& data, BytesView key, std::int64_t time_ms) {
 void check_timeout(Invocation& call, std::size_t index) {
   const auto seconds = read_long_number(call.words[index]);
   if (!seconds) return call.fail("ERR timeout is not a float or out of range");
-  // Like Redis, report a timeout as negative if its milliseconds need more than 63 bits.
+  // Like Redis, report the timeout as negative if its value in milliseconds overflows a signed
+  // 64-bit integer.
   if (*seconds < 0 || *seconds * 1000 >= 0x1p63L) call.fail("ERR timeout is negative");
 }
 

@@ -13,7 +13,7 @@ namespace {
 enum class BitOverflow : std::uint8_t { wrap, saturate, refuse };
 enum class BitAction : std::uint8_t { get, set, add };
 
-/// One operation on an integer inside a string.
+/// One BITFIELD operation on an integer that is stored inside a Redis string.
 struct BitField {
   BitAction action = BitAction::get;
   BitOverflow overflow = BitOverflow::wrap;
@@ -22,7 +22,7 @@ struct BitField {
   std::size_t offset = 0;
   std::int64_t operand = 0;
 
-  /// Returns the value that the lowest `width` bits stand for.
+  /// Truncates `bits` to `width` bits, and sign-extends the result if the field is signed.
   [[nodiscard]] std::int64_t wrap(std::uint64_t bits) const {
     const std::size_t unused = 64 - width;
     bits <<= unused;
@@ -43,7 +43,8 @@ struct BitField {
     }
   }
 
-  /// Returns the new value, or nullopt if it does not fit and is refused.
+  /// Returns the field's value after this operation, or nullopt if it overflows in OVERFLOW FAIL
+  /// mode.
   [[nodiscard]] std::optional<std::int64_t> changed(std::int64_t old) const {
     std::int64_t value = operand;
     const bool is_lost = action == BitAction::add && __builtin_add_overflow(old, operand, &value);
@@ -65,7 +66,8 @@ std::size_t read_bit_offset(Invocation& call, BytesView word, std::size_t unit =
   return 0;
 }
 
-/// Reads a type such as "i8", and the offset in the word after it.
+/// Parses the field's type, such as "i8", from the argument at `index`, and its offset from the
+/// next argument.
 void read_bit_place(Invocation& call, std::size_t index, BitField& field) {
   const BytesView type = call.words[index];
   field.is_signed = type.starts_with('i');
@@ -89,7 +91,7 @@ BitOverflow read_bit_overflow(Invocation& call, std::size_t index) {
   return BitOverflow::wrap;
 }
 
-/// Executes the operations, and writes an answer for each.
+/// Executes the BITFIELD operations in `fields`, and writes each result to the reply.
 void apply_bit_fields(Invocation& call, const std::vector<BitField>& fields, bool as_array) {
   std::size_t written_bytes = 0;
   for (const BitField& field : fields) {

@@ -13,7 +13,8 @@ namespace coterie::redis {
 namespace {
 namespace on_bits {
 
-/// Reads the optional last word, BYTE or BIT. Returns the size of that unit in bits.
+/// Parses the optional last argument, BYTE (the default) or BIT. Returns the size of that unit in
+/// bits.
 std::size_t read_unit(Invocation& call, std::size_t index) {
   if (call.is(index, "bit")) return 1;
   if (index < call.words.size() && !call.is(index, "byte")) call.fail(syntax_error);
@@ -67,7 +68,7 @@ void bitpos(Invocation& call) {
     if (bit_at(present->text, at) == (bit == 1)) return call.reply.count(at);
     at += present->text[at / 8] == skipped ? 8 - at % 8 : 1;
   }
-  // If the command names no end, the string counts as followed by zero bits.
+  // If the command gives no end position, treat the string as padded with zero bits on the right.
   bit == 0 && !has_stop && bits.count != 0 ? call.reply.count(bits.end()) : call.reply.integer(-1);
 }
 

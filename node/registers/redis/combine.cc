@@ -19,7 +19,8 @@ constexpr BytesView negative_limit = "ERR LIMIT can't be negative";
 /// Computes one union, intersection or difference. The members of a plain set have the score 1.
 class Combiner {
  public:
-  /// The keys may always hold plain sets. They may hold sorted sets only if `type` is that type.
+  /// Plain sets are always accepted as inputs. Sorted sets are accepted only if `type` is
+  /// Type::sorted_set.
   Combiner(Invocation& call, Words keys, Type type) : call_(call) {
     for (const BytesView key : keys) {
       const auto present = call.data.find(key);
@@ -30,7 +31,7 @@ class Combiner {
     }
   }
 
-  /// Reads one weight for each source, from the word with this index on.
+  /// Parses one weight per source set, starting at the command argument `index`.
   void read_weights(std::size_t index) {
     for (Source& source : sources_) {
       source.weight = call_.number(index++, "ERR weight value is not a float");
@@ -43,13 +44,14 @@ class Combiner {
     if (!takes_least_ && !takes_greatest_ && !call_.is(index, "sum")) call_.fail(syntax_error);
   }
 
-  /// An intersection ends after `limit` members, unless that is 0. The command may fail.
+  /// Computes the union, intersection or difference of the source sets. A nonzero `limit` caps the
+  /// size of an intersection. Errors are reported through call_.
   std::vector<Scored> result(Combination combination, std::size_t limit = 0) {
     if (call_.has_failed) return {};
     Order order;
     for (const Source& source : sources_) order.push_back(&source);
-    // Sort by size, so that an intersection iterates only over the smallest set. Redis adds scores
-    // in this order too, so sums are rounded alike.
+    // Sort by size, so that an intersection iterates only over the smallest set. Redis also sums
+    // scores in this order, so floating-point rounding matches Redis.
     if (combination != Combination::subtract) std::ranges::stable_sort(order, {}, &Source::size);
     if (combination == Combination::unite) return unite(order);
     return filter(order, combination == Combination::intersect, limit);
@@ -74,7 +76,8 @@ class Combiner {
     return takes_greatest_ ? std::max(so_far, score) : nan_to_zero(so_far + score);
   }
 
-  /// Counts one visit to a member. Above the limit, fails the command and returns false.
+  /// Charges one set member against the command's limits on members and bytes examined. If a limit
+  /// is exceeded, fails the command and returns false.
   bool may_look_at(BytesView name) {
     bytes_ += name.size();
     if (++looks_ <= limits::redis_combined_elements && bytes_ <= limits::redis_combined_bytes) {
@@ -101,7 +104,8 @@ class Combiner {
     return all;
   }
 
-  /// Keeps the first source's members that are in all other sources, or in none if `!is_in_all`.
+  /// Returns the members of the first set that are in all other sets (if `is_in_all`) or in none of
+  /// them (otherwise).
   std::vector<Scored> filter(const Order& order, bool is_in_all, std::size_t limit) {
     std::vector<Scored> kept;
     const Source& first = *order.front();

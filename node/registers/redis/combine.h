@@ -7,13 +7,13 @@
 namespace coterie::redis {
 
 enum class Combination : std::uint8_t { unite, intersect, subtract };
-/// What a command does with the members of its result.
+/// Whether a set command returns its result, stores it under a key, or only counts its members.
 enum class Delivery : std::uint8_t { returned, stored, counted };
 
-/// Executes SUNION, SINTER, SDIFF, and their forms with STORE.
+/// Executes SUNION, SINTER, SDIFF and their STORE variants.
 void combine_sets(Invocation& call, Combination combination, Delivery delivery);
 void sintercard(Invocation& call);
-/// Executes ZUNION, ZINTER, ZDIFF, their forms with STORE, and ZINTERCARD.
+/// Executes ZUNION, ZINTER, ZDIFF, their STORE variants, and ZINTERCARD.
 void combine_sorted_sets(Invocation& call, Combination combination, Delivery delivery);
 
 }  // namespace coterie::redis

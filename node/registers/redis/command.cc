@@ -19,9 +19,10 @@ Bytes lower(BytesView text) {
   return out;
 }
 
-constexpr std::size_t shown_bytes = 128;  // Redis shows this much of an unknown command
+// Redis quotes at most this many bytes of an unknown command in its error message.
+constexpr std::size_t shown_bytes = 128;
 
-/// Returns the key after the last STORE among the options of SORT.
+/// Returns the destination key of a SORT command, which follows its last STORE option.
 std::optional<BytesView> destination_of_sort(Words words) {
   std::optional<BytesView> key;
   for (std::size_t i = 2; i + 1 < words.size(); ++i) {
@@ -104,7 +105,7 @@ const Command* find_command(BytesView name) {
     }
     return out;
   }();
-  std::array<char, 32> letters{};  // no command has a longer name
+  std::array<char, 32> letters{};  // large enough for the longest command name
   if (name.size() > letters.size()) return nullptr;
   std::ranges::transform(name, letters.begin(), [](char each) { return lower(each); });
   const auto found = by_name.find({letters.data(), name.size()});

@@ -18,13 +18,13 @@ using Words = std::span<const BytesView>;
 
 /// The side effects of one request's commands, besides changed data and answers.
 struct Effects {
-  Bytes published;                 ///< see Answer::published
-  std::uint64_t script_steps = 0;  ///< the work that scripts have done so far
-  /// If a command sets this, the whole request fails with this text and changes nothing.
+  Bytes published;                 ///< The messages to publish, encoded as in Answer::published.
+  std::uint64_t script_steps = 0;  ///< the execution steps that scripts have used so far
+  /// If a command sets this, the whole request fails with this error message and changes nothing.
   std::string_view abort_reason;
 };
 
-// Errors that many commands give.
+// Error messages shared by many commands.
 inline constexpr BytesView wrong_type =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
 inline constexpr BytesView not_an_integer = "ERR value is not an integer or out of range";
@@ -35,8 +35,8 @@ inline constexpr BytesView not_positive = "ERR value is out of range, must be po
 inline constexpr BytesView string_too_long =
     "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
-/// What the function of a command works with. Only the first error becomes the answer, so a
-/// function can read all its arguments and look at `has_failed` once, before it changes anything.
+/// The state passed to a command's handler. Only the first error is sent to the client, so a
+/// handler can parse all its arguments and check `has_failed` once, before it changes anything.
 struct Invocation {
   Keyspace& data;
   Words words;
@@ -45,80 +45,84 @@ struct Invocation {
   /// Set by a blocking command, such as BLPOP, that finds no data. The command answers as if it had
   /// timed out, and the caller may execute it again.
   bool must_wait = false;
-  bool is_whole_database = false;         ///< see Request::is_whole_database
-  Effects* effects = nullptr;             ///< shared by the commands of a request
-  std::optional<BytesView> permits = {};  ///< see Request::permits
+  /// True if the register counts as the whole Redis database (see Request::is_whole_database).
+  bool is_whole_database = false;
+  Effects* effects = nullptr;  ///< shared by the commands of a request
+  /// Restricts the commands that scripts may call (see Request::permits).
+  std::optional<BytesView> permits = {};
   bool has_failed = false;
 
-  /// Answers with this error, unless the command has failed before.
+  /// Replies with this error, unless the command has already failed.
   void fail(BytesView error);
   /// Fails with "ERR <problem> '<name>' command".
   void fail_by_name(BytesView problem);
 
-  /// Returns true if there is a word with this index, and it is this option.
+  /// Returns true if the word at `index` exists and equals the option `lower_case`, ignoring case.
   [[nodiscard]] bool is(std::size_t index, std::string_view lower_case) const;
-  /// Like is(), but a value must follow the option.
+  /// Returns true if the word at `index` is the option `lower_case` and another word follows it.
   [[nodiscard]] bool has_value(std::size_t index, std::string_view lower_case) const;
-  // These parse the word with this index. If it is invalid, they fail the command and return 0.
+  // These methods parse the word at `index`. If it is invalid, they fail the command and return 0.
   std::int64_t integer(std::size_t index, BytesView error = not_an_integer);
   std::size_t at_least(std::size_t index, std::int64_t least, BytesView error);
   double number(std::size_t index, BytesView error = not_a_number);
 
-  /// Opens a collection, and fails if the key holds something else. Returns nullopt if the command
-  /// has failed, now or before.
+  /// Opens the collection at `key`. Fails the command if the key holds another type. Returns
+  /// nullopt if the command has failed, here or earlier.
   [[nodiscard]] std::optional<Elements> open(BytesView key, Type type);
-  /// Returns nullopt if the key holds no string. Also fails if it holds something else.
+  /// Returns the string stored at `key`, or nullopt if there is none. Fails the command if the key
+  /// holds another type.
   [[nodiscard]] std::optional<Value> string(BytesView key);
 };
 
-/// Says which words of a command are keys.
+/// Describes which arguments of a Redis command are keys.
 struct Keys {
   int first = 0;  ///< the index of the first key; 0 if the command has no keys
   int last = 0;   ///< the index of the last key; -1 is the last word, -2 the one before it
-  int step = 1;   ///< the keys are this many words apart
-  /// If this is not 0, the word with this index is the number of keys, and the keys follow it.
-  /// `first` is then the index of a further key before that word, or 0.
+  int step = 1;   ///< the distance from one key argument to the next
+  /// The index of the `numkeys` argument, which the keys follow, or 0 if there is no such argument.
+  /// If there is one, `first` is the index of an extra key before it, or 0.
   int counted_at = 0;
 };
 
-/// Says how a command on keys with different partition keys is executed. Each partition key then
-/// gets a command of its own.
+/// How the replies are combined when a command's keys have different partition keys. Such a command
+/// is split into one command per partition key.
 enum class Split : std::uint8_t {
   never,   ///< the command is refused
-  sum,     ///< the answer is the sum of the parts' answers
-  values,  ///< the answer is an array with one value for each key
-  ok,      ///< the answer is OK if all parts have succeeded
+  sum,     ///< the replies are added up
+  values,  ///< the replies are merged into an array with one value per key
+  ok,      ///< the reply is OK if all the split commands succeed
 };
 
-/// What a command does. These are the names that Redis uses (COMMAND INFO).
+/// The properties of a command, named as in Redis' COMMAND INFO.
 enum Flags : std::uint32_t {
   readonly = 1,      ///< changes no data
   write = 2,         ///< may change data
   fast = 4,          ///< takes constant or logarithmic time
   blocking = 8,      ///< may wait for data
   noscript = 16,     ///< not allowed in scripts
-  admin = 32,        ///< for operators
-  pubsub = 64,       ///< about channels
-  movablekeys = 128  ///< `Keys::first`, `last` and `step` do not find all keys
+  admin = 32,        ///< is an administrative command
+  pubsub = 64,       ///< is a publish/subscribe command
+  movablekeys = 128  ///< has keys that Keys::first, last and step cannot describe
 };
 
 struct Command {
-  std::string_view name;  ///< in lower case
-  /// The number of words, including the name. A negative value -n means at least n words.
+  std::string_view name;  ///< the command's name, in lower case
+  /// The number of arguments, counting the command name. A negative value -n means at least n.
   int arity = 0;
   std::uint32_t flags = 0;
   Keys keys;
   Split split = Split::never;
-  /// Null if the command does not work on data. The connection then executes it.
+  /// The command's handler. Null for commands that access no data, which the client's connection
+  /// handles itself.
   void (*run)(Invocation& call) = nullptr;
-  std::string_view help;  ///< one line
+  std::string_view help;  ///< a one-line description of the command
 };
 
 inline constexpr Keys one_key{.first = 1, .last = 1};
 inline constexpr Keys two_keys{.first = 1, .last = 2};
 inline constexpr Keys only_keys{.first = 1, .last = -1};
 
-/// Makes the entry in the command table for a command on data.
+/// Builds the command table entry for a command that reads or writes data.
 constexpr Command data_row(std::string_view name, int arity, std::uint32_t flags,
                            void (*function)(Invocation&), std::string_view help,
                            Keys keys = one_key, Split split = Split::never) {
@@ -153,18 +157,19 @@ struct Group {
 
 [[nodiscard]] std::span<const Group> all_groups();
 
-/// Returns null if there is no such command. `name` may be in any case.
+/// Looks up a command by name, ignoring case. Returns null if there is no such command.
 [[nodiscard]] const Command* find_command(BytesView name);
 
-/// Returns the error that Redis gives for an unknown command or a wrong number of words, or nullopt
+/// Returns Redis' error message for an unknown command or a wrong number of arguments, or nullopt
 /// if the command can be executed.
 [[nodiscard]] std::optional<Bytes> refusal(Words words);
 
-/// Returns the keys among the words. The command must exist, and have the right number of words.
-/// Returns nullopt if the number of keys in the command is wrong.
+/// Returns the arguments in `words` that are keys. The caller must already have checked the
+/// command's name and arity. Returns nullopt if the argument that gives the number of keys is
+/// invalid.
 [[nodiscard]] std::optional<std::vector<BytesView>> keys_of(const Command& command, Words words);
 
-/// Compares without regard to case, for options such as "EX".
+/// Compares case-insensitively. Used to match options such as "EX".
 [[nodiscard]] bool is_word(BytesView word, std::string_view lower_case);
 
 }  // namespace coterie::redis

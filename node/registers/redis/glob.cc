@@ -5,17 +5,19 @@
 
 #include "base/redis_limits.h"
 
-// fnmatch(3) cannot do this job: it stops at a zero byte, and its brackets have other rules.
+// fnmatch(3) cannot match Redis patterns: it stops at a zero byte and has different rules for
+// "[...]".
 namespace coterie::redis {
 namespace {
 
-/// The result of comparing one byte with the part of a pattern that stands for one byte.
+/// The result of matching one byte against one pattern element: a literal, '?' or "[...]".
 struct GlobStep {
   bool fits = false;
-  std::size_t length = 1;  // the length of that part of the pattern
+  std::size_t length = 1;  // the number of pattern bytes consumed
 };
 
-/// The pattern begins with '['. If the bracket is never closed, it ends with the pattern.
+/// Matches one byte against the "[...]" class at the start of `pattern`. A class without a closing
+/// bracket extends to the end of the pattern.
 GlobStep match_brackets(BytesView pattern, unsigned char byte) {
   const auto byte_at = [pattern](std::size_t i) { return static_cast<unsigned char>(pattern[i]); };
   const bool is_negated = pattern.starts_with("[^");
@@ -45,7 +47,7 @@ bool matches(BytesView pattern, BytesView text) {
   const std::size_t most_steps =
       limits::redis_pattern_steps + limits::redis_pattern_steps_a_byte * text.size();
   if (pattern.size() > most_steps) return false;
-  // After a mismatch it is enough to let the last star take one more byte.
+  // After a mismatch, it is enough to backtrack to the last '*' and let it match one more byte.
   std::optional<BytesView> pattern_after_star;
   BytesView text_after_star;
   for (std::size_t steps = 0; steps <= most_steps;) {

@@ -4,9 +4,9 @@
 
 namespace coterie::redis {
 
-/// Returns true if the whole text matches a pattern such as "user:*", "h?llo" or "[^a-c]\*". Both
-/// may hold any bytes. The time is linear in the text: a comparison that needs more steps than
-/// base/redis_limits.h allows ends as a mismatch.
+/// Returns true if the whole of `text` matches a glob pattern such as "user:*", "h?llo" or
+/// "[^a-c]\*". Both arguments may contain any bytes. To keep the running time linear in the length
+/// of `text`, the function returns false once it exceeds the step limit in base/redis_limits.h.
 [[nodiscard]] bool matches(BytesView pattern, BytesView text);
 
 }  // namespace coterie::redis

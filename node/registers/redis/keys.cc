@@ -104,7 +104,8 @@ void copy(Invocation& call) {
   call.reply.integer(1);
 }
 
-/// Answers HELP with one line, and any other subcommand with an error.
+/// Handles the subcommands that the command `name` does not handle itself: HELP gets a usage line,
+/// and anything else gets an error.
 void other_subcommand(Invocation& call, const Bytes& name, const Bytes& usage) {
   if (!call.is(1, "help")) {
     return call.fail("ERR unknown subcommand '" + Bytes(call.words[1].substr(0, 128)) + "'. Try " +
@@ -114,7 +115,8 @@ void other_subcommand(Invocation& call, const Bytes& name, const Bytes& usage) {
   call.reply.status(name + ' ' + usage);
 }
 
-/// Returns the encoding that Redis would report for a new string or a large collection.
+/// Returns the answer to OBJECT ENCODING. It matches what Redis reports for a newly set string or a
+/// large collection.
 BytesView encoding_of(const Value& value) {
   if (value.type == Type::list) return "quicklist";
   if (value.type == Type::sorted_set) return "skiplist";
@@ -157,7 +159,7 @@ void memory(Invocation& call) {
   const auto present = call.data.find(key);
   if (!present) return call.reply.null();
   constexpr std::size_t overhead_bytes =
-      16;  // roughly the lengths, revision and expiry of a record
+      16;  // the approximate size of a record's length, revision and expiry fields
   const std::size_t head_bytes = overhead_bytes + key.size() + present->text.size();
   if (present->type == Type::string) return call.reply.count(head_bytes);
   const Elements elements = call.data.open(key, present->type);

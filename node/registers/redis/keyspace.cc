@@ -10,9 +10,10 @@
 namespace coterie::redis {
 namespace {
 
-// The first byte of a sort key tells what the record is.
-constexpr char key_mark = 'k';      // a key; then come its hash and its name
-constexpr char element_mark = 'o';  // an element; then come the collection's number and its own key
+// The first byte of a sort key identifies the kind of record.
+constexpr char key_mark = 'k';  // Marks the record of a Redis key. The key's hash and name follow.
+// Marks an element of a collection. The collection's id and the element's key follow.
+constexpr char element_mark = 'o';
 
 constexpr std::size_t head_prefix_bytes = 9;
 
@@ -26,14 +27,14 @@ Bytes head_key(BytesView key) {
   return head_prefix(Keyspace::key_hash(key)).append(key);
 }
 
-/// Returns the sort key without its prefix. The sort key may be empty, as it is when a page is
-/// missing (Draft::is_stuck()).
+/// Returns the sort key without its prefix. Also accepts an empty sort key, which occurs when a
+/// page of the register is missing (Draft::is_stuck()).
 BytesView without_prefix(BytesView sort_key, std::size_t prefix_bytes) {
   return sort_key.substr(std::min(prefix_bytes, sort_key.size()));
 }
 
-/// Returns the prefix of a collection's sort keys. It encodes `object` in as few bytes as possible,
-/// and sorts like that number.
+/// Returns the prefix of a collection's sort keys. It encodes the collection's id, `object`, in as
+/// few bytes as possible. Prefixes sort in the same order as the ids.
 Bytes element_prefix(std::uint64_t object) {
   const auto bytes = static_cast<std::uint8_t>((std::bit_width(object) + 7) / 8);
   Bytes out(1, element_mark);
@@ -52,7 +53,7 @@ Bytes head(Type type, std::uint64_t object) {
   return out;
 }
 
-/// Returns a number that no collection of the register has.
+/// Returns a collection id that is not in use in this register.
 std::uint64_t next_object(registers::Draft& draft) {
   const std::size_t end = draft.position(Bytes(1, element_mark + 1));
   if (end == 0) return 0;
@@ -97,7 +98,8 @@ Elements::Elements(registers::Draft& draft, BytesView key, Type type,
   prefix_end_ = element_prefix(object + 1);
 }
 
-/// Finds the elements among the register's records, unless nothing was written since the last time.
+/// Finds the range of the register's records that holds this collection's elements. The result is
+/// cached until the next write.
 void Elements::locate() const {
   if (located_at_ == draft_.writes()) return;
   begin_ = draft_.position(prefix_);
@@ -155,7 +157,7 @@ Bytes Elements::full(BytesView element_key) const {
   return prefix_ + Bytes(element_key);
 }
 
-/// Gives the key the revision of this change. WATCH compares the revisions of keys.
+/// Updates the key's revision, so that WATCH sees the key as modified.
 void Elements::touch() {
   const auto entry = draft_.get(head_key_);
   if (entry && entry->revision == draft_.next_revision()) return;

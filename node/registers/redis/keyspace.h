@@ -9,19 +9,20 @@
 #include "base/bytes.h"
 #include "node/registers/draft.h"
 
-/// The data of the Redis protocol: how keys and their values lie in a register
-/// (docs/storage-formats.md, Redis data).
+/// How Redis keys and their values are laid out in a register (docs/storage-formats.md, Redis
+/// data).
 namespace coterie::redis {
 
 enum class Type : std::uint8_t { string = 1, list = 2, set = 3, hash = 4, sorted_set = 5 };
 
-/// Returns the name that TYPE answers.
+/// Returns the type's name as the Redis TYPE command reports it.
 [[nodiscard]] std::string_view name_of(Type type);
 
-/// Returns the name and type of the key that a record stands for, or nullopt if it is an element.
+/// Returns the name and type of the Redis key stored in `entry`, or nullopt if `entry` is an
+/// element of a collection.
 [[nodiscard]] std::optional<std::pair<BytesView, Type>> key_in(const RegisterEntry& entry);
 
-/// What a key holds.
+/// The value stored under a Redis key.
 struct Value {
   Type type{};
   std::uint64_t revision = 0;    ///< the register's revision after the key's last change
@@ -40,20 +41,21 @@ class Elements {
     BytesView value;
   };
 
-  /// Opens the collection of this key. If `present` is empty, the collection is new.
+  /// Opens the collection at `key`. `present` is the key's current value, or nullopt for a new
+  /// collection.
   Elements(registers::Draft& draft, BytesView key, Type type, const std::optional<Value>& present);
 
   [[nodiscard]] std::size_t size() const;
   [[nodiscard]] bool empty() const { return size() == 0; }
   [[nodiscard]] Element at(std::size_t index) const;
-  /// Returns the index of the first element whose key is not less than this one.
+  /// Returns the index of the first element whose key is not less than `element_key`.
   [[nodiscard]] std::size_t position(BytesView element_key) const;
   [[nodiscard]] std::optional<BytesView> find(BytesView element_key) const;
 
   void put(BytesView element_key, BytesView value);
   /// Returns false if there was no such element.
   bool remove(BytesView element_key);
-  /// Removes `count` elements from the index `first` on. This takes logarithmic time.
+  /// Removes `count` elements starting at index `first`, in logarithmic time.
   void remove_at(std::size_t first, std::size_t count);
 
  private:
@@ -64,11 +66,12 @@ class Elements {
 
   registers::Draft& draft_;
   Bytes head_key_;
-  Bytes head_;  // the value of the record that stands for the whole collection
+  Bytes head_;  // the value of the head record, which describes the whole collection
   std::uint64_t expires_ms_ = 0;
-  Bytes prefix_;      // the sort keys of all elements begin with this
-  Bytes prefix_end_;  // the least sort key after all elements
-  // The indexes of the elements among all records, and Draft::writes() when they were found.
+  Bytes prefix_;      // the common prefix of all elements' sort keys
+  Bytes prefix_end_;  // the exclusive upper bound of the elements' sort keys
+  // The cached index range of the collection's elements among the register's records. The range is
+  // valid while Draft::writes() equals `located_at_`.
   mutable std::size_t begin_ = 0;
   mutable std::size_t end_ = 0;
   mutable std::optional<std::uint64_t> located_at_;
@@ -81,36 +84,38 @@ class Keyspace {
 
   [[nodiscard]] std::optional<Value> find(BytesView key) const;
 
-  // Keys are indexed in the order of their hashes. An expired key may still have an index. When
-  // find() removes it, the indexes of the following keys fall by one.
+  // Keys are indexed in hash order. An expired key may still occupy an index. When find() removes
+  // such a key, the indexes of all later keys decrease by one.
   [[nodiscard]] static std::uint64_t key_hash(BytesView key);
   [[nodiscard]] std::size_t key_count() const;
   [[nodiscard]] BytesView key_at(std::size_t index) const;
-  /// Returns the index of the first key whose hash is not less than this one.
+  /// Returns the index of the first key whose hash is not less than `hash`.
   [[nodiscard]] std::size_t key_position(std::uint64_t hash) const;
 
   /// Replaces whatever the key holds.
   void put_string(BytesView key, BytesView text, std::uint64_t expires_ms);
-  /// Opens a collection. The key must hold this type or nothing.
+  /// Opens the collection at `key`. If the key exists, it must be of type `type`.
   [[nodiscard]] Elements open(BytesView key, Type type) { return {draft_, key, type, find(key)}; }
   /// Removes the key and all that it holds. Returns false if there was no such key.
   bool remove(BytesView key);
   /// Removes all keys.
   void clear();
-  /// Gives a key another name, and replaces what `to` holds. The elements are not touched.
+  /// Renames the key `from` to `to`, overwriting any value at `to`. The elements of a collection
+  /// are not rewritten.
   void rename(BytesView from, BytesView to);
   /// Sets when the key expires. 0 means never. The key must exist.
   void set_expiry(BytesView key, std::uint64_t expires_ms);
-  /// Copies what `from` holds, with its expiry, to `to`, and replaces what `to` holds. `from` must
-  /// exist, and be another key than `to`.
+  /// Copies the value and expiry time of `from` to `to`, overwriting any value there. `from` must
+  /// exist and must differ from `to`.
   void copy(BytesView from, BytesView to);
 
   /// Wall-clock milliseconds since 1970.
   [[nodiscard]] std::uint64_t now_ms() const;
 
-  /// Returns true if the command's result will be thrown away (Draft::is_stuck()).
+  /// Returns true if a page is missing or a limit was hit, so the command's result is discarded
+  /// (see Draft::is_stuck()).
   [[nodiscard]] bool is_stuck() const { return draft_.is_stuck(); }
-  /// Returns how often a record was looked up.
+  /// Returns the number of record lookups so far.
   [[nodiscard]] std::uint64_t reads() const { return draft_.reads(); }
 
  private:

@@ -4,7 +4,7 @@
 
 namespace coterie::redis {
 
-/// Executes LCS.
+/// Executes the Redis command LCS.
 void longest_common_subsequence(Invocation& call);
 
 }  // namespace coterie::redis

@@ -8,10 +8,12 @@
 namespace coterie::redis {
 namespace {
 
-/// Returns an element key between two others. No key ends with the digit 0, so there always is one.
+/// Returns an element key that sorts between `before` and `after`. Such a key always exists,
+/// because no key ends with the digit 0.
 Bytes list_key_between(BytesView before, BytesView after) {
   // Keys are sequences of 64-bit digits. If only one of `before` and `after` has a digit at some
-  // position, the new digit stays close to it. This leaves room for more insertions there.
+  // position, the new digit differs from that digit by at most this step. This leaves most of the
+  // range free for later insertions.
   constexpr std::uint64_t short_step = 1ULL << 32;
   ByteReader lows(before);
   ByteReader highs(after);

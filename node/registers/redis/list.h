@@ -9,12 +9,14 @@
 
 namespace coterie::redis {
 
-/// A list. Its element keys only give the order: they are sequences of 64-bit digits, so there is
-/// room between any two of them, and no element ever moves.
+/// A Redis list. Each element is stored under a key that only determines its order. These keys are
+/// variable-length sequences of 64-bit digits, so a new key always fits between two others, and no
+/// element ever has to move.
 class List {
  public:
   explicit List(Elements elements) : elements_(std::move(elements)) {}
-  /// Returns nullopt if the command has failed (Invocation::open()).
+  /// Opens the list stored at `key`. Returns nullopt if that makes the command fail, for example
+  /// because the key holds another type (see Invocation::open()).
   [[nodiscard]] static std::optional<List> open(Invocation& call, BytesView key) {
     return std::optional<List>(call.open(key, Type::list));
   }

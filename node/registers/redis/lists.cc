@@ -23,7 +23,8 @@ void pushx(Invocation& call) {
   call.data.find(call.words[1]) ? push<end>(call) : call.reply.integer(0);
 }
 
-/// Pops up to `wanted` elements and answers with an array. Without `wanted`, answers with one.
+/// Pops up to `wanted` elements and replies with an array. If `wanted` is nullopt, pops one element
+/// and replies with a bulk string.
 void take(Reply& reply, List list, End end, std::optional<std::size_t> wanted) {
   const std::size_t size = list.size();
   const std::size_t count = std::min(wanted.value_or(1), size);
@@ -74,7 +75,8 @@ void move_element(Invocation& call, End from, End to, bool blocks) {
   }
   auto destination = List::open(call, call.words[2]);
   if (!destination) return;
-  // The push comes first, so that a list that is rotated is never empty and keeps its expiry.
+  // Push before popping. If source and destination are the same list, popping first could empty it,
+  // and it would lose its expiry time.
   std::size_t index = from == End::front ? 0 : size - 1;
   const BytesView value = source->at(index);
   destination->push(to, value);
@@ -98,7 +100,7 @@ void llen(Invocation& call) {
   if (const auto list = List::open(call, call.words[1])) call.reply.count(list->size());
 }
 
-/// Reads the index of LINDEX and LSET. Returns nullopt if the list has no such element.
+/// Parses the index argument of LINDEX or LSET. Returns nullopt if the list has no such element.
 std::optional<std::size_t> read_index(Invocation& call, const List& list) {
   const std::int64_t index = call.integer(2);
   const Slice slice = slice_of(index, index, list.size());
@@ -148,9 +150,9 @@ void ltrim(Invocation& call) {
 struct Search {
   BytesView value;
   bool is_backward = false;
-  std::size_t skipped = 0;        // this many matches are passed over
-  std::size_t most_found = 0;     // 0 means all
-  std::size_t most_compared = 0;  // 0 means all
+  std::size_t skipped = 0;        // the number of initial matches to skip
+  std::size_t most_found = 0;     // the maximum number of matches to return; 0 means no limit
+  std::size_t most_compared = 0;  // the maximum number of elements to compare; 0 means no limit
 };
 
 std::vector<std::size_t> indexes_of(const List& list, const Search& search) {
@@ -183,7 +185,8 @@ void lrem(Invocation& call) {
   if (!list) return;
   auto found = indexes_of(
       *list, {.value = call.words[3], .is_backward = count < 0, .most_found = magnitude(count)});
-  std::ranges::sort(found, std::greater());  // a removal changes only the indexes after it
+  // Remove from back to front, so that the remaining indexes stay valid.
+  std::ranges::sort(found, std::greater());
   for (const std::size_t index : found) list->remove({.first = index, .count = 1});
   call.reply.count(found.size());
 }

@@ -19,7 +19,8 @@
 namespace coterie::redis {
 namespace {
 
-/// Some JavaScript clients keep a cursor in a double, which holds this many bits.
+/// The width of a scan cursor. Some JavaScript clients store the cursor in a double, which
+/// represents integers exactly only up to 53 bits.
 constexpr unsigned member_cursor_bits = 53;
 
 std::uint64_t read_member_cursor(Invocation& call) {
@@ -33,7 +34,8 @@ std::uint64_t read_member_cursor(Invocation& call) {
   return cursor;
 }
 
-/// Reads the count of SRANDMEMBER and its relatives, and checks the option after it.
+/// Parses the count argument of SRANDMEMBER, HRANDFIELD or ZRANDMEMBER, and validates the option
+/// that follows it.
 std::int64_t read_random_count(Invocation& call, Type type) {
   const std::size_t words = call.words.size();
   if (type == Type::set && words > 3) call.fail(syntax_error);
@@ -95,7 +97,8 @@ std::size_t Members::position(std::uint64_t cursor) const {
 
 std::vector<Members::Entry> Members::sample(std::size_t count, Random& random) const {
   const std::size_t all = size();
-  std::set<std::size_t> indexes;  // Floyd's algorithm needs one draw for each index
+  // Floyd's sampling algorithm picks distinct indexes with only one random number per index.
+  std::set<std::size_t> indexes;
   for (std::size_t last = all - std::min(count, all); last < all; ++last) {
     if (!indexes.insert(random.below(last + 1)).second) indexes.insert(last);
   }
@@ -141,7 +144,7 @@ void scan_members(Invocation& call, Type type) {
   }
   const std::size_t first = members->position(cursor);
   // A cursor is a hash of a member's name, so a scan cannot resume between members with equal
-  // hashes. They must be in the same answer.
+  // hashes. Return all such members in the same reply.
   const std::size_t end =
       first + count >= size ? size : members->position(members->at(first + count - 1).cursor + 1);
   std::vector<Members::Entry> found;

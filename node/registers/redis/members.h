@@ -14,8 +14,8 @@ namespace coterie::redis {
 /// name. The first byte is always 0.
 [[nodiscard]] Bytes member_key(BytesView name);
 
-/// The fields of a hash, or the members of a set or a sorted set, in the order of their hashes.
-/// Change a sorted set only through SortedSet.
+/// The fields of a Redis hash, or the members of a set or sorted set, ordered by the hash values of
+/// their names. Modify a sorted set only through SortedSet.
 class Members {
  public:
   struct Entry {
@@ -25,14 +25,14 @@ class Members {
   };
 
   Members(Elements elements, Type type) : elements_(std::move(elements)), type_(type) {}
-  /// Returns nullopt if the command has failed (Invocation::open()).
+  /// Opens the collection at `key`. Returns nullopt if Invocation::open() fails the command.
   [[nodiscard]] static std::optional<Members> open(Invocation& call, BytesView key, Type type);
 
   [[nodiscard]] std::size_t size() const {
     return elements_.size() / (type_ == Type::sorted_set ? 2 : 1);
   }
   [[nodiscard]] Entry at(std::size_t index) const;
-  /// Returns the index of the first member whose cursor is not less than this one.
+  /// Returns the index of the first member whose scan cursor is not less than `cursor`.
   [[nodiscard]] std::size_t position(std::uint64_t cursor) const;
   [[nodiscard]] std::optional<BytesView> find(BytesView name) const {
     return elements_.find(member_key(name));
@@ -49,14 +49,14 @@ class Members {
   Type type_;
 };
 
-// Commands that work alike on several types.
+// Commands that share one implementation across several Redis types.
 void count_members(Invocation& call, Type type);   ///< HLEN, SCARD, ZCARD
 void has_member(Invocation& call, Type type);      ///< HEXISTS, SISMEMBER
 void remove_members(Invocation& call, Type type);  ///< HDEL, SREM
 void scan_members(Invocation& call, Type type);    ///< HSCAN, SSCAN, ZSCAN
 void random_members(Invocation& call, Type type);  ///< HRANDFIELD, SRANDMEMBER, ZRANDMEMBER
 
-/// Makes the function of a command from a function that takes further arguments.
+/// Turns `function` into a command handler by binding its extra arguments.
 template <auto function, auto... arguments>
 void with(Invocation& call) {
   function(call, arguments...);

@@ -10,7 +10,7 @@
 namespace coterie::redis {
 namespace {
 
-constexpr std::size_t number_bytes = 5120;  // enough for all digits of the greatest long double
+constexpr std::size_t number_bytes = 5120;  // enough for all digits of the largest long double
 
 template <class Number>
 std::optional<Number> read_strictly(BytesView text, Number (*convert)(const char*, char**)) {

@@ -5,23 +5,25 @@
 
 #include "base/bytes.h"
 
-/// Numbers in the arguments and answers of Redis commands. They are written and read as Redis does.
+/// Parses and formats the numbers in Redis commands and replies, the same way as Redis does.
 namespace coterie::redis {
 
-/// Reads a whole number of 64 bits. Returns nullopt for anything else, such as "+1", "01" or " 1".
+/// Parses a signed 64-bit integer in canonical decimal form. Returns nullopt for anything else,
+/// such as "+1", "01" or " 1".
 [[nodiscard]] std::optional<std::int64_t> read_integer(BytesView text);
 
 /// Reads a number such as "1.5", "1e3", "inf" or "-inf". Returns nullopt for anything else, such as
 /// "nan" or " 1".
 [[nodiscard]] std::optional<double> read_number(BytesView text);
 
-/// Like read_number(), with the precision in which INCRBYFLOAT adds.
+/// Like read_number(), but with the long double precision that INCRBYFLOAT uses.
 [[nodiscard]] std::optional<long double> read_long_number(BytesView text);
-/// Reads the end of a range of scores. Redis also accepts "", " 1" and "1e999" there.
+/// Parses the minimum or maximum of a score range. Unlike read_number(), this also accepts "", " 1"
+/// and "1e999", as Redis does.
 [[nodiscard]] std::optional<double> read_lax_number(BytesView text);
 
 [[nodiscard]] Bytes print_number(double value);
-/// Writes a finite number without an exponent, and with at most 17 digits after the point.
+/// Formats a finite number in fixed-point notation, with at most 17 decimal places.
 [[nodiscard]] Bytes print_long_number(long double value);
 
 }  // namespace coterie::redis

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t longest_plain_tag = 392;
 
-/// Returns a tag of two bytes that has this slot.
+/// Returns a two-byte hash tag that maps to the Redis Cluster hash slot `slot`.
 BytesView short_tag_in(std::uint16_t slot) {
   static const auto tags = [] {
     std::array<std::array<char, 2>, 16384> out{};
@@ -37,7 +37,8 @@ BytesView tag_of(BytesView key) {
 Bytes partition_key_of(BytesView key) {
   const BytesView tag = tag_of(key);
   if (!tag.empty() && tag.size() <= longest_plain_tag) return Bytes(tag);
-  // A hash collision is harmless: the two tags share a register, which stores each key in full.
+  // Empty and long tags are hashed. A collision is harmless: the keys of both tags then share a
+  // register, which stores each key in full.
   Bytes out(1, '{');
   out += short_tag_in(slot_of(key));
   out += '}';

@@ -2,19 +2,20 @@
 
 #include "base/bytes.h"
 
-/// Says in which register a Redis key lies. These rules can never change, because they decide where
-/// the data is stored.
+/// Maps Redis keys to registers. The mapping must never change, or existing data could no longer be
+/// found.
 namespace coterie::redis {
 
-/// The partition key of all keys in an atomic database.
+/// In an atomic Redis database, all keys use this partition key and so share one register.
 inline constexpr BytesView atomic_partition_key = "{atomic}";
 
-/// Returns the text between the first "{" and the next "}" if it is not empty, and otherwise the
-/// whole key. Keys with the same tag lie in one register.
+/// Returns the key's hash tag: the text between the first "{" and the next "}", or the whole key if
+/// that text is missing or empty. Keys with the same tag are stored in the same register.
 [[nodiscard]] BytesView tag_of(BytesView key);
 
-/// Returns the partition key of a key in a database that is not atomic. This is the tag. If the tag
-/// is empty or too long for the store, it is a short text with the tag's slot and hash.
+/// Returns the partition key for a Redis key in a non-atomic database. This is normally
+/// tag_of(key). A tag that is empty or too long is replaced by a short string made from its Redis
+/// hash slot and its hash.
 [[nodiscard]] Bytes partition_key_of(BytesView key);
 
 }  // namespace coterie::redis

@@ -26,7 +26,7 @@ bool is_permitted(BytesView permits, const Permit& wanted) {
   });
 }
 
-/// Returns the bytes with which every match of the glob pattern begins.
+/// Returns the literal prefix of a glob pattern: the bytes that every match starts with.
 BytesView fixed_beginning(BytesView pattern) {
   return pattern.substr(0, pattern.find_first_of("*?[\\"));
 }

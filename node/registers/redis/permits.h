@@ -13,8 +13,8 @@ struct Permit {
 };
 
 void append_permit(Bytes& permits, const Permit& permit);
-/// Returns the error for the client if the permits do not allow the command, or else no text. The
-/// command must have a right number of words.
+/// Returns the error message for the client if the permits forbid the command, or an empty view if
+/// they allow it. The caller must already have checked the number of arguments.
 [[nodiscard]] BytesView denial(BytesView permits, const Command& command, Words words);
 
 }  // namespace coterie::redis

@@ -7,8 +7,8 @@
 namespace coterie::redis {
 namespace {
 
-/// PUBLISH in a script or a transaction. The message is sent once the change has been decided, so
-/// its receivers cannot be counted yet.
+/// Implements PUBLISH inside a script or a transaction. The message is sent only after the script
+/// or transaction commits, so the reply cannot report the number of receivers.
 void publish_later(Invocation& call) {
   Bytes& all = call.effects->published;
   if (all.size() + call.words[1].size() + call.words[2].size() > limits::redis_published_bytes) {

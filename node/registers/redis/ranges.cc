@@ -10,11 +10,11 @@
 namespace coterie::redis {
 namespace {
 
-/// One end of a range. Which fields count depends on the RangeBy.
+/// One end of a range. The kind of range (RangeBy) determines which fields are used.
 struct RangeBound {
   std::int64_t rank = 0;
   double score = 0;
-  BytesView word;  // "-", "+", or a name after "(" or "["
+  BytesView word;  // "-", "+", or a member name prefixed with "(" or "["
   bool is_open = false;
 };
 
@@ -45,7 +45,8 @@ std::size_t count_below(const SortedSet& set, RangeBy by, const RangeBound& boun
   if (bound.word == "+") return set.size();
   Bytes name(bound.word.substr(1));
   if (with_equal) name += '\0';
-  // A range of names is defined only if all members have the same score.
+  // Redis defines lexicographic ranges only for sets whose members all have the same score, so use
+  // the first member's score.
   return set.rank({.score = set.at(0).score, .name = name});
 }
 
@@ -54,7 +55,8 @@ struct OpenedRange {
   Slice ranks;
 };
 
-/// Reads a key and the two bounds after it. Returns nullopt if the command has failed.
+/// Parses the key at `key_index` and the two range bounds that follow it. Returns nullopt if the
+/// command has failed.
 std::optional<OpenedRange> open_range(Invocation& call, std::size_t key_index, RangeBy by,
                                       End from) {
   RangeBound start = read_range_bound(call, key_index + 1, by);
@@ -111,7 +113,7 @@ struct RangeQuery {
     }
   }
 
-  /// Applies LIMIT.
+  /// Narrows `ranks` to the offset and count of the LIMIT option.
   [[nodiscard]] Slice limited(Slice ranks) const {
     if (by == RangeBy::rank) return ranks;
     const std::size_t skipped = magnitude(offset);

@@ -45,7 +45,7 @@ void Reply::head(char type, std::size_t size) {
   line(type, std::to_string(size));
 }
 
-/// Writes one line. The text may quote a user's command, so line ends in it must not end the line.
+/// Writes one RESP line. CR and LF are replaced with spaces, because `text` may quote user input.
 void Reply::line(char type, BytesView text) {
   out_ += type;
   const std::size_t begin = out_.size();

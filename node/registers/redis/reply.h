@@ -8,12 +8,12 @@
 
 namespace coterie::redis {
 
-/// The versions of the Redis protocol. A client begins with the first and may change to the second
-/// with HELLO.
+/// The versions of the Redis protocol. A client starts with RESP2 and may switch to RESP3 with
+/// HELLO.
 enum class Version : std::uint8_t { resp2 = 2, resp3 = 3 };
 
-/// Encodes the answers to commands in RESP. For a type that RESP2 lacks, it writes the same
-/// substitute as Redis.
+/// Encodes replies to Redis commands in RESP, the Redis protocol. Types that RESP2 lacks are
+/// encoded the way Redis encodes them for RESP2 clients.
 class Reply {
  public:
   explicit Reply(Version version) : version_(version) {}
@@ -29,16 +29,17 @@ class Reply {
   void bulk(BytesView bytes);
   void bulk_or_null(std::optional<BytesView> bytes) { bytes ? bulk(*bytes) : null(); }
   void null();
-  /// Like null(), but RESP2 has another null where an array is expected.
+  /// Writes a null where an array is expected. RESP2 encodes this differently from null().
   void null_array();
 
-  // The caller writes the elements after the head. A map needs a key and a value for each pair.
+  // These functions write only the header of a collection; the caller then writes the elements. For
+  // a map, the caller writes a key and a value for each pair.
   void array(std::size_t size) { head('*', size); }
   void set(std::size_t size) { head(version_ == Version::resp3 ? '~' : '*', size); }
   void push(std::size_t size) { head(version_ == Version::resp3 ? '>' : '*', size); }
   void map(std::size_t pairs);
 
-  /// Appends answers that another Reply of this version has written.
+  /// Appends replies that another Reply has encoded in the same RESP version.
   void append(BytesView written) { out_ += written; }
 
   [[nodiscard]] Version version() const { return version_; }

@@ -16,7 +16,7 @@ constexpr std::uint8_t format_with_permits = 2;
 constexpr std::uint8_t transaction_bit = 1;
 constexpr std::uint8_t only_reads_bit = 2;
 constexpr std::uint8_t whole_database_bit = 4;
-// The bits of an answer.
+// The flag bits of an encoded answer.
 constexpr std::uint8_t must_wait_bit = 1;
 constexpr std::uint8_t aborted_bit = 2;
 

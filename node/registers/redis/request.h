@@ -13,7 +13,8 @@
 
 namespace coterie::redis {
 
-/// The arguments of the register function "redis": commands on keys that share a partition key.
+/// The input of the register function "redis": Redis commands to execute on one register. All their
+/// keys share a partition key.
 struct Request {
   struct Watched {
     BytesView key;
@@ -22,17 +23,18 @@ struct Request {
   };
 
   Version version = Version::resp2;
-  /// True for EXEC: the answer is an array with the answers of all commands. If a watched key has
-  /// changed, no command is executed and the answer is null.
-  /// False for a pipeline: the function may stop after any command, and the caller resends the
-  /// rest.
+  /// True for EXEC: the reply is an array of the replies to all commands. If a watched key has
+  /// changed, no command is executed and the reply is null.
+  ///
+  /// False for a pipeline: execution may stop after any command, and the caller resends the rest.
   bool is_transaction = false;
   /// True if no command changes data.
   bool only_reads = false;
-  /// True if commands may treat the register as the whole database, as in an atomic one. If false,
-  /// scripts may only use keys with one hash tag, and commands such as DBSIZE are refused.
+  /// True if commands may treat the register as the whole Redis database, as they do in an atomic
+  /// database. If false, all keys of a script must share one hash tag, and commands such as DBSIZE
+  /// are refused.
   bool is_whole_database = false;
-  std::uint64_t seed = 0;  ///< for commands that choose at random
+  std::uint64_t seed = 0;  ///< the random seed for commands such as SPOP
   std::vector<Watched> watched;
   std::vector<std::vector<BytesView>> commands;
   /// Limits what scripts may call (permits.h). Without permits, they may call everything.
@@ -40,34 +42,38 @@ struct Request {
 };
 
 [[nodiscard]] Bytes encode(const Request& request);
-/// The result points into `bytes`. Errors: invalid_argument.
+/// Decodes a Request, whose views point into `bytes`. Errors: invalid_argument.
 [[nodiscard]] Result<Request> decode_request(BytesView bytes);
 /// Returns Request::only_reads without decoding the commands.
 [[nodiscard]] bool only_reads(BytesView request);
 
-/// Encodes a command. If `out` is an encoded Request, the command becomes its last one.
+/// Encodes a command and appends it to `out`. If `out` holds an encoded Request, this adds the
+/// command to that request.
 void append_command(Bytes& out, std::span<const BytesView> words);
-/// Reads what append_command() has written.
+/// Decodes a Redis command that append_command() encoded.
 [[nodiscard]] std::vector<BytesView> read_command(ByteReader& reader);
 
-/// The answer of the register function "redis".
+/// The result of executing a Request's Redis commands on a register.
 struct Answer {
-  /// True if a command found no data that it could take, and would wait for some.
+  /// True if a blocking command, such as BLPOP, found no data and has to wait.
   bool must_wait = false;
   /// True if a watched key has changed.
   bool is_aborted = false;
   BytesView reply;  ///< the answer for the client, encoded in RESP
-  /// The answer to each command that was executed. Together they are the end of `reply`.
+  /// The reply to each command that was executed. These are consecutive slices at the end of
+  /// `reply`.
   SmallVector<BytesView, 1> replies;
-  /// Pairs of a channel and a message, each text with its size. The caller must publish them.
+  /// The messages that the caller must publish, encoded as pairs of length-prefixed strings:
+  /// channel, then message.
   BytesView published = {};
 
-  /// Splits the end of `reply` into `replies` with these sizes. Returns false if they do not fit.
+  /// Fills `replies` by splitting the tail of `reply` into pieces of the given sizes. Returns false
+  /// if a size is 0 or `reply` is too short.
   [[nodiscard]] bool cut_replies(std::span<const std::size_t> sizes);
 };
 
 [[nodiscard]] Bytes encode(const Answer& answer);
-/// The result points into `bytes`. Errors: internal.
+/// Decodes an Answer, whose views point into `bytes`. Errors: internal.
 [[nodiscard]] Result<Answer> decode_answer(BytesView bytes);
 
 }  // namespace coterie::redis

@@ -14,7 +14,7 @@ bool is_unchanged(const Keyspace& data, const Request::Watched& watched) {
   return (present ? present->revision : 0) == watched.revision;
 }
 
-/// Executes one command. A command that fails writes an error, and changes nothing.
+/// Executes one command. A failed command produces an error reply and changes no data.
 void execute(const Request& request, Invocation& call) {
   if (const auto refused = refusal(call.words)) return call.reply.error(*refused);
   const Command& command = *find_command(call.words[0]);
@@ -65,7 +65,8 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
     }
     if (request->is_transaction) continue;
     answer.must_wait = call.must_wait;
-    // End the request early after long scripts, so that other clients are not kept waiting.
+    // Cut the batch of commands short if its scripts have run for a long time, so that other
+    // clients are not kept waiting.
     const bool has_run_long = effects.script_steps > limits::redis_script_steps / 16;
     if (has_run_long || reply.bytes().size() >= limits::redis_batch_reply_bytes) break;
   }

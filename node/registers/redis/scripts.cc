@@ -22,7 +22,8 @@ void evaluate(Invocation& call) {
                          .only_reads = OnlyReads});
 }
 
-/// Answers EVALSHA for an unknown script. For a known one, the client's node sends EVAL instead.
+/// Answers EVALSHA with NOSCRIPT. Only unknown scripts get here, because the node that the client
+/// is connected to turns EVALSHA into EVAL if it knows the script.
 void miss_script(Invocation& call) {
   call.reply.error(lua::no_script);
 }

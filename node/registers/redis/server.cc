@@ -22,7 +22,8 @@ struct KeyPage {
 KeyPage page_of_keys(Keyspace& data, const KeySearch& search) {
   KeyPage page;
   if (search.cursor >> register_cursor_bits != 0) return page;
-  // Reading an expired key removes it, and the indexes of the following keys fall by one.
+  // The index of the next key. Reading an expired key removes it, which shifts the following keys
+  // down by one.
   std::size_t at = data.key_position(search.cursor << register_cursor_shift);
   std::size_t bytes = 0;
   std::uint64_t last = 0;

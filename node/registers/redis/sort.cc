@@ -74,7 +74,8 @@ std::vector<Scored> elements_to_sort(Invocation& call) {
 
 void sort_elements(Invocation& call) {
   const SortOptions options = read_sort_options(call);
-  // SORT runs on its first key's register. A key with another tag would never be found there.
+  // SORT runs on the register of its source key. A STORE key with a different hash tag belongs to
+  // another register, so later commands would never find the result.
   if (options.destination && !call.is_whole_database &&
       tag_of(*options.destination) != tag_of(call.words[1])) {
     return call.fail("CROSSSLOT Keys in request don't hash to the same slot");

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::uint64_t score_sign = 1ULL << 63;
 
-/// Returns eight bytes that sort like the scores. -0 becomes 0, because the two are equal.
+/// Encodes a score as eight bytes that sort in numeric order. -0 is encoded as 0, because the two
+/// are equal.
 Bytes encode_score(double score) {
   const auto bits = std::bit_cast<std::uint64_t>(score == 0 ? 0.0 : score);
   Bytes out;
@@ -31,7 +32,7 @@ Bytes rank_key(const Scored& member) {
 double decode_score(BytesView bytes) {
   const std::uint64_t bits = ByteReader(bytes).u64_sorted();
   const auto score = std::bit_cast<double>((bits & score_sign) != 0 ? bits ^ score_sign : ~bits);
-  // The empty bytes of a missing record decode as NaN, which cannot be sorted. Use 0 instead.
+  // A missing record reads as empty bytes, which decode to NaN. NaN cannot be sorted, so use 0.
   return std::isnan(score) ? 0 : score;
 }
 

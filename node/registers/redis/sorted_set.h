@@ -12,7 +12,7 @@
 
 namespace coterie::redis {
 
-/// A member with its score. It compares in the order of a sorted set.
+/// A member of a sorted set with its score. Ordered by score, then by name.
 struct Scored {
   double score = 0;
   BytesView name;
@@ -23,12 +23,14 @@ struct Scored {
 /// Reads a stored score from the first eight bytes.
 [[nodiscard]] double decode_score(BytesView bytes);
 
-/// A sorted set. Each member is stored as two elements. The first half of the elements is ordered
-/// by hash (see `Members`). The second half is ordered by score and name, which gives the ranks.
+/// A Redis sorted set. Each member is stored twice in the underlying Elements. The first half is
+/// ordered by the hash of the name (see `Members`), for lookup by name. The second half is ordered
+/// by score and name, for lookup by rank.
 class SortedSet {
  public:
   explicit SortedSet(Elements elements) : elements_(std::move(elements)) {}
-  /// Returns nullopt if the command has failed (Invocation::open()).
+  /// Opens the sorted set at `key`. Returns nullopt if the command has failed, here or earlier (see
+  /// Invocation::open()).
   [[nodiscard]] static std::optional<SortedSet> open(Invocation& call, BytesView key) {
     return std::optional<SortedSet>(call.open(key, Type::sorted_set));
   }
@@ -36,9 +38,9 @@ class SortedSet {
   [[nodiscard]] std::size_t size() const { return elements_.size() / 2; }
   [[nodiscard]] std::optional<double> score(BytesView name) const;
   [[nodiscard]] Scored at(std::size_t rank) const { return element(size() + rank); }
-  /// Returns the members with these ranks, beginning at the given end.
+  /// Returns the members whose ranks are in `ranks`. `from` selects ascending or descending order.
   [[nodiscard]] std::vector<Scored> read(Slice ranks, End from) const;
-  /// Counts the members that come before this one, which need not exist.
+  /// Returns the number of members that sort before `member`, which does not have to be in the set.
   [[nodiscard]] std::size_t rank(const Scored& member) const;
 
   /// Adds a member, or changes its score.
@@ -53,9 +55,11 @@ class SortedSet {
   Elements elements_;
 };
 
-/// Writes an array of members. In RESP3 a member and its score are an array of their own.
+/// Replies with an array of members. If scores are included, RESP3 nests each member and its score
+/// in a two-element array.
 void answer_scored(Reply& reply, std::span<const Scored> members, bool with_scores);
-/// Replaces the command's first key with a sorted set, and answers with its size.
+/// Stores `members` as a sorted set under the command's first key, replacing any existing value,
+/// and replies with the size of the set.
 void store_scored(Invocation& call, std::span<const Scored> members);
 
 }  // namespace coterie::redis

@@ -110,7 +110,8 @@ void zrank(Invocation& call) {
   call.reply.count(from == End::front ? rank : set->size() - 1 - rank);
 }
 
-/// Removes at most `count` members, and returns them. Answers an error if the key has another type.
+/// Removes and returns up to `count` members. Sends the client an error if the key is not a sorted
+/// set.
 std::vector<Scored> take(Invocation& call, BytesView key, End end, std::size_t count) {
   auto set = SortedSet::open(call, key);
   if (!set) return {};

@@ -61,7 +61,7 @@ SetOptions read_options(Invocation& call, std::size_t first) {
   return options;
 }
 
-/// Returns 0 if the options name no time.
+/// Returns the expiry time in milliseconds since 1970, or 0 if the options specify none.
 std::int64_t expiry_of(Invocation& call, const SetOptions& options) {
   if (!options.form) return 0;
   if (call.integer(options.time_index) <= 0) call.fail_by_name("invalid expire time in");
@@ -186,7 +186,7 @@ void incrbyfloat(Invocation& call) {
   call.reply.bulk(sum);
 }
 
-/// Writes the command's last word into the string, and answers with the new length.
+/// Writes the command's last argument into the string at `offset`, and replies with the new length.
 void overwrite(Invocation& call, const Value& old, std::size_t offset) {
   const BytesView part = call.words.back();
   if (offset + part.size() > limits::redis_string_bytes) call.fail(string_too_long);

@@ -5,7 +5,8 @@
 namespace coterie::redis {
 namespace {
 
-/// Returns the revisions of the keys. The connection keeps them until EXEC, and answers OK.
+/// Executes WATCH by replying with the current revision of each key. The connection handler saves
+/// the revisions until EXEC and sends OK to the client.
 void watch(Invocation& call) {
   call.reply.array(call.words.size() - 1);
   for (const BytesView key : call.words.subspan(1)) {

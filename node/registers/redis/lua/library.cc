@@ -16,13 +16,13 @@ namespace coterie::redis::lua {
 namespace {
 
 constexpr std::uint64_t steps_a_call = 8;
-constexpr std::uint64_t steps_a_number = 40;  // the cost of printing one number
+constexpr std::uint64_t steps_a_number = 40;  // the cost, in script steps, of formatting one number
 constexpr std::uint64_t steps_an_error = 1000;
 
 // Returns how many Sandbox steps a library function will need for the arguments on the Lua stack.
 using Price = std::uint64_t (*)(lua_State* state);
 
-/// Reads a number as Lua's library does, which cuts it to 32 bits.
+/// Reads an integer argument and truncates it to 32 bits, as Lua's standard library does.
 std::int64_t int_at(lua_State* state, int index, std::size_t absent) {
   return static_cast<int>(luaL_optinteger(state, index, static_cast<lua_Integer>(absent)));
 }
@@ -51,8 +51,8 @@ std::uint64_t by_sorting(lua_State* state) {
   return steps_a_call * size * static_cast<std::uint64_t>(std::bit_width(size));
 }
 
-/// Returns the script steps that shifting a Lua table's elements costs. Argument 2 is the start
-/// position.
+/// Returns the cost, in script steps, of shifting a Lua table's elements. The second Lua argument
+/// is the index at which the shift starts.
 template <int Arguments>
 std::uint64_t by_moves(lua_State* state) {
   if (lua_gettop(state) < Arguments) return 0;
@@ -61,8 +61,8 @@ std::uint64_t by_moves(lua_State* state) {
       std::abs(static_cast<std::int64_t>(size) - int_at(state, 2, size)));
 }
 
-/// Returns the Sandbox steps for a function on a range of a Lua table. A range whose size would
-/// overflow in Lua exceeds the step limit, and so is refused.
+/// Returns the cost, in script steps, of processing an index range of a Lua table. A range large
+/// enough to overflow inside Lua exceeds the step limit, so it is refused.
 template <int First>
 std::uint64_t by_range(lua_State* state) {
   const auto size = int_at(state, First + 1, size_at(state, 1)) - int_at(state, First, 1);
@@ -111,7 +111,8 @@ std::uint64_t by_all_matches(lua_State* state) {
       .pattern = text_at(state, 2),
       .may_anchor = Replaces,
       .matches = Replaces ? static_cast<std::uint64_t>(int_at(state, 4, all)) : all};
-  // Charge for each reference to a capture: it takes time in every match, even if it adds no bytes.
+  // Charge for each capture reference (such as %1) in the replacement string. It costs time in
+  // every match, even if the capture is empty.
   const auto references = static_cast<std::uint64_t>(std::ranges::count(text_at(state, 3), '%'));
   return by_size(state) + references * all + pattern_steps(search, Sandbox::of(state).steps_left());
 }
@@ -128,7 +129,8 @@ int priced(lua_State* state) {
   return results;
 }
 
-/// Like lua_pcall for the whole stack, but the error of an exceeded limit is raised again.
+/// Calls lua_pcall on the function and arguments above stack index `below`. If the script has
+/// exceeded a limit, raises that error again, so that scripts cannot catch it.
 bool try_call(lua_State* state, int below) {
   const bool is_ok = lua_pcall(state, lua_gettop(state) - below - 1, LUA_MULTRET, 0) == 0;
   luaL_checkstack(state, 3, "too many results");
@@ -139,7 +141,7 @@ bool try_call(lua_State* state, int below) {
 int limited_pcall(lua_State* state) {
   luaL_checkany(state, 1);
   const bool is_ok = try_call(state, 0);
-  // As in Redis, the error of a command arrives as text.
+  // As in Redis, pcall returns a command's error as a string, not as an {err = ...} table.
   if (!is_ok && lua_istable(state, -1)) {
     lua_remove(state, push_field(state, "err") == LUA_TSTRING ? -2 : -1);
   }
@@ -165,8 +167,9 @@ int limited_xpcall(lua_State* state) {
   return lua_gettop(state);
 }
 
-/// Counts the steps to encode the top of the stack as JSON. The memory limit does not cover cjson's
-/// buffer, and a small Lua table can give a huge text if it contains another one many times.
+/// Charges the script for encoding the value on top of the Lua stack as JSON. This bounds the
+/// output: the memory limit does not cover cjson's buffer, and a small Lua table can produce a huge
+/// text by referring to another table many times.
 void weigh_json(lua_State* state, std::size_t depth) {
   const bool is_table = lua_istable(state, -1);
   Sandbox::of(state).spend(steps_a_call + (is_table ? steps_a_number : 2 * size_at(state, -1)));
@@ -228,8 +231,8 @@ int seed_random(lua_State* state) {
   return 0;
 }
 
-/// Pushes a library, and replaces some of its functions. Each replacement gets the original as its
-/// upvalue. A null replacement removes the name.
+/// Pushes a library onto the Lua stack, and replaces some of its functions. Each replacement gets
+/// the original as its upvalue. A null replacement removes the function.
 void push_library(lua_State* state, lua_CFunction open, std::initializer_list<luaL_Reg> changes) {
   lua_pushcfunction(state, open);
   lua_call(state, 0, 1);
@@ -247,7 +250,7 @@ void push_library(lua_State* state, lua_CFunction open, std::initializer_list<lu
 void open_json(lua_State* state) {
   push_library(state, luaopen_cjson,
                {{"encode", limited_json<true>}, {"decode", limited_json<false>}});
-  // The other functions of cjson would change its limits.
+  // Expose only part of cjson, because its other functions would let scripts change its limits.
   lua_newtable(state);
   for (const char* name : {"encode", "decode", "null"}) {
     lua_getfield(state, -2, name);

@@ -11,7 +11,7 @@
 namespace coterie::redis::lua {
 namespace {
 
-/// Returns true if "%" and this letter stand for the character.
+/// Returns true if the character is in the class named by `letter`, such as 'd' for "%d".
 bool is_in_class(unsigned char each, unsigned char letter) {
   static constexpr BytesView letters = "acdlpsuwxz";
   static constexpr std::array<int (*)(int), letters.size()> tests = {
@@ -22,7 +22,7 @@ bool is_in_class(unsigned char each, unsigned char letter) {
   return (tests[found](each) != 0) == (std::islower(letter) != 0);
 }
 
-/// Returns true if an item such as "a", ".", "%d" or "[^a-f]" stands for the character.
+/// Returns true if the character matches a pattern item such as "a", ".", "%d" or "[^a-f]".
 bool is_in_item(char character, BytesView item) {
   const auto each = static_cast<unsigned char>(character);
   const auto at = [item](std::size_t i) { return static_cast<unsigned char>(item[i]); };
@@ -42,7 +42,7 @@ bool is_in_item(char character, BytesView item) {
   return is_negated;
 }
 
-/// Returns the item with which the pattern begins, or no text if it is malformed.
+/// Returns the first item of the pattern, or an empty view if that item is malformed.
 BytesView first_item(BytesView pattern) {
   if (pattern.starts_with('%')) return pattern.size() < 2 ? BytesView() : pattern.substr(0, 2);
   if (!pattern.starts_with('[')) return pattern.substr(0, 1);
@@ -53,8 +53,8 @@ BytesView first_item(BytesView pattern) {
   return {};
 }
 
-/// Tries a pattern, and counts the steps. A malformed part counts as a mismatch: Lua raises an
-/// error there, so it needs no more steps than are counted.
+/// Simulates matching a Lua pattern to count the steps that Lua would take. A malformed item is
+/// treated as a mismatch. Lua would stop there with an error, so the count is still an upper bound.
 class Rehearsal {
  public:
   using End = std::optional<std::size_t>;  // where a match ends; nullopt if there is none
@@ -135,7 +135,8 @@ class Rehearsal {
     return {};
   }
 
-  /// Tries "%b", "%f" or a reference to a capture, and removes its arguments from `rest`.
+  /// Matches "%b", "%f" or a back-reference such as "%1". Consumes any arguments of that item from
+  /// `rest`.
   End escape(std::size_t at, char letter, BytesView& rest) {
     if (letter == 'b') return balanced(at, rest);
     if (letter == 'f') {

@@ -14,9 +14,9 @@ struct Search {
   std::uint64_t matches = 1;  ///< the search ends after this many matches
 };
 
-/// Returns the steps that Lua will need for a search. The result is above `most` if the search is
-/// too long or recurses too deeply. Lua's matcher cannot be interrupted, and a short pattern can
-/// make it backtrack for years. So this function simulates the search first.
+/// Simulates a Lua pattern search and returns how many steps it will take. The result exceeds
+/// `most` if the search takes too long or recurses too deeply. The simulation is needed because
+/// Lua's matcher cannot be interrupted, and even a short pattern can make it backtrack for years.
 [[nodiscard]] std::uint64_t pattern_steps(const Search& search, std::uint64_t most);
 
 }  // namespace coterie::redis::lua

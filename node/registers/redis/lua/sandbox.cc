@@ -12,8 +12,8 @@ namespace {
 
 constexpr int instructions_a_hook = 100;
 constexpr std::uint64_t steps_an_allocation = 8;
-/// Each instruction costs (size of the largest value / this constant) extra steps, because one
-/// instruction can compare or join whole strings.
+/// One Lua instruction can compare or concatenate whole strings. So each instruction is charged
+/// (size of the largest value / this constant) extra steps against the script's budget.
 constexpr std::size_t large_value_bytes = 32U << 10;
 
 }  // namespace
@@ -28,7 +28,7 @@ Sandbox::Sandbox() : state_(lua_newstate(allocate, this)) {
 }
 
 Sandbox::~Sandbox() {
-  is_lenient_ = true;  // the finalizer of cjson must be able to run
+  is_lenient_ = true;  // relax the limits so that cjson's finalizer can run
   lua_close(state_);
 }
 

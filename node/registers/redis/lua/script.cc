@@ -24,10 +24,10 @@ constexpr std::uint64_t steps_a_start = 1000;
 constexpr std::uint64_t steps_a_command = 200;
 constexpr std::uint64_t steps_a_record = 4;
 constexpr std::uint64_t steps_a_word = 20;
-constexpr std::size_t error_bytes = 4096;  // longer errors of a script are cut
+constexpr std::size_t error_bytes = 4096;  // longer script error messages are truncated
 constexpr const char* chunk_name = "@user_script";
 
-/// What the functions in the table `redis` work with.
+/// The state of a running script, shared by the functions in the Lua table `redis`.
 struct Running {
   Invocation& call;
   Script script;
@@ -39,7 +39,8 @@ Running& running_in(lua_State* state) {
   return *static_cast<Running*>(lua_touserdata(state, lua_upvalueindex(1)));
 }
 
-/// Returns the error if the script may not execute this command, or no text.
+/// Returns an error message if the script is not allowed to execute this command, and an empty view
+/// otherwise.
 BytesView objection(const Running& running, Words words) {
   if (words.empty()) return "ERR Please specify at least one argument for this redis lib call";
   const Command* command = find_command(words[0]);
@@ -63,12 +64,12 @@ BytesView objection(const Running& running, Words words) {
          "hash tag, as in {user1}:cart, or use an atomic database";
 }
 
-/// Executes the command whose words are on the stack.
+/// Executes the Redis command whose name and arguments are on the Lua stack.
 void execute_stack(lua_State* state, Running& running, Reply& reply) {
   std::vector<BytesView> words;
   for (int i = 1; i <= lua_gettop(state); ++i) {
     if (lua_type(state, i) == LUA_TNUMBER) {
-      // Lua itself would print only 14 digits.
+      // Format the number here, because Lua's own conversion keeps only 14 significant digits.
       std::array<char, 32> digits{};
       const auto printed = std::to_chars(digits.begin(), digits.end(), lua_tonumber(state, i),
                                          std::chars_format::general, 17);
@@ -134,20 +135,21 @@ int choose_version(lua_State* state) {
   return 0;
 }
 
-/// A script may run several times, of which only one counts. So its log lines are dropped.
+/// Implements redis.log() by discarding the message. A script may be executed several times
+/// although only one execution takes effect, so its log lines would be misleading.
 int drop_log(lua_State* state) {
   return lua_gettop(state) < 2 ? luaL_error(state, "redis.log() requires two arguments or more.")
                                : 0;
 }
 
-/// Always returns true. Older scripts call this to have their effects replicated instead of their
-/// text, which is the only mode here.
+/// Always returns true. Older scripts call this to ask Redis to replicate their writes instead of
+/// their source code. Coterie always does that.
 int confirm_replication(lua_State* state) {
   lua_pushboolean(state, 1);
   return 1;
 }
 
-/// Notes where the script failed, while its stack is still there.
+/// Records the line at which the script failed, before Lua unwinds the stack.
 int note_line(lua_State* state) {
   lua_Debug where{};
   for (int level = 1; where.currentline <= 0 && lua_getstack(state, level, &where) != 0; ++level) {
@@ -196,12 +198,14 @@ void set_globals(lua_State* state, Running& running) {
   set_words(state, "ARGV", running.script.arguments);
 }
 
-/// Returns a first line such as "#!lua flags=no-writes", or no text.
+/// Returns the script's shebang line, such as "#!lua flags=no-writes", or an empty view if it has
+/// none.
 BytesView shebang_of(BytesView text) {
   return text.starts_with("#!lua") ? text.substr(0, text.find('\n')) : BytesView();
 }
 
-/// Pushes the script as a function, or returns the error.
+/// Compiles the script and pushes it onto the Lua stack as a function. On failure, returns the
+/// error message.
 std::optional<Bytes> compile(lua_State* state, BytesView text) {
   const Bytes failed = "ERR Error compiling script (new function): ";
   if (text.size() > limits::redis_script_bytes) {

@@ -22,7 +22,8 @@ void run_script(Invocation& call, const Script& script);
 /// Returns the error for a script that cannot be compiled, or nullopt if it can.
 [[nodiscard]] std::optional<Bytes> compile_error(BytesView text);
 
-/// Returns the SHA-1 hash in 40 hexadecimal digits. Clients name scripts by it.
+/// Returns the SHA-1 hash of `text` as 40 hexadecimal digits. Redis clients identify scripts by
+/// this hash.
 [[nodiscard]] Bytes sha1_hex(BytesView text);
 
 }  // namespace coterie::redis::lua

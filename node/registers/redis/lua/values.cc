@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t steps_a_value = 16;
 
-/// Takes `size` bytes and the line end after them.
+/// Returns the first `size` bytes of `written`, and consumes them along with the CRLF that follows.
 BytesView take_line(BytesView& written, std::size_t size) {
   const BytesView line = written.substr(0, size);
   written.remove_prefix(std::min(line.size() + 2, written.size()));
@@ -31,7 +31,8 @@ void push_collection(lua_State* state, char type, std::int64_t size, BytesView& 
   if (type != '*') wrap_as(state, type == '%' ? "map" : "set");
 }
 
-/// Pushes the field and returns true if the table on top of the stack has one of this type.
+/// If the table on top of the Lua stack has a field `name` of the given type, pushes that field and
+/// returns true.
 bool has_field(lua_State* state, const char* name, int type) {
   if (push_field(state, name) == type) return true;
   lua_pop(state, 1);
@@ -49,7 +50,8 @@ void write_pairs(lua_State* state, bool is_map, Version spoken, Reply& reply, st
   }
 }
 
-/// Writes the table on top of the stack. It may leave further values on the stack.
+/// Converts the table on top of the Lua stack to a Redis reply. May leave extra values on the
+/// stack.
 void write_table(lua_State* state, Version spoken, Reply& reply, std::size_t depth) {
   if (has_field(state, "err", LUA_TSTRING)) return reply.error(text_at(state, -1));
   if (has_field(state, "ok", LUA_TSTRING)) return reply.status(text_at(state, -1));
