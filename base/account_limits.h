@@ -20,8 +20,8 @@ inline constexpr std::size_t user_changes = 16;
 /// connections at the same interval.
 inline constexpr std::chrono::milliseconds accounts_look{500};
 
-// The next three limits apply until a client has logged in. If it exceeds any of them, the node
-// closes the connection.
+// Until a client has logged in, its time, frame size and number of requests are limited. If the
+// client exceeds one of these three limits, the node closes the connection.
 inline constexpr std::chrono::seconds log_in_time{10};
 // The largest frame or command that a client may send before it has logged in.
 inline constexpr std::size_t log_in_bytes = 4096;
@@ -32,7 +32,7 @@ inline constexpr std::size_t log_in_connections = 1024;
 /// A Redis connection is closed if an AUTH or ACL command has not completed within this time.
 inline constexpr std::chrono::seconds accounts_answer_time{30};
 
-// The cost of one argon2id hash.
+// The memory that computing one argon2id password hash uses.
 inline constexpr std::size_t password_hash_bytes = 19U << 20;
 inline constexpr unsigned password_hash_passes = 2;
 /// The maximum number of distinct passwords waiting to be checked on one node.

@@ -25,8 +25,8 @@ inline constexpr int slow_lines_burst = 10;
 inline constexpr std::chrono::seconds slow_line_interval{1};
 /// The maximum number of owners whose response times a shard tracks.
 inline constexpr std::size_t owners_timed = 1024;
-/// A shard measures the owners' response times on a sample of register updates. It remembers the
-/// send time of a sampled update for at least this long.
+/// A shard measures the owners' response times on a sample of register updates. It keeps the send
+/// time of a sampled update for at least this long, so that late answers are measured too.
 inline constexpr std::chrono::seconds owner_timing_patience{2};
 /// How long a node waits for the activity report of another node.
 inline constexpr std::chrono::milliseconds activity_patience{1000};

@@ -102,7 +102,7 @@ class ByteReader {
     const std::uint8_t first = u8();
     return first < 0x80 ? first : long_varint(first);
   }
-  /// The result points into the input.
+  /// Reads the next `size` bytes. The result points into the input.
   BytesView raw(std::size_t size) {
     if (!ok_ || (checks_length && size > in_.size())) {
       ok_ = false;

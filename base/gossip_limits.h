@@ -21,7 +21,8 @@ inline constexpr std::size_t gossip_senders = 2 * gossip_members;
 inline constexpr std::size_t gossip_waiting_packets = 64;
 // The timeout for a request to exchange gossip keys with another node.
 inline constexpr auto gossip_keys_patience = std::chrono::seconds(3);
-// The minimum time between key exchanges that are triggered by packets sealed with an unknown key.
+// A packet encrypted with an unknown gossip key makes a node exchange keys with the sender. This is
+// the minimum time between two such exchanges.
 inline constexpr auto gossip_unknown_key_pause = std::chrono::milliseconds(50);
 
 }  // namespace coterie::limits

@@ -66,9 +66,9 @@ struct EpochNumber {
   constexpr auto operator<=>(const EpochNumber&) const = default;
 };
 
-/// Returns 32 hexadecimal digits.
+/// Formats a 128-bit number as 32 hexadecimal digits.
 [[nodiscard]] std::string to_hex(std::uint64_t high, std::uint64_t low);
-/// Returns 16 hexadecimal digits.
+/// Formats a 64-bit number as 16 hexadecimal digits.
 [[nodiscard]] std::string to_hex(std::uint64_t value);
 /// Parses a 128-bit number as printed by to_hex(). Returns nullopt if `text` is not 32 hexadecimal
 /// digits.

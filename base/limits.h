@@ -10,7 +10,8 @@ namespace coterie::limits {
 
 using namespace std::chrono_literals;
 
-inline constexpr std::size_t key_bytes = 400;  // partition key and sort key together
+// The maximum size of partition key and sort key together.
+inline constexpr std::size_t key_bytes = 400;
 // The maximum size of a key on disk, which also includes the token, the bucket and a length field.
 inline constexpr std::size_t stored_key_bytes = key_bytes + 14;
 inline constexpr std::size_t bucket_name_bytes = 64;
@@ -46,10 +47,11 @@ inline constexpr std::uint32_t replicas_most = 7;
 inline constexpr std::size_t zones = 32;
 inline constexpr std::size_t zone_name_bytes = 64;
 inline constexpr std::size_t cluster_name_bytes = 64;
-inline constexpr std::size_t address_bytes = 320;  // an address as text: host and port
+inline constexpr std::size_t address_bytes = 320;  // the maximum length of "host:port"
 inline constexpr std::uint32_t weight_most = 10000;
 inline constexpr std::size_t voters_most = 7;
-inline constexpr std::chrono::milliseconds time_to_live_most = 36525 * 24h;  // 100 years
+// The longest time to live that a value can have: 100 years.
+inline constexpr std::chrono::milliseconds time_to_live_most = 36525 * 24h;
 inline constexpr std::size_t buckets = 1024;
 inline constexpr std::uint32_t shards_most = 64;
 inline constexpr std::uint32_t shards_default_most = 8;
@@ -63,7 +65,8 @@ inline constexpr std::size_t peer_queue_bytes = 64U << 20;
 // The maximum total size of the answers that a shard's clients have not read yet. Above it, the
 // shard closes the connections with the largest backlogs.
 inline constexpr std::size_t unread_bytes_a_shard = 256U << 20;
-// A shard checks the unread_bytes_a_shard limit each time it has sent this many bytes to clients.
+// Each time a shard has sent this many bytes to clients, it checks whether their unread answers
+// exceed unread_bytes_a_shard.
 inline constexpr std::size_t unread_look_bytes = 32U << 20;
 
 // Limits of the client library. They are lower than the shard's limits for one connection, so that
@@ -77,7 +80,7 @@ inline constexpr std::size_t client_window_begin = 8;
 inline constexpr std::size_t client_calls = 1U << 17;
 inline constexpr std::size_t client_bytes = 256U << 20;
 inline constexpr std::size_t client_seeds = 64;
-// One batch has at most this many calls in flight.
+// One get_many() or write_many() call has at most this many reads or writes in flight.
 inline constexpr std::size_t client_batch_window = 1024;
 
 inline constexpr std::size_t batch_writes = 1000;
@@ -111,7 +114,7 @@ inline constexpr auto slow_log_write = 2ms;
 // How long the commit thread keeps writing the log after taking over slow writes from the event
 // loop.
 inline constexpr auto slow_log_pause = 10s;
-// The retry interval while the disk or the table is full.
+// If a write fails because the disk or the table is full, a shard tries again after this time.
 inline constexpr auto full_retry = 1s;
 // To deepen a Merkle tree, the store reads the records in steps. This is the pause between two
 // steps.
@@ -124,10 +127,11 @@ inline constexpr int fetch_niceness = 10;
 inline constexpr std::size_t fetches_a_shard = 4096;
 // The maximum total size of a shard's parked requests, which are waiting for disk reads.
 inline constexpr std::size_t fetch_frame_bytes_a_shard = 32U << 20;
-// Disk reads for this node's clients are limited to 1/2 of fetches_a_shard and of
-// fetch_frame_bytes_a_shard.
+// Requests of this node's clients may use 1/2 of a shard's queue for disk reads, both by count
+// (fetches_a_shard) and by size (fetch_frame_bytes_a_shard).
 inline constexpr std::size_t fetch_part_of_clients = 2;
-// Background disk reads are limited to 1/4 of fetches_a_shard and of fetch_frame_bytes_a_shard.
+// Background work may use 1/4 of a shard's queue for disk reads, both by count (fetches_a_shard)
+// and by size (fetch_frame_bytes_a_shard).
 inline constexpr std::size_t fetch_part_of_background = 4;
 // The maximum number of disk reads that a shard hands to its reader threads at a time. The rest are
 // queued.
@@ -141,7 +145,8 @@ inline constexpr std::size_t fetch_reader_records = 16;
 inline constexpr std::size_t fetch_reader_bytes = 256U << 10;
 // The length of the time window over which a shard measures its disk read rate.
 inline constexpr auto fetch_rate_window = 100ms;
-inline constexpr auto cold_look = 1ms;  // pause between two checks for page faults
+// How often a shard checks its page faults, which show whether reads are going to disk.
+inline constexpr auto cold_look = 1ms;
 // For this long after a page fault, a shard assumes that reads will go to disk.
 inline constexpr auto cold_time = 1s;
 // After this many reads in a row without a page fault, a shard assumes that its data is in memory.
@@ -312,7 +317,8 @@ inline constexpr std::size_t streams_a_shard = 4;
 // larger.
 inline constexpr std::size_t stream_batch_bytes = 256U << 10;
 inline constexpr std::size_t stream_batch_records = 256;
-inline constexpr auto stream_patience = 10s;  // time to wait for one batch
+// How long a new owner waits for the source of a stream to answer one request.
+inline constexpr auto stream_patience = 10s;
 inline constexpr auto stream_back_off_least = 100ms;
 inline constexpr auto stream_back_off_most = 5s;
 // A new owner copies the records of the owner that it replaces. After this many failures, it asks

@@ -19,7 +19,8 @@ class Random {
   double unit();
   /// Returns true with this probability.
   bool chance(double probability) { return unit() < probability; }
-  /// Returns a new generator. Later draws from this one do not affect it.
+  /// Returns a new generator, seeded from this one. From then on, the two generators are
+  /// independent.
   Random fork() { return Random(next()); }
 
  private:

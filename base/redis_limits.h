@@ -39,14 +39,14 @@ inline constexpr std::size_t redis_connection_bytes = 128U << 20;
 /// The maximum number of bytes of commands and replies buffered across all connections of a shard.
 /// Above this limit, the shard closes the connection that buffers the most.
 inline constexpr std::size_t redis_shard_bytes = 256U << 20;
-/// The maximum total size of the replies that a shard accepts in one turn. Beyond that, the shard
-/// drops replies to reads and retries those reads after a delay.
+/// The maximum total size of the replies from registers that a shard accepts in one turn. Beyond
+/// that, the shard drops replies to reads and retries those reads after a delay.
 inline constexpr std::size_t redis_arrived_bytes = 64U << 20;
 /// A client that is silent for this long in the middle of a command is disconnected.
 inline constexpr auto redis_silence_time = std::chrono::seconds(30);
-/// The timeout for the first attempt of a request.
+/// The timeout for the first attempt of a request to a register.
 inline constexpr auto redis_try_time = std::chrono::seconds(2);
-/// A request older than this is no longer retried.
+/// A shard stops retrying a failed request to a register this long after the first attempt.
 inline constexpr auto redis_retry_time = std::chrono::seconds(10);
 /// For a blocking command such as BLPOP, a shard sends a request that waits until the key changes.
 /// It renews the request after this time.

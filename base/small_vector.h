@@ -68,7 +68,7 @@ class SmallVector {
     size_ = count;
   }
   void push_back(const T& value) {
-    // `value` may be an element of this vector, and grow() frees the old elements.
+    // Copy `value` first: it may be an element of this vector, and grow() frees the old elements.
     const T copy = value;
     if (size_ == capacity_) grow(2 * capacity_);
     std::construct_at(data_ + size_, copy);

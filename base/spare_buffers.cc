@@ -9,8 +9,8 @@ namespace coterie {
 
 namespace {
 
-/// Set once this thread's buffers are destroyed. Objects that are destroyed later may still call
-/// give_back().
+/// True once this thread's pool of spare buffers has been destroyed at thread exit. Objects that
+/// are destroyed later may still give back buffers, which must then not go into the pool.
 thread_local bool has_ended = false;
 
 struct Buffers {

@@ -24,7 +24,9 @@ class ArrivalTimer {
 
  private:
   struct State;
-  State* state_;  // freed when libuv has closed the timer's handle
+  // The timer's descriptor, libuv handle and callback. They are freed only when libuv has closed
+  // the handle.
+  State* state_;
 };
 
 }  // namespace coterie::bench

@@ -16,7 +16,8 @@ class Arrivals {
     fixed,    // requests arrive at regular intervals
   };
 
-  /// `rate` is in operations per second, and must be above 0.
+  /// Schedules the first operation at `from`. `rate` is the average number of operations per
+  /// second, and must be above 0.
   Arrivals(Process process, double rate, Instant from, Random random);
 
   [[nodiscard]] Instant next() const { return next_; }

@@ -60,7 +60,8 @@ struct CurvePoint {
 
 /// The raw speed of the machine in one benchmark round, measured without the systems under test.
 struct RoundProbes {
-  // The results of probe_echo(), keyed by the number of messages in flight.
+  // The speed of plain round trips between two threads over loopback TCP, keyed by the number of
+  // messages in flight.
   std::map<std::size_t, ProbeResult> echo;
   ProbeResult sync;
 };

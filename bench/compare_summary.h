@@ -30,8 +30,8 @@ struct SummaryRow {
   // The number of rounds in which other programs did not disturb the measurement.
   std::size_t quiet = 0;
   Spread rate;
-  /// The rate divided by the rate of the system `baseline` in the same round. Empty if `baseline`
-  /// was not measured.
+  /// This system's request rate divided by that of the reference system (Redis) in the same round.
+  /// Empty if the reference system was not measured.
   std::optional<Spread> ratio;
   /// The request rate relative to an echo test in the same round, in which two threads exchange
   /// small messages (probe_echo()).
@@ -63,7 +63,7 @@ struct PairRow {
   std::string system;
   std::string other;
   std::size_t pipeline = 1;
-  Spread ratio;  // the rate of `system` divided by that of `other` in the same round
+  Spread ratio;  // the write rate of `system` divided by that of `other` in the same round
 };
 [[nodiscard]] std::vector<PairRow> pairs_of(const Comparison& comparison);
 

@@ -16,8 +16,8 @@ struct CoterieTarget {
   client::Options client;
   client::Quorum r;
   client::Quorum w;
-  bool is_adding = false;         ///< see Settings::is_adding
-  std::shared_ptr<Tls> tls = {};  ///< null without TLS
+  bool is_adding = false;         ///< if true, writes add 1 instead of putting a value
+  std::shared_ptr<Tls> tls = {};  ///< the TLS setup, or null if TLS is off
 };
 
 /// Makes sessions that use the SDK on the driver's thread. Each put uses the newest context that is

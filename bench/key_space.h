@@ -24,13 +24,13 @@ class KeySpace {
   [[nodiscard]] client::Key key(std::uint64_t record) const;
 
   [[nodiscard]] std::uint64_t loaded() const { return loaded_; }
-  /// Call this if loading has ended early and only the first `loaded` records exist. `loaded` must
-  /// be at least 1. Call it before the first insert, while no other thread uses this object.
+  /// Reduces the number of loaded records to `loaded`, which must be at least 1. Use it if loading
+  /// has ended early. Call it before the first insert, while no other thread uses this object.
   void end_at(std::uint64_t loaded);
   /// Allocates the number for a new record.
   [[nodiscard]] std::uint64_t insert() { return next_.fetch_add(1); }
-  /// Call this when an insert has ended, even if it failed. Otherwise readable() would never get
-  /// past this record.
+  /// Marks the insert of `record` as finished. Call this even if the insert failed, because later
+  /// records become readable only after all earlier inserts have finished.
   void on_inserted(std::uint64_t record);
   /// Returns the number of consecutive readable records, starting at record 0. A record is readable
   /// once it has been loaded or its insert has finished.

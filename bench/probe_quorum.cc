@@ -28,7 +28,8 @@ struct Message {
   std::uint64_t request = 0;  // the number that the client gave to the request
 };
 
-/// The sizes of Coterie's messages for each Step, with values of 100 bytes.
+/// The sizes of the four kinds of message that a real put or get sends, indexed by Step. They
+/// assume values of 100 bytes.
 using FrameBytes = std::array<std::size_t, 4>;
 constexpr FrameBytes put_bytes{248, 128, 328, 72};
 constexpr FrameBytes get_bytes{112, 256, 136, 80};
@@ -213,8 +214,8 @@ class Clients {
   ProbeResult result_;
 };
 
-/// Connects each node to the `asked` nodes to which it sends requests. Two nodes that send requests
-/// to each other have two connections, as in Coterie.
+/// Connects each node to the nodes to which it passes requests; `asked` is their number. Two nodes
+/// that send requests to each other have two connections, as in Coterie.
 Result<void> link(std::array<Node, nodes>& all, std::size_t asked) {
   for (std::size_t i = 0; i < nodes; ++i) {
     for (std::size_t next = 1; next <= asked; ++next) {

@@ -66,7 +66,7 @@ Result<Head> parse_head(std::string_view head) {
 
 struct Body {
   std::string text;
-  std::size_t used = 0;  // how many bytes the encoded body takes
+  std::size_t used = 0;  // the number of input bytes that the body took, with any chunk headers
 };
 
 /// Decodes a body that was sent in chunks. Returns nullopt if its end has not arrived yet.

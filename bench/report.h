@@ -39,9 +39,10 @@ struct PhaseReport {
   /// the end.
   std::optional<ProcessUsage> servers;
   /// The bytes that all processes wrote to the machine's disks during the measurement. Known only
-  /// if `servers` is set.
+  /// if the servers' resource usage was measured too.
   std::uint64_t disk_bytes = 0;
-  /// How much other programs disturbed the measurement. Known only if `servers` is set.
+  /// How much other programs disturbed the measurement. Known only if the servers' resource usage
+  /// was measured too.
   std::optional<Disturbance> disturbance;
   /// The time from the beginning of the warm-up to the last answer.
   double seconds_in_all = 0;
@@ -66,8 +67,8 @@ struct Report {
   std::optional<PhaseReport> run;
 };
 
-/// If bench_busy() exceeds this value, the benchmark tool itself may be the bottleneck of a
-/// closed-loop test.
+/// If the benchmark's own threads are busy for more than this fraction of the time, the tool itself
+/// may be the bottleneck of a closed-loop test.
 inline constexpr double bench_busy_much = 0.85;
 
 /// Formats one second's statistics as a progress line, without a trailing newline.

@@ -18,7 +18,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto look_every = 20ms;  // pause between two checks of the time in watch()
+// The longest pause between two checks of a running phase's progress.
+constexpr auto look_every = 20ms;
 
 double seconds(Duration duration) {
   return std::chrono::duration<double>(duration).count();
@@ -134,8 +135,9 @@ class Bench {
   }
 
  private:
-  /// Creates one phase per driver. Together, the drivers perform one operation of `kind` on every
-  /// record. No operation starts after `end`.
+  /// Returns the work for each driver thread, such that the drivers together perform one operation
+  /// of `kind` on every record. They share `next`, the number of the next record. No operation
+  /// starts after `end`.
   std::vector<Phase> over_all(Kind kind, std::atomic<std::uint64_t>& next, Instant end) {
     std::vector<Phase> phases;
     const Instant now = clock_.now();

@@ -35,7 +35,8 @@ class TemporaryDirectory {
 /// outlives the benchmark.
 class ServerProcess {
  public:
-  /// `command` begins with the program's path. The program's output is appended to the file `log`.
+  /// Starts a program. `command` is the program's path followed by its arguments. The program's
+  /// output is appended to the file `log`.
   [[nodiscard]] static Result<std::unique_ptr<ServerProcess>> start(
       const std::vector<std::string>& command, const std::string& log);
   ServerProcess(const ServerProcess&) = delete;

@@ -29,8 +29,9 @@ class SessionListener {
   [[nodiscard]] virtual Bytes next_value() = 0;
   virtual void on_answered(const Flight& flight, bool is_missing) = 0;
   virtual void on_failed(const Flight& flight, const Error& error) = 0;
-  /// Performs an extra operation on the same record as `flight`. It is not counted as part of the
-  /// workload. The session must call this before it reports the outcome of `flight`.
+  /// Performs an extra operation on the same record as `flight`, such as a read to resolve
+  /// siblings. The extra operation is not counted as part of the workload. The session must call
+  /// this before it reports the outcome of `flight`.
   virtual void follow_up(const Flight& flight, Kind kind) = 0;
 };
 

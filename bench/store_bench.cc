@@ -216,7 +216,7 @@ class Bench {
   /// No put asks for a sync, and each turn has only a few puts.
   void turns() {
     constexpr std::uint64_t puts_a_turn = 10;
-    constexpr std::uint64_t pauses = 50;  // the number of flushes between two calls to loop_.turn()
+    constexpr std::uint64_t pauses = 50;  // the event loop runs once after this many flushes
     Random random(3);
     std::vector<Duration> took;
     took.reserve(records_ / puts_a_turn + 1);
@@ -254,7 +254,7 @@ class Bench {
   /// event loop. Returns the CPU time that this thread used, in seconds.
   [[nodiscard]] double append_turns(std::vector<Put>& made) {
     constexpr std::size_t puts_a_turn = 10;
-    constexpr std::size_t pause = 1000;  // the number of puts between two calls to loop_.turn()
+    constexpr std::size_t pause = 1000;  // the event loop runs once after this many puts
     double cpu = 0;
     for (std::size_t i = 0; i < made.size();) {
       const auto before = cpu_seconds(RUSAGE_THREAD);

@@ -12,8 +12,9 @@
 namespace coterie::bench {
 
 struct SweepSettings {
-  /// The load: connections, records, value sizes and the mix of reads and writes. The seeds are
-  /// used only if `system` is empty.
+  /// The load: connections, records, value sizes and the mix of reads and writes. Its seed
+  /// addresses are used only if the bench measures a running cluster, that is, if `system` is
+  /// empty.
   Settings load;
   /// The system to start and measure. If empty, the bench measures the running cluster at the seed
   /// addresses.

@@ -43,7 +43,8 @@ std::function<MakeSession(const Settings&, KeySpace&)> sessions_to(WireTarget ta
   };
 }
 
-/// Starts one more process of the system. Its log file is in `place.directory`.
+/// Starts one more server process of the benchmarked system. The process's log file is in
+/// `place.directory`.
 Result<void> add_process(RunningSystem& running, const System& system, const Place& place,
                          const std::vector<std::string>& options) {
   std::vector<std::string> command{find_program(std::string(system.program)).value_or("")};

@@ -39,8 +39,8 @@ class WireChannel {
   [[nodiscard]] Protocol& protocol() { return *protocol_; }
   /// Returns the buffer to which the protocol appends each request.
   [[nodiscard]] std::string& out() { return out_; }
-  /// Call this after appending a request to out(). The channel then matches the request's answer to
-  /// the operation `flight`.
+  /// Queues the operation `flight` to receive the answer to its request. Call this after appending
+  /// that request to the send buffer.
   void expect(const Flight& flight) { waiting_.push_back(flight); }
   /// Sends the requests in the buffer.
   void flush();
@@ -60,7 +60,8 @@ class WireChannel {
   std::unique_ptr<Protocol> protocol_;
   Events events_;
   int socket_ = -1;
-  uv_poll_s* poll_ = nullptr;  // freed when libuv has closed the handle
+  // The libuv handle that watches the socket. It is freed once libuv has closed it.
+  uv_poll_s* poll_ = nullptr;
   std::string out_;
   std::size_t sent_ = 0;
   std::deque<Flight> waiting_;

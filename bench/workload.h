@@ -79,7 +79,8 @@ class Workload {
   KeySpace& space_;
   Random random_;
   ScrambledZipfian zipfian_;
-  // The distribution of the chosen record's age. Used only for Keys::latest.
+  // Chooses how many records before the newest one the next operation's record is. Used only for
+  // Keys::latest.
   std::optional<Zipfian> ages_;
   Bytes noise_;
 };

@@ -7,7 +7,8 @@ namespace coterie::bench {
 namespace {
 
 constexpr std::uint64_t scrambled_ranks = 10'000'000'000;
-/// What zeta() returns for `scrambled_ranks` items. YCSB has the same constant.
+/// The normalizing constant of the Zipfian distribution: the sum of 1 / i^theta for i from 1 to
+/// `scrambled_ranks`. It is precomputed, as in YCSB.
 constexpr double scrambled_zeta = 26.46902820178302;
 
 double zeta_of(std::uint64_t from, std::uint64_t to) {

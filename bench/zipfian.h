@@ -17,11 +17,11 @@ class Zipfian {
  public:
   /// `items` must be at least 1. Takes time proportional to `items`.
   explicit Zipfian(std::uint64_t items);
-  /// Skips the slow computation of zeta. Pass the zeta() of an earlier object with the same number
-  /// of items.
+  /// Like the constructor above, but does not compute `zeta`, the sum of the weights of all items,
+  /// which is slow. Pass the zeta() of an earlier object with the same number of items.
   Zipfian(std::uint64_t items, double zeta);
 
-  /// Returns a number below items().
+  /// Draws a random number from 0 to items() - 1.
   [[nodiscard]] std::uint64_t next(Random& random) const;
   /// Increases the number of items, in time proportional to the number added. Does nothing if
   /// `items` is lower than the current number.
@@ -48,11 +48,11 @@ class ScrambledZipfian {
  public:
   explicit ScrambledZipfian(std::uint64_t items);
 
-  /// Returns a number below `items`.
+  /// Draws a random number from 0 to `items` - 1.
   [[nodiscard]] std::uint64_t next(Random& random) const;
-  /// Returns the item to which this rank is hashed. Several ranks may share an item.
+  /// Hashes a popularity rank (0 is the most frequent) to an item. Several ranks may share an item.
   [[nodiscard]] std::uint64_t item_of(std::uint64_t rank) const;
-  /// Returns the probability that this rank is drawn.
+  /// Returns the probability that this popularity rank is drawn.
   [[nodiscard]] double share(std::uint64_t rank) const;
 
  private:

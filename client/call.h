@@ -40,7 +40,7 @@ struct ApplyCall {
 /// A request for one page of a scan. All records of a page are in one partition.
 struct ScanCall {
   Range range;
-  PartitionId partition;  // used only if the range has no partition key
+  PartitionId partition;  // the partition to scan, if the range has no partition key
   Bytes cursor;           // the scan cursor returned by the node
   ScanOptions options;
   Callback<ScanPage> done;
@@ -54,8 +54,9 @@ struct BackupCall {
 /// A call in progress, from its start to its callback.
 struct Call {
   enum class State : std::uint8_t {
-    queued,   // waits until the ring is known and Options::in_flight allows another call
-    waiting,  // waits until the connection to its node has room for it
+    // the call waits for the ring, or because too many calls are in flight (Options::in_flight)
+    queued,
+    waiting,  // the call waits until the connection to its node can take another request
     sent,
     pausing,  // waiting until the next retry is due
   };
@@ -97,7 +98,7 @@ struct Call {
   /// calls. Every owner recognises a repeated change by this number, so a retry may go to any
   /// owner.
   std::uint64_t change = 0;
-  Instant first_sent;  // when the first try was sent; set only if `change` is not 0
+  Instant first_sent;  // when the first attempt was sent; set only for a change of a register
 
   [[nodiscard]] bool is_write() const {
     if (const auto* backup = std::get_if<BackupCall>(&request)) return backup->request.is_restore;
@@ -105,9 +106,9 @@ struct Call {
     return std::holds_alternative<WriteCall>(request) ||
            (apply != nullptr && !only_reads(apply->batch));
   }
-  /// Returns true for a write with `change` == 0, as in buckets that are not linearizable. Once a
-  /// node may have executed such a write, retries must go to that node, because no other node can
-  /// recognise them.
+  /// Returns true if retries of this call may have to go to one particular node. This holds for
+  /// writes without a change number, as in buckets that are not linearizable. Once a node may have
+  /// executed such a write, only that node can recognise a retry.
   [[nodiscard]] bool is_bound() const { return is_write() && change == 0; }
   /// Returns true for a read that waits for a change. The node answers it when the partition key
   /// has changed, or shortly before the deadline.

@@ -32,7 +32,7 @@ class CallTable {
     slots_[slot_of(id)].reset();
     free_.push_back(slot_of(id));
   }
-  /// Returns nullptr if the call has ended.
+  /// Returns the call with this id, or nullptr if that call has ended.
   [[nodiscard]] Call* find(CallId id) {
     if (slot_of(id) >= slots_.size()) return nullptr;
     auto& call = slots_[slot_of(id)];

@@ -39,7 +39,8 @@ struct Condition {
 /// when() adds a condition.
 struct Change {
   [[nodiscard]] static Change read(Bytes sort_key) { return {.sort_key = std::move(sort_key)}; }
-  /// If `time_to_live` is zero, the bucket's default is used.
+  /// Returns a step that writes `value` to a record. If `time_to_live` is zero, the bucket's
+  /// default is used.
   [[nodiscard]] static Change put(Bytes sort_key, Bytes value,
                                   std::chrono::milliseconds time_to_live = {}) {
     return {.sort_key = std::move(sort_key),
@@ -101,9 +102,10 @@ struct Batch {
 /// unchanged state.
 struct Found {
   bool is_present = false;
-  std::uint64_t revision = 0;    ///< the revision at which the record was last written
-  std::uint64_t expires_ms = 0;  ///< milliseconds since 1970; 0 if it never expires
-  Bytes value{};                 ///< the record's value; left empty if this batch has just put it
+  std::uint64_t revision = 0;  ///< the revision at which the record was last written
+  /// When the record expires, in milliseconds since 1970. 0 means never.
+  std::uint64_t expires_ms = 0;
+  Bytes value{};  ///< the record's value; left empty if this batch has just put it
 
   bool operator==(const Found&) const = default;
 };

@@ -94,7 +94,7 @@ class Client::Impl {
     transport_.reset();
   }
 
-  /// Calls start(core, done) on the loop's thread.
+  /// Starts an asynchronous client call: runs start(core, done) on the event loop's thread.
   template <class T, class Start>
   void submit(Start start, Callback<T> done) {
     if (is_direct()) return start(core_, std::move(done));
@@ -177,7 +177,9 @@ class Client::Impl {
   LogIns log_ins_;
   std::optional<UvTransport> transport_;
   bool is_turning_ = false;
-  bool is_stopped_ = false;  // true if the background thread has ended, while core_ is still open
+  // True once the background thread has ended during shutdown. The remaining calls then run
+  // directly on the thread that closes the client.
+  bool is_stopped_ = false;
   std::mutex mutex_;
   std::vector<std::move_only_function<void()>> inbox_;
   std::thread thread_;
@@ -283,7 +285,8 @@ namespace {
 template <class T>
 using ManyResults = std::vector<Result<T>>;
 
-/// Reads many keys and passes all results to one callback, which is the form that wait() needs.
+/// Reads many keys and passes all results to one callback, so that a blocking call can wait for
+/// them together.
 void get_batch(ClientCore& core, std::vector<Key> keys, const GetOptions& options,
                Callback<ManyResults<GetResult>> done) {
   using Run = ManyCalls<Key, GetResult>;

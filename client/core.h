@@ -67,7 +67,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void when_idle(std::move_only_function<void()> done);
 
   [[nodiscard]] std::size_t pending() const { return calls_.size(); }
-  /// Returns nullptr until the first ring has arrived.
+  /// Returns the epoch that the client uses, or nullptr until the first ring has arrived.
   [[nodiscard]] std::shared_ptr<const Epoch> epoch() const { return source_.ring().epoch; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
@@ -151,7 +151,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   Standing standing_;
   ChangeNumbers changes_;
   bool is_closed_ = false;
-  int events_ = 0;  // the number of Event objects that exist now
+  int events_ = 0;  // how many nested event handlers are running; see Event
   bool is_waking_ = false;
   TimerId wake_;
 

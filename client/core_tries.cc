@@ -111,7 +111,7 @@ void ClientCore::wait_for(Call& call, const Target& target) {
 bool ClientCore::drop_late(CallId id) {
   Call* call = find(id);
   if (call == nullptr || !comes_too_late(*call, env_.clock.now())) return false;
-  // The call leaves the `waiting` state, because it is no longer in the link's queue.
+  // The state `waiting` means "queued at a link", and the link has just dequeued this call.
   call->state = Call::State::pausing;
   shed(*call);
   return true;
@@ -120,7 +120,7 @@ bool ClientCore::drop_late(CallId id) {
 std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) {
   Call* call = find(id);
   if (call == nullptr || call->state != Call::State::waiting) return std::nullopt;
-  // The call leaves the `waiting` state, because it is no longer in the link's queue.
+  // The state `waiting` means "queued at a link", and the link has just dequeued this call.
   call->state = Call::State::pausing;
   const Instant now = env_.clock.now();
   const Epoch& epoch = *source_.ring().epoch;
@@ -148,7 +148,8 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
   call->run = run;
   call->epoch = epoch.number();
   call->asked.push_back(call->target.node);
-  // frame_of() sets call->change, so it must run before is_bound().
+  // Encode the request first, because that gives a linearizable write its sequence number. Without
+  // the number, is_bound() would assume that the write cannot be retried at another node.
   Bytes frame = frame_of(*call, *bucket, try_id, now);
   call->next_step = call->is_bound() || call->is_watch()
                         ? call->deadline
@@ -185,16 +186,17 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
       envelope);
 }
 
-/// Tells the link how long this call has waited without an answer. Scans are ignored, because their
-/// latency depends on how much they read.
+/// Reports how long this call has waited without an answer, so that its link can lower the limit on
+/// requests in flight. Scans are ignored, because their latency depends on how much they read.
 void ClientCore::note_silence(const Call& call, Instant now) {
   if (std::holds_alternative<ScanCall>(call.request)) return;
   links_.on_silence(call.target, call.is_write(), now - call.sent, now);
 }
 
-/// Reports the latency of an error reply to the link. Only errors that can result from a timeout
-/// count, because a successful reply would have taken even longer. A node sends all other errors
-/// immediately, so they say nothing about its latency.
+/// Passes the latency of an error reply to the link that carried the request, which adjusts its
+/// limit on requests in flight. Only errors that can result from a timeout count, because a
+/// successful reply would have taken even longer. A node sends all other errors immediately, so
+/// they say nothing about its latency.
 void ClientCore::note_late_error(const Call& call, ErrorCode code, Instant now) {
   const bool is_late = code == ErrorCode::expired || code == ErrorCode::unavailable ||
                        code == ErrorCode::unknown_outcome;
@@ -304,7 +306,8 @@ void ClientCore::try_again(Call& call, NextTry where, bool was_sent) {
   const auto pause = next_pause(call, was_sent);
   if (!pause) return finish(call, reason(call));
   if (was_sent) ++counters_.retries;
-  // Count the attempt here only if it must go to the same node. route() counts all other attempts.
+  // Count the attempt here only if it must go to the same node. Other attempts are counted when
+  // route() chooses their node.
   if (where == NextTry::same_node) ++call.tries;
   try_after(call, *pause);
 }
@@ -368,8 +371,8 @@ std::optional<Duration> ClientCore::next_pause(const Call& call, bool was_sent) 
   const Duration pause = pause_before(call, was_sent);
   // Do not retry if the deadline would pass during the backoff.
   if (env_.clock.now() + pause >= call.deadline) return std::nullopt;
-  // A retry after `overloaded` does not use the retry budget, because the link already sends fewer
-  // requests after this error (see Window).
+  // A retry after `overloaded` does not use the retry budget, because this error already lowers the
+  // client's limit on requests in flight to that shard (see Window).
   const bool has_price = was_sent && call.last_error->code != ErrorCode::overloaded;
   if (has_price && !budget_.take()) {
     ++counters_.retries_denied;

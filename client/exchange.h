@@ -27,13 +27,13 @@ namespace coterie::client {
 /// Identifies a request to a linearizable bucket. If the client sends a change again, the nodes
 /// recognize it by its id and do not execute it twice.
 struct ChangeName {
-  RequestId id;  ///< zero if the request only reads
+  RequestId id;  ///< the client's id and the change's sequence number; zero for a read
   /// All of this client's changes up to and including this sequence number have finished. The
   /// client will not retry them.
   std::uint64_t answered_through = 0;
   std::uint32_t age_ms = 0;  ///< the time since the request's first attempt; 0 on that attempt
   /// True if the previous attempt went to a node that did not answer. The owner that receives this
-  /// retry must then coordinate it, instead of forwarding it to that node.
+  /// retry must then coordinate the request itself, instead of forwarding it to the silent node.
   bool follows_silence = false;
 };
 /// Encodes a request for a linearizable bucket. A scan must name a partition key.

@@ -103,8 +103,8 @@ void Links::withdraw(const Target& target, CallId call) {
 }
 
 void Links::pump() {
-  // Iterate over a second vector, because pumping a link may add links to `touched_`. Both vectors
-  // keep their capacity for the next call.
+  // Iterate over a second vector, because sending a link's requests may add links to `touched_`.
+  // Both vectors keep their capacity for the next call.
   auto touched = std::exchange(pumped_, {});
   while (!touched_.empty()) {
     touched.clear();

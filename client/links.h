@@ -52,7 +52,7 @@ class Links {
     Counters& counters;
     LinkUser& user;
   };
-  /// The request that a reply belongs to.
+  /// Identifies a sent request: its call, the attempt of that call, and the shard that it went to.
   struct Sent {
     CallId call;
     TryId id;
@@ -65,14 +65,14 @@ class Links {
   ~Links();
 
   void attach(Transport& transport) { transport_ = &transport; }
-  /// Closes all connections without calling the LinkUser.
+  /// Closes all connections. Queued and unanswered calls are not reported to the LinkUser.
   void stop();
   /// Updates the links with the nodes' new addresses and states. If a node is dead and has no open
   /// connection, the calls queued for it are reported to LinkUser::on_not_sent().
   void set_ring(const Ring& ring);
 
-  /// Queues the call on the link to `target`. LinkUser::next_frame() or on_not_sent() is called
-  /// later, never from within enqueue().
+  /// Queues the call on the link to `target`. Later, the LinkUser is asked for the call's frame, or
+  /// told that the call cannot be sent. Neither happens from within enqueue().
   void enqueue(const Target& target, CallId call);
   /// Takes a waiting call out of the link's queue.
   void withdraw(const Target& target, CallId call);
@@ -99,7 +99,8 @@ class Links {
   void on_open(ConnectionId connection, const wire::Hello& theirs);
   void on_closed(ConnectionId connection, const Error& why);
   void on_go_away(ConnectionId connection, std::uint32_t retry_after_ms);
-  /// Returns the request that this reply answers, or nullopt if there is none.
+  /// Removes the answered request from the connection's requests in flight, and returns it. Returns
+  /// nullopt if no request with this id is in flight.
   [[nodiscard]] std::optional<Sent> on_reply(ConnectionId connection, std::uint64_t request_id,
                                              Instant now);
   /// Reports that the node answered a request after `took`. Fast answers raise the link's limit on
@@ -108,8 +109,8 @@ class Links {
   /// Reports that a request is still unanswered after `so_far`. This may lower the link's limit on
   /// requests in flight.
   void on_silence(const Target& target, bool is_write, Duration so_far, Instant now);
-  /// Reports that the node answered with a timeout error after `took`. A successful answer would
-  /// have taken even longer.
+  /// Reports that the node answered with a timeout error after `took`. This may lower the link's
+  /// limit on requests in flight, because a successful answer would have taken even longer.
   void on_late_error(const Target& target, bool is_write, Duration took, Instant now);
   /// Returns the average latency of recent answers on this link, or zero before the first answer.
   [[nodiscard]] Duration latency(const Target& target) const;
@@ -122,8 +123,9 @@ class Links {
     Address dialled;          // the address of the last connection attempt; empty before the first
     bool is_open = false;
     bool is_leaving = false;  // the node is stopping, so it gets no new requests
-    bool is_touched = false;  // true if touched_ contains this link
-    bool was_open = false;    // true if a connection to the node's current address was ever open
+    // True if this link is queued in touched_, to be checked for requests that it can send.
+    bool is_touched = false;
+    bool was_open = false;  // true if a connection to the node's current address was ever open
     RunId run;
     std::uint32_t losses = 0;
     Instant retry_at;
@@ -131,8 +133,8 @@ class Links {
     std::deque<CallId> waiting;
     Unanswered unanswered;
     Window window{limits::client_requests_a_connection};
-    // The time from which is_silent() measures. It is reset whenever an answer arrives, and when a
-    // request is sent with no others in flight.
+    // The start of the current wait for an answer, used to detect a silent node. It is reset
+    // whenever an answer arrives, and when a request is sent with no others in flight.
     Instant heard_at;
   };
 
@@ -156,7 +158,7 @@ class Links {
   std::map<Target, std::unique_ptr<Link>> links_;
   std::unordered_map<ConnectionId, Link*> by_connection_;
   std::vector<Link*> touched_;
-  // Scratch space for pump(), kept as a member to avoid repeated allocations.
+  // A spare vector that is swapped with touched_ while requests are sent, to avoid allocations.
   std::vector<Link*> pumped_;
   std::uint64_t last_try_ = 0;
 };

@@ -25,7 +25,8 @@ constexpr milliseconds shortest_watch = 200ms;
 /// The delay before retrying a failed request.
 constexpr milliseconds pause_after_error = 100ms;
 
-/// Unlike CLOCK_MONOTONIC, this clock keeps counting while the machine is suspended.
+/// Returns the time since the machine booted. Unlike CLOCK_MONOTONIC, this clock keeps counting
+/// while the machine is suspended.
 Instant time_since_boot() {
   timespec time{};
   clock_gettime(CLOCK_BOOTTIME, &time);
@@ -245,7 +246,9 @@ class Lock::Holder {
   LockOptions options_;
   Bytes lease_;
   std::uint64_t token_;
-  Tenure tenure_;                 // used only by the renewal thread
+  // The times at which the lock must be renewed and at which it ends. Used only by the renewal
+  // thread.
+  Tenure tenure_;
   std::atomic<Instant> ends_at_;  // when the lease ends and another process may take the lock
   std::mutex mutex_;
   std::condition_variable released_;
@@ -283,8 +286,9 @@ std::uint64_t Lock::token() const {
 }
 
 Change Lock::guard() const {
-  // The guard of a moved-from `Lock` must always fail. Its token is 0, but a condition on revision
-  // 0 would succeed while the lock is free, so use a revision that no record can have.
+  // A moved-from `Lock` must return a condition that always fails. Its fencing token is 0, but a
+  // condition on revision 0 would succeed while the lock is free, so use a revision that no record
+  // can have.
   constexpr auto never = std::numeric_limits<std::uint64_t>::max();
   return Change::read({}).when(Condition::revision(holder_ == nullptr ? never : token()));
 }

@@ -36,8 +36,8 @@ void Waiter::on_seen(const Found& lock, const Found& lease, Instant now) {
   // If the lease carries this client's id, one of the client's earlier requests already acquired
   // the lock, but the reply was lost or arrived too late.
   const bool is_own = seen && seen->id == own_.id;
-  // An unreadable lease means that somebody has edited the lock's records by hand. In that case,
-  // use the time to live of this client's own lease.
+  // Another client's lock may be taken over once its lease's time to live has passed. If the lease
+  // is unreadable, somebody has edited it by hand; then use this client's own time to live.
   takes_at_ = is_own ? now : now + (seen ? seen->time_to_live : own_.time_to_live);
 }
 

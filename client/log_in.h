@@ -19,7 +19,8 @@ class LogIns final : public TransportHandler {
   ~LogIns() override { stop(); }
 
   void attach(Transport& transport) { transport_ = &transport; }
-  /// Call this before the transport is destroyed.
+  /// Abandons the log-ins in progress and cancels their timers. Call this before the transport is
+  /// destroyed.
   void stop();
 
   void on_open(ConnectionId connection, const wire::Hello& theirs) override;

@@ -28,7 +28,7 @@ class ManyCalls final : public std::enable_shared_from_this<ManyCalls<Item, T>> 
     results_.resize(items_.size(), fail(ErrorCode::internal, "no result"));
   }
 
-  /// Starts the calls. If there are no items, calls `done` at once.
+  /// Starts the first calls. If there are no items, the completion callback runs at once.
   void run() { fill(); }
 
  private:

@@ -59,8 +59,8 @@ struct Sibling {
 [[nodiscard]] Result<Bytes> one_value(std::span<const Sibling> siblings);
 
 struct GetResult {
-  /// Pass this to the put or delete that follows this read. A key without a value may have a
-  /// context, too.
+  /// Identifies the values that this read has seen. Pass it to the next put or delete of the key,
+  /// which then replaces exactly those values. A key without a value may have a context, too.
   Context context{};
   /// The values of the key. Empty if the key does not exist, was deleted or has expired.
   std::vector<Sibling> siblings{};

@@ -33,7 +33,7 @@ class Standing {
   };
   Seen& of(NodeId node);
 
-  std::vector<Seen> seen_;  // sorted by node
+  std::vector<Seen> seen_;  // when each node last answered and last failed; sorted by node
 };
 
 }  // namespace coterie::client

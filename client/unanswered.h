@@ -67,8 +67,10 @@ class Unanswered {
     }
   }
 
-  std::vector<Request> requests_;  // includes answered requests; their `call` is zero
-  std::size_t first_ = 0;          // all requests before this index are answered
+  // The requests in the order in which they were sent. An answered request stays here for a while,
+  // with `call` set to zero.
+  std::vector<Request> requests_;
+  std::size_t first_ = 0;  // all requests before this index are answered
   std::size_t count_ = 0;
   std::size_t bytes_ = 0;
 };

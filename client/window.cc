@@ -6,9 +6,9 @@
 namespace coterie::client {
 namespace {
 
-// The minimum window size, in requests. An overloaded shard asks the client to pause. A window
-// below 1 scales that pause by 1 / (2 * window), so by a factor of at most 8. The resulting wait is
-// capped at hold_most.
+// The minimum size of the window, which limits the requests in flight. A size below 1 means that
+// the client waits before it sends again. The wait is the pause that the overloaded shard asked
+// for, divided by twice the size. So it is at most 8 such pauses, and never longer than hold_most.
 constexpr double least_size = 1.0 / 16;
 constexpr int latency_weight = 8;
 constexpr std::chrono::seconds hold_most(1);
@@ -28,8 +28,8 @@ Duration Window::allowed(const Kind& kind) {
 }
 
 void Window::on_answer(const Answer& answer, Instant now) {
-  // Ignore requests sent before the window last shrank: their latency does not reflect the current
-  // window size.
+  // Ignore requests sent before the window (the limit on requests in flight) last shrank. Their
+  // latency does not reflect the current limit.
   if (now - answer.took < shrunk_at_) return;
   Kind& kind = kinds_[answer.is_write ? 1 : 0];
   kind.least = std::min(kind.least, answer.took);
@@ -63,8 +63,8 @@ void Window::grow(std::size_t under_way) {
   size_ = std::min(most_, size_ + (is_fast_ ? 1 : 1.0 / 16));
 }
 
-/// Makes the window smaller, but not smaller than limits::client_window_begin. The shard is only
-/// slow and has not refused anything, so it can still take that many requests.
+/// Lowers the limit on requests in flight to `to`, but not below limits::client_window_begin. The
+/// shard is only slow and has not refused anything, so it can still take that minimum.
 void Window::shrink(double to, Instant now) {
   constexpr double least = limits::client_window_begin;
   size_ = std::min(size_, std::max(least, to));

@@ -39,18 +39,19 @@ class Window {
     std::size_t under_way = 0;
   };
   void on_answer(const Answer& answer, Instant now);
-  /// Call this when a request is still unanswered. `so_far.took` is how long it has been in flight.
+  /// Shrinks the window if a request has been unanswered for so long that requests must be queuing.
+  /// `so_far.took` is how long the request has been in flight.
   void on_silence(const Answer& so_far, Instant now);
-  /// Call this when the shard reports a timeout. `error.took` is then a lower bound on the latency.
-  /// Because the timeout may affect only one partition, it is ignored if any reply in the current
-  /// limits::queue_delay_interval was faster.
+  /// Counts a timeout that the shard reported as a slow reply, which may shrink the window.
+  /// `error.took` is a lower bound on the latency. Because the timeout may affect only one
+  /// partition, it is ignored if any reply in the current limits::queue_delay_interval was faster.
   void on_late_error(const Answer& error, Instant now);
-  /// Call this when a scan reply arrives. Scan latency is ignored, because it depends on how much
-  /// data was read.
+  /// Lets the window grow after a reply to a scan. `under_way` is the number of requests in flight.
+  /// Scan latency is ignored, because it depends on how much data was read.
   void on_scan(std::size_t under_way);
-  /// Call this when the shard refuses a request; `under_way` is the number of requests in flight.
-  /// Further refusals are ignored for `pause`, because they concern requests that were sent before
-  /// this refusal.
+  /// Halves the window, because the shard has refused a request. `under_way` is the number of
+  /// requests in flight. Further refusals are ignored for `pause`, because they concern requests
+  /// that were sent before this refusal.
   void on_refusal(std::size_t under_way, Instant now, Duration pause);
 
  private:

@@ -36,7 +36,7 @@ class Cipher {
   struct Received {
     std::vector<Bytes> packets;  ///< plaintext packets to pass to Gossip::on_packet()
     std::optional<Bytes> reply;  ///< a packet to send back to the sender
-    /// The short_id() of a node that seems to use a gossip key that this node lacks. If this is
+    /// The shortened id of a node that seems to use a gossip key that this node lacks. If this is
     /// set, the caller must exchange keys with that node.
     std::optional<std::uint32_t> other_key_at;
   };
@@ -49,7 +49,7 @@ class Cipher {
   /// encryption key yet.
   [[nodiscard]] std::optional<Bytes> send(Instant now, BytesView packet);
   [[nodiscard]] Received receive(Instant now, BytesView packet);
-  /// Returns `counters` with this object's counts of dropped packets added.
+  /// Adds the numbers of packets that this cipher has dropped to `counters`, and returns the sums.
   [[nodiscard]] Counters add_drops(Counters counters) const;
 
  private:

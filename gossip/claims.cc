@@ -11,7 +11,7 @@ namespace {
 
 // If a node sends outdated news about members, this node sends back at most this many corrections.
 constexpr std::size_t stale_most = 4;
-// The maximum number of nodes that are reported for claiming this node's address.
+// Gossip reports each other node that claims this node's address, but stops after this many nodes.
 constexpr std::size_t conflicts_most = 64;
 
 }  // namespace
@@ -171,8 +171,9 @@ void Claims::merge(Instant now, const TableEntry& entry, const NodeId& sender, O
   if (unknown && (entry.state == MemberState::dead || entry.state == MemberState::left)) {
     return add_departed(now, entry, out);
   }
-  // Treat the entry first as a claim that the member is alive, because only such a claim has the
-  // member's address and metadata. Then apply the member's real state.
+  // Treat the entry from the sender's member table first as a claim that the member is alive,
+  // because only such a claim has the member's address and metadata. Then apply the member's real
+  // state.
   hear(now, member, out);
   switch (entry.state) {
     case MemberState::alive:

@@ -37,7 +37,8 @@ class Claims {
   void accuse(Instant now, const NodeId& target, Outbox& out);
   /// Declares a suspected member dead if it has not refuted the suspicion in time.
   void give_up(Instant now, Outbox& out);
-  /// Returns when give_up() is next due, or Instant::max() if there is no suspect.
+  /// Returns when the next suspected member is to be declared dead, or Instant::max() if no member
+  /// is suspected.
   [[nodiscard]] Instant next_deadline() const;
   /// Call this after this process has stalled. Extends the timeout of each suspected member by
   /// `stalled`, and leaves the member at least enough time to answer one more ping.

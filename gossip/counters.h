@@ -18,10 +18,10 @@ struct Counters {
   std::uint64_t dropped_malformed = 0;  // truncated, too large, or not a gossip packet
   std::uint64_t dropped_newer_version = 0;
   std::uint64_t dropped_other_cluster = 0;
-  std::uint64_t dropped_unverified = 0;   // the key is unknown or the seal is wrong
+  std::uint64_t dropped_unverified = 0;   // the gossip key is unknown or the seal is wrong
   std::uint64_t dropped_own = 0;          // this node's own packets that came back to it
   std::uint64_t dropped_misdirected = 0;  // pings addressed to a different node id
-  std::uint64_t dropped_table_full = 0;   // new members dropped because the table was full
+  std::uint64_t dropped_table_full = 0;   // new members ignored because MemberTable was full
   std::uint64_t dropped_plain = 0;        // unencrypted packets when tls.mode requires encryption
   std::uint64_t dropped_replayed = 0;     // encrypted packets that are duplicates or may be replays
 

@@ -30,7 +30,7 @@ struct EncryptedHeader {
   };
   Kind kind = Kind::gossip;
   std::uint32_t key_id = 0;
-  std::uint32_t sender = 0;  ///< the short_id() of the sending node
+  std::uint32_t sender = 0;  ///< the lowest 32 bits of the sending node's id
   Stamp stamp;
 };
 
@@ -40,8 +40,8 @@ struct EncryptedHeader {
 
 /// Returns true if the packet begins with the magic and version of an encrypted packet.
 [[nodiscard]] bool is_encrypted(BytesView packet);
-/// Returns nullopt if the packet is malformed. Do not trust the header until decrypt() has
-/// succeeded, because it could be forged.
+/// Parses the header of an encrypted packet. Returns nullopt if the packet is malformed. Do not
+/// trust the header until decrypt() has succeeded, because it could be forged.
 [[nodiscard]] std::optional<EncryptedHeader> read_encrypted_header(BytesView packet);
 [[nodiscard]] Bytes encrypt(const EncryptedHeader& header, BytesView content, const Key& key);
 /// Returns the decrypted content, or nullopt if the packet was modified or encrypted with another

@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t errands_most = 256;
 // the maximum number of suspected nodes to ping per gossip interval
 constexpr std::size_t suspects_asked_most = 32;
-// the maximum number of new members to ping in one call
+// the maximum number of newly discovered members to ping at a time
 constexpr std::size_t newcomers_asked_most = 8;
 
 }  // namespace

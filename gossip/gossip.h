@@ -62,8 +62,9 @@ class Gossip {
   /// all members.
   [[nodiscard]] bool may_stop() const;
 
-  /// Call this at the time out.wake, or as soon as possible after it. If the call is late, Gossip
-  /// concludes that the process was stalled.
+  /// Does the work that is due: probes members, declares suspects dead, spreads rumours and
+  /// exchanges member tables. Call this at the time out.wake, or as soon as possible after it. If
+  /// the call is late, Gossip concludes that the process was stalled.
   void on_timer(Instant now, Outbox& out);
   /// Handles a packet from the address `from`, and sends any answers there. `wall` is this node's
   /// wall-clock time, which is used only in answers to pings.
@@ -73,14 +74,16 @@ class Gossip {
   [[nodiscard]] Result<Bytes> on_stream_request(Instant now, BytesView bytes, Outbox& out);
   /// Handles the answer in an exchange of member tables that this node started.
   void on_stream_reply(Instant now, const Address& from, BytesView bytes, Outbox& out);
-  /// Call this if the exchange of member tables with `to` failed or timed out.
+  /// Reports that the exchange of member tables with `to` failed or timed out. If `to` is a seed,
+  /// it is tried again later. Otherwise the next exchange with a random member is brought forward.
   void on_stream_failed(Instant now, const Address& to, Outbox& out);
 
   /// Changes this node's metadata (Options::meta) and tells all members.
   void set_local_meta(Instant now, Bytes meta, Outbox& out);
   /// Sets the newest epoch that this node knows. Every packet from now on carries it.
   void set_epoch(const EpochMark& epoch);
-  /// Call this once the cluster has an id. `id_hash` is the hash of that id.
+  /// Sets the hash of the cluster's id, once the cluster has an id. From then on, all packets carry
+  /// this hash, and packets with another cluster's hash are dropped.
   void set_cluster_id(std::uint64_t id_hash);
 
   [[nodiscard]] const Member& self() const;

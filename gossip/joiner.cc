@@ -40,8 +40,8 @@ void Joiner::add_seeds(Instant now, const std::vector<Address>& seeds) {
 }
 
 void Joiner::on_failed(Instant now, const Address& to) {
-  // If the failed exchange was with a seed, due() retries it. Otherwise, bring forward the next
-  // periodic exchange of member tables, which picks a random member.
+  // A failed exchange of member tables with a seed is retried anyway. If the other node was not a
+  // seed, bring forward the next periodic exchange, which picks a random member.
   const bool is_seed = std::any_of(seeds_.begin(), seeds_.end(),
                                    [&](const Seed& seed) { return seed.address == to; });
   if (!is_seed) {
@@ -55,8 +55,8 @@ std::vector<Address> Joiner::due(Instant now) {
     if (seed.next > now) continue;
     if (is_reached(seed)) {
       seed.backoff = core_.settings.join_retry_least;
-      // is_reached() scans all members. To limit that cost, check each seed less often when there
-      // are many seeds.
+      // Checking whether a seed is a live member scans all members. To limit that cost, check each
+      // seed less often when there are many seeds.
       const auto slower = static_cast<std::int64_t>(1 + seeds_.size() / unscaled_members);
       seed.next = now + jittered(core_.settings.join_retry_most) * slower;
       continue;

@@ -14,15 +14,15 @@ namespace coterie::gossip {
 /// other nodes, so they must not change.
 enum class KeyStage : std::uint8_t {
   accepted = 1,  ///< nodes decrypt packets with the key
-  used = 2,      ///< nodes also encrypt with the key, unless a newer key has reached this stage
-  sole = 3,      ///< like `used`, and nodes also discard all older keys
+  used = 2,      ///< nodes decrypt and encrypt with the key, but only the newest such key encrypts
+  sole = 3,      ///< nodes encrypt with the key, and discard all older keys
 };
 
 /// A key that encrypts gossip packets.
 struct Key {
   using Secret = std::array<unsigned char, 32>;
 
-  std::uint64_t number = 0;  ///< higher for newer keys
+  std::uint64_t number = 0;  ///< the key's sequence number; higher for newer keys
   Secret secret{};
   std::uint32_t id = 0;  ///< a hash of the secret; identifies the key in packets and to operators
   KeyStage stage = KeyStage::accepted;

@@ -13,8 +13,8 @@ class LocalHealth {
   explicit LocalHealth(std::uint32_t multiplier_most)
       : score_most_(std::max<std::int64_t>(multiplier_most, 1) - 1) {}
 
-  /// Pass positive points for a sign that this node is slow, and negative points for a sign that it
-  /// is healthy.
+  /// Adjusts the estimate of how slow this node is. Pass positive points for a sign that the node
+  /// is slow, and negative points for a sign that it is healthy.
   void add(std::int64_t points) {
     score_ = std::clamp<std::int64_t>(score_ + points, 0, score_most_);
   }

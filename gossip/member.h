@@ -33,17 +33,17 @@ struct Member {
   NodeId id;
   /// The address of the member's gossip door.
   Address address;
-  /// Only the member itself raises this number: to refute a claim that it is suspect or dead, to
-  /// change `meta`, or on restart.
+  /// Orders the rumours about this member: a higher number is newer. Only the member itself raises
+  /// it: to refute a claim that it is suspect or dead, to change `meta`, or on restart.
   std::uint64_t incarnation = 0;
   MemberState state = MemberState::alive;
-  /// Bytes that the member attaches to its entry, at most limits::gossip_meta_bytes. Gossip does
-  /// not interpret them.
+  /// Metadata that the member publishes about itself, at most limits::gossip_meta_bytes. Gossip
+  /// does not interpret these bytes.
   Bytes meta;
   /// The epoch in the member's last packet to this node, or zero before the first packet.
   EpochMark epoch;
-  /// When the member's first packet with `epoch` arrived. Set only while `epoch` differs from this
-  /// node's own epoch.
+  /// When the member first reported the epoch that it has now. nullopt if that epoch is the same as
+  /// this node's.
   std::optional<Instant> epoch_differs_since = std::nullopt;
   /// How long the member has reported an epoch different from this node's: the time from
   /// `epoch_differs_since` to the member's latest packet.

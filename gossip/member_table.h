@@ -21,7 +21,7 @@ class MemberTable {
  public:
   [[nodiscard]] Member* find(const NodeId& id);
   [[nodiscard]] const Member* find(const NodeId& id) const;
-  /// Adds a member whose id is not in the table yet.
+  /// Adds a member. No member with the same id may exist yet.
   Member& add(Member member);
   void remove(const NodeId& id);
   void set_state(Member& member, MemberState state, Instant now);

@@ -25,9 +25,10 @@
 /// of an exchange is a varint count and that many table entries, with the sender's own entry first.
 namespace coterie::gossip {
 
-inline constexpr std::uint8_t packet_version = 1;  // version 2 is taken by encrypted packets
+// The format version of plaintext packets. Version 2 is taken by encrypted packets.
+inline constexpr std::uint8_t packet_version = 1;
 inline constexpr std::size_t envelope_bytes = 76;  // the size of a packet's header and seal
-// The maximum number of accusers in a SuspectClaim.
+// The maximum number of members that a SuspectClaim lists as having got no answer from the suspect.
 inline constexpr std::size_t accusers_most = 8;
 /// Incarnations at or above this limit are rejected, so that incrementing one never overflows.
 inline constexpr std::uint64_t incarnation_end = 1ULL << 63;
@@ -44,7 +45,7 @@ struct Header {
   EpochMark epoch;
 };
 
-/// Checks that the node `target` is alive. It answers with an Ack that has the same sequence
+/// Checks that the node `target` is alive. That node answers with an Ack that has the same sequence
 /// number. Any other receiver does not answer.
 struct Ping {
   std::uint32_t sequence = 0;
@@ -111,7 +112,7 @@ using Message = std::variant<Ping, Ack, Nack, PingRequest, AliveClaim, SuspectCl
 struct TableEntry {
   AliveClaim member;
   MemberState state = MemberState::alive;
-  /// Seconds since the member entered this state, by the sender's clock.
+  /// How many seconds the member has been in `state`, by the sender's clock.
   std::uint32_t age_s = 0;
 };
 
@@ -121,7 +122,7 @@ enum class EnvelopeFault : std::uint8_t { malformed, newer_version, other_cluste
 struct Envelope {
   EnvelopeKind kind = EnvelopeKind::packet;
   Header header;
-  /// Points into the bytes that were given to open_envelope().
+  /// The bytes between the header and the seal. Points into the buffer passed to open_envelope().
   BytesView body;
 };
 
@@ -133,7 +134,7 @@ struct Envelope {
 [[nodiscard]] Result<std::vector<Message>> decode_messages(BytesView body);
 [[nodiscard]] Result<std::vector<TableEntry>> decode_table(BytesView body);
 
-/// Returns the message with its kind and length, ready for EnvelopeWriter::add.
+/// Encodes one message for a gossip packet, preceded by its kind and length.
 [[nodiscard]] Bytes encode_message(const Message& message);
 [[nodiscard]] Bytes encode_table(const std::vector<TableEntry>& entries);
 
@@ -143,7 +144,8 @@ class EnvelopeWriter {
   EnvelopeWriter(EnvelopeKind kind, const Header& header, const PacketSeal& seal,
                  std::size_t limit_bytes);
 
-  /// Returns false and adds nothing if `part` does not fit.
+  /// Appends `part` to the body. Returns false and appends nothing if the size limit would be
+  /// exceeded.
   bool add(BytesView part);
   [[nodiscard]] std::size_t room() const;
   [[nodiscard]] bool empty() const { return bytes_.size() + 8 == envelope_bytes; }

@@ -37,7 +37,7 @@ class PeerClocks {
   /// Returns the readings of other nodes' clocks that are still precise enough, ordered by node id.
   /// Their error bounds are computed for `now`.
   [[nodiscard]] std::vector<ClockReading> readings(Instant now) const;
-  /// Returns a number that changes whenever a reading changes.
+  /// Returns a number that changes whenever the stored reading of any node's clock changes.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
  private:

@@ -15,7 +15,7 @@ class ProbeRound {
  public:
   /// Inserts a new member at a random position among the members that this round has yet to probe.
   void insert(const NodeId& member, Random& random);
-  /// Returns the next living member other than `self`, or nullptr if there is none.
+  /// Returns the next living member to probe, or nullptr if no member other than `self` is living.
   Member* next(MemberTable& table, const NodeId& self, Random& random);
 
  private:

@@ -152,7 +152,8 @@ bool Gossip::Parts::merge_table(Instant now, const Envelope& envelope, const Add
     return false;
   }
   for (const TableEntry& entry : *entries) claims.merge(now, entry, envelope.header.sender, out);
-  // The sender gets this node's whole member table anyway, which corrects its outdated entries.
+  // Discard the list of members about which the sender has outdated news. The sender gets this
+  // node's whole member table anyway, which corrects that news.
   static_cast<void>(claims.take_stale());
   note_sender(now, envelope.header, from, out);
   return true;

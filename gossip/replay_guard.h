@@ -26,7 +26,7 @@ class ReplayGuard {
   enum class Verdict : std::uint8_t {
     fresh,
     repeated,  ///< the packet was accepted before, or too many later packets have overtaken it
-    unproven,  ///< the packet may be too old
+    unproven,  ///< the packet may be too old, or its age cannot be estimated yet
   };
 
   /// Records that the packet with this stamp was sent no earlier than `earliest`, measured in this

@@ -33,10 +33,10 @@ class RumourQueue {
   [[nodiscard]] std::size_t size() const { return rumours_.size(); }
 
  private:
-  /// The sort key that decides which rumour is sent first.
+  /// A rumour's place in the sending order: the least often sent first, and among those the newest.
   struct Turn {
     std::uint32_t sent = 0;
-    std::uint64_t newness = 0;  // newer rumours have smaller numbers
+    std::uint64_t newness = 0;  // counts down with each added rumour, so newer ones sort first
     NodeId subject;
 
     auto operator<=>(const Turn&) const = default;

@@ -23,7 +23,7 @@ class Sender {
   /// Sends the messages to the node `reader`, which does not have to be a known member.
   void send(const Address& to, const NodeId& reader, std::initializer_list<Message> messages,
             Outbox& out);
-  /// Does the same as send(), and adds the current state of `members`.
+  /// Sends the messages to the node `reader`, together with the current state of `members`.
   void send_with(const Address& to, const NodeId& reader, const std::vector<NodeId>& members,
                  std::initializer_list<Message> messages, Outbox& out);
   /// Sends a packet that contains only rumours. Does nothing if there are no rumours to spread.

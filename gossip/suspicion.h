@@ -16,7 +16,8 @@ namespace coterie::gossip {
 struct SuspicionTerms {
   Duration least{};
   Duration most{};
-  /// The number of other members that must confirm a suspicion for its timeout to drop to `least`.
+  /// The number of other members that must confirm a suspicion for its timeout to drop to the
+  /// minimum, `least`.
   std::uint32_t confirmations = 0;
 };
 
@@ -41,7 +42,8 @@ class Suspicion {
   /// Returns the accusers, in ascending order.
   [[nodiscard]] const std::vector<NodeId>& accusers() const { return accusers_; }
   [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
-  /// Extends the deadline, if necessary, to `least_left` after `now`.
+  /// Moves the deadline, if necessary, so that the suspect has at least `least_left` from `now` to
+  /// prove that it is alive.
   void grant(Instant now, Duration least_left);
   /// Extends the deadline by the time that this process was stalled.
   void skip(Duration stalled) { start_ += stalled; }

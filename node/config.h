@@ -22,7 +22,7 @@ namespace coterie {
 struct Config {
   struct Node {
     std::string data_directory;
-    // 0 means one shard for each core, but at most limits::shards_default_most.
+    // The number of shards. 0 means one for each core, but at most limits::shards_default_most.
     std::uint32_t shards = 0;
     std::string zone = "default";
     std::uint32_t weight = 1;
@@ -68,7 +68,7 @@ struct Config {
   } cluster;
   /// The settings of the section [tls]. Each string is the path of a PEM file.
   struct Tls {
-    std::string certificate;  // empty if the node uses no TLS
+    std::string certificate;  // this node's certificate; empty if the node uses no TLS
     std::string key;
     std::string authority;
     std::string client_authority;
@@ -115,7 +115,8 @@ struct Config {
     std::string audit_file;
     std::uint32_t slow_ms = 500;
   } log;
-  std::vector<Bucket> buckets;  // sorted by name; the ids are 1, 2, 3 and so on in this order
+  // The buckets that the file defines, sorted by name. Their ids are 1, 2, 3 and so on.
+  std::vector<Bucket> buckets;
   /// The names of the settings that the file contains, such as "node.shards" or "bucket.NAME.w".
   /// All other settings have their defaults.
   std::set<std::string> stated;
@@ -127,7 +128,8 @@ struct Announced {
   Address peer;
   Address gossip;
   Address admin;
-  Address redis = {};  // the port is 0 if the node does not serve the Redis protocol
+  // The address for Redis clients. Its port is 0 if the node does not serve the Redis protocol.
+  Address redis = {};
 };
 /// Returns the addresses to announce to other nodes and clients. For each door, this is the address
 /// in `advertise` if set, and otherwise the one in `doors`.
@@ -154,7 +156,7 @@ struct Surroundings {
 
 /// Describes one setting for --print-settings, the documentation and the status of a running node.
 struct SettingText {
-  std::string name;  // for example "node.shards"
+  std::string name;  // the setting's full name, for example "node.shards"
   std::string value;
   std::string unit;
   std::string meaning;

@@ -28,9 +28,11 @@ class Connections {
   void attach(Transport& transport) { transport_ = &transport; }
   void on_open(ConnectionId connection, const wire::Hello& theirs);
   void on_closed(ConnectionId connection);
-  /// Call this before the first connection opens.
+  /// Installs the access check for frames from clients. Call this before the first connection
+  /// opens.
   void set_guard(std::unique_ptr<ClientGuard> guard) { guard_ = std::move(guard); }
-  /// Returns true if the frame comes from a client and the ClientGuard intercepts it.
+  /// Returns true if the shard must not serve a client's frame, because the access check
+  /// (ClientGuard) answers the frame itself. Frames from other nodes are never held back.
   [[nodiscard]] bool holds_back(ConnectionId connection, const wire::FrameHeader& header,
                                 BytesView body) {
     if (guard_ == nullptr) return false;
@@ -64,7 +66,8 @@ class Connections {
   std::unique_ptr<ClientGuard> guard_;
   std::unordered_map<ConnectionId, Connection> all_;
   bool is_leaving_ = false;
-  std::size_t answered_bytes_ = 0;  // reply bytes sent since the last call to bound_unread()
+  // The reply bytes sent since the last check of how much memory the clients' unread answers use.
+  std::size_t answered_bytes_ = 0;
   std::uint64_t cut_off_ = 0;
 };
 

@@ -25,14 +25,14 @@ struct RestsOn {
   Generation purged;
 };
 
-/// The answer to a ReplicaRead.
+/// A copy's answer to a request for one record (ReplicaRead).
 struct CopyRead {
   std::uint64_t digest = 0;
   Bytes record;
   RestsOn rests;
 };
 
-/// The answer to a ReplicaScan.
+/// One page of records with which a copy answers a scan request (ReplicaScan).
 struct CopyPage {
   std::vector<coordinator::LocalScan::Entry> entries;
   bool is_truncated = false;
@@ -49,8 +49,8 @@ struct CopyPage {
                                                             coordinator::Tag tag,
                                                             DurableGate& gate);
 
-/// Converts the put to the arguments that replica::mint() needs. See replica::MintRequest for
-/// `minted_before`.
+/// Converts a put to the arguments for creating its dot with replica::mint(). `minted_before` is
+/// the last sequence number that the copy's actor is known to have used for the key.
 [[nodiscard]] replica::MintRequest mint_request(const coordinator::LocalPut& put,
                                                 std::uint64_t minted_before);
 

@@ -25,8 +25,9 @@ class CopyDoubt {
   /// `interval` durability.
   [[nodiscard]] bool exists(const Epoch& epoch) const;
   [[nodiscard]] bool has_ended(PartitionId partition) const;
-  /// Records in the store that the copy is no longer in doubt after the last power loss. Returns
-  /// the store's error if that fails.
+  /// Stores a note that the copy has been compared with the other owners' copies since the last
+  /// power loss, so it no longer lacks writes from that loss. Returns the store's error if that
+  /// fails.
   [[nodiscard]] Result<void> end(replica::PartitionCopy& copy);
 
  private:

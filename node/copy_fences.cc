@@ -34,7 +34,7 @@ void CopyFences::store(PartitionId partition) {
   const auto position = store_.append(std::span(&write, 1));
   if (!position) return;  // the store has stopped, so no fence can be stored
   store_.request_sync();
-#ifdef COTERIE_PLANT_EARLY_FENCE  // A bug planted on purpose that a test must find.
+#ifdef COTERIE_PLANT_EARLY_FENCE  // a bug that a test must catch: no wait for the fence's sync
   on_synced(partition, fence.configuration);
 #else
   gate_.call(*position, [this, partition, configuration = fence.configuration] {

@@ -31,9 +31,10 @@ class CopyFences {
   [[nodiscard]] replica::FenceState load(PartitionId partition);
   /// Replaces the newest fence in memory. Call store() to make it durable.
   void set(PartitionId partition, const replica::FenceState& fence) { newest_[partition] = fence; }
-  /// Stores the newest fence.
+  /// Writes the partition's newest fence to the log, and requests a sync.
   void store(PartitionId partition);
-  /// Call this when the partition's records and its stored fence have been erased.
+  /// Removes the partition's fences from memory. Call this when the partition's records and its
+  /// stored fence have been erased.
   void forget(PartitionId partition);
 
  private:

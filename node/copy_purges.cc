@@ -17,8 +17,9 @@ RestsOn rests_on(const replica::PartitionCopy& copy, LogPosition position) {
   return {.position = position, .generation = copy.generation(), .purged = copy.purged()};
 }
 
-/// Returns true if the register needs a cleanup that the owners must vote on. This includes a
-/// register that holds a promised ballot but no contents, because a purge cannot erase it.
+/// Returns true if the register has expired records or unused pages, which the owners must vote to
+/// remove. Also returns true if the register holds a promised ballot but no contents, because a
+/// purge cannot erase such a register.
 bool is_untidy(const Register& value, WallTime now) {
   const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
   return !is_page(value) && (value.accepted.is_none() || needs_tidying(value, now_ms));

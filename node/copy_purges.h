@@ -32,8 +32,9 @@ class CopyPurges {
   struct Listed {
     transfer::PurgeListing listing;
     RestsOn rests;
-    /// The keys of registers that need cleanup which a purge cannot do. Each needs an ordinary
-    /// register change, on which the owners vote.
+    /// The keys of registers that have expired records, unused pages, or only a promised ballot. A
+    /// purge cannot remove these things. That takes an ordinary register change, on which the
+    /// owners vote.
     std::vector<Bytes> untidy;
   };
   /// Lists records that can be purged. Skips damaged records, because their content is unknown.
@@ -45,8 +46,9 @@ class CopyPurges {
     std::uint32_t trimmed = 0;
     RestsOn rests;
   };
-  /// Erases the records that the message lists, or shortens their contexts. A record stays as it is
-  /// if it has changed since it was listed.
+  /// Purges the records that the message lists. Each is either erased, or its context loses the
+  /// actors whose values are all gone. A record stays as it is if it has changed since it was
+  /// listed.
   [[nodiscard]] Result<Applied> apply(const wire::PurgeApply& message, WallTime now);
 
  private:

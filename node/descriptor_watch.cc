@@ -32,7 +32,8 @@ std::string describe_shortage(const DescriptorUse& use) {
 
 std::optional<std::string> DescriptorWatch::look(Instant now, const DescriptorUse& use,
                                                  const Counts& counts) {
-  // `counts` covers only the open doors, so it may shrink when a door closes.
+  // Count the connections that were refused or failed since the last warning. `counts` covers only
+  // the open doors, so it may shrink when a door closes.
   const auto refused = counts.refused - std::min(told_.refused, counts.refused);
   const auto failed = counts.failed - std::min(told_.failed, counts.failed);
   if (refused == 0 && failed == 0 && !is_short(use)) return std::nullopt;

@@ -153,7 +153,7 @@ std::vector<Complaint> check_tls(const Config::Tls& tls, bool is_mode_stated) {
 
 std::vector<Complaint> check_members(const Config& config, const Surroundings& surroundings) {
   const auto& members = config.cluster.initial_members;
-  // An empty list is valid: an operator will add the node to an existing cluster later.
+  // `initial_members` may be empty: an operator will then add the node to an existing cluster.
   if (members.empty()) return {};
   std::vector<Complaint> out;
   const auto complain = [&out](const std::string& what) {

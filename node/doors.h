@@ -21,7 +21,7 @@ namespace coterie {
 /// by the control loop.
 class Doors {
  public:
-  /// All of these must outlive this object.
+  /// The objects that Doors uses. All of them must outlive the Doors object.
   struct Parts {
     UvLoop& loop;
     Worker& worker;
@@ -39,7 +39,7 @@ class Doors {
   void close_to_shards();
 
   [[nodiscard]] Transport& gossip_transport() { return gossip_transport_; }
-  /// Call this only after open().
+  /// Returns the UDP socket of the gossip door. Call this only after open().
   [[nodiscard]] Datagrams& datagrams() { return *datagrams_; }
 
   /// Counts the open file descriptors on another thread, and warns if the count is near the limit.

@@ -8,14 +8,15 @@
 namespace coterie {
 
 bool DurableGate::is_durable(LogPosition position, Durability durability) const {
-#ifdef COTERIE_PLANT_EARLY_ANSWER  // A bug planted on purpose that a test must find.
+// Defining this macro plants a bug that a test must catch: answers do not wait for the disk.
+#ifdef COTERIE_PLANT_EARLY_ANSWER
   if (position <= store_.last()) return true;
 #endif
   return position <= (durability == Durability::commit ? store_.synced() : store_.written());
 }
 
-/// Call this before an answer is sent or a vote is reported. It stops the process if the data on
-/// which the answer or the vote depends could still be lost in a crash.
+/// Stops the process if the log up to `position` is not yet as durable as the bucket requires. Call
+/// this before sending an answer or reporting a vote that depends on that part of the log.
 void DurableGate::check_durable([[maybe_unused]] LogPosition position,
                                 [[maybe_unused]] Durability durability) {
 // The test build that deliberately answers too early omits this check, because a test must detect
@@ -81,7 +82,7 @@ void DurableGate::drop_all() {
 }
 
 void DurableGate::release(Queue& queue, Durability durability) {
-  // The callbacks that this loop runs may add entries to the queue.
+  // Look at the queue anew in each iteration, because the callbacks may add entries to it.
   while (queue.size() > 0 && is_durable(queue.all[queue.first].position, durability)) {
     Waiting waiting = std::move(queue.all[queue.first++]);
     check_durable(waiting.position, durability);

@@ -12,11 +12,12 @@
 
 namespace coterie {
 
-/// Holds back answers to other nodes, and votes for this node's own coordinator, until the data
-/// that they depend on is durable.
+/// Delays acknowledgements until the data that they depend on is durable. An acknowledgement is
+/// either an answer to another node, or a vote: a notice to this node's own coordinator that the
+/// local copy counts towards the quorum.
 ///
-/// With each one, the caller passes a log position and a Durability, which says whether the log
-/// must be synced or only written up to that position. Not thread-safe.
+/// With each acknowledgement, the caller passes a log position and a Durability, which says whether
+/// the log must be synced or only written up to that position. Not thread-safe.
 class DurableGate {
  public:
   using SendFrame = std::function<void(ConnectionId, Bytes)>;
@@ -31,7 +32,8 @@ class DurableGate {
   /// Notifies the local coordinator once the log is durable up to `position`, so that this node's
   /// copy counts towards the quorum. Call this only if `position` is not durable yet.
   void vote(LogPosition position, Durability durability, coordinator::Tag tag);
-  /// Returns true if `position` is durable. Otherwise calls vote() and returns false.
+  /// Returns true if the log is already durable up to `position`. Otherwise returns false, and
+  /// notifies the local coordinator once it is, as vote() does.
   [[nodiscard]] bool durable_or_vote(LogPosition position, Durability durability,
                                      coordinator::Tag tag);
   /// Calls `then` once the log is synced up to `position`, or immediately if it already is.
@@ -72,7 +74,7 @@ class DurableGate {
   OnDurable on_durable_;
   Queue synced_;
   Queue written_;
-  // The position up to which the log was synced at the last call of check_durable().
+  // The synced log position as last seen. Used to assert that this position never decreases.
   LogPosition synced_before_;
 };
 

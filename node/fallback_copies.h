@@ -90,7 +90,9 @@ class FallbackCopies final : public coordinator::LocalReplica {
   /// The partitions for which this node has acted as a fallback.
   std::map<PartitionId, replica::PartitionCopy> copies_;
   std::optional<std::string> stopped_;
-  Bytes minted_;  // the record that the last mint() returned
+  // The record of the last write that was minted here. The result of mint() points into this
+  // buffer.
+  Bytes minted_;
   Counters counters_;
 };
 

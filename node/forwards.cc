@@ -172,8 +172,8 @@ void Forwards::forget_old() {
   const Instant now = clock_.now();
   while (!puts_by_end_.empty() && puts_by_end_.front().first <= now) {
     const auto found = puts_.find(puts_by_end_.front().second);
-    // A retry by the client extends `until`. In that case, keep the put until its later entry in
-    // puts_by_end_ expires.
+    // A retry by the client extends the time for which a put is remembered (`until`), and adds a
+    // later entry to puts_by_end_. In that case, keep the put until that entry expires.
     if (found != puts_.end() && found->second.until <= now) puts_.erase(found);
     puts_by_end_.pop_front();
   }

@@ -183,9 +183,10 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
   fences_.set(partition, next);
   if (copy->state() != replica::CopyState::unsure) copy->set_state(sound_state(partition));
   if (!next.is_filling) began_empty_.erase(partition);
-  // Call on_gained_ before storing the new fence. Only the old fence records that this node became
-  // an owner. If we replaced it first and then crashed, the call would never be made. Configuration
-  // 1 needs no stored fence, because there is no older configuration to refuse.
+  // If this node has just become an owner, ask anti-entropy to compare the copy (on_gained_). Do so
+  // before storing the new fence: only the old fence shows that the owner is new, so a crash could
+  // otherwise lose the request. Configuration 1 needs no stored fence, because there is no older
+  // configuration to refuse.
   if (known.gained_in != 0 && change == nullptr && on_gained_) on_gained_(partition);
   const bool is_news = known != next && next.configuration > ConfigurationNumber{1};
   if (is_news) fences_.store(partition);
@@ -239,8 +240,9 @@ void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
   }
 }
 
-/// Erases one batch of old records. tend() erases the others later, so that the shard can serve
-/// requests in between. Until all are erased, the copy answers no reads and receives no records.
+/// Prepares a new copy for filling: erases one batch of the records left from an earlier ownership.
+/// Later calls erase the rest, so that the shard can serve requests in between. Until all are
+/// erased, the copy answers no reads and receives no records.
 Result<void> HeldCopies::empty_to_fill(replica::PartitionCopy& copy) {
   const PartitionId partition = copy.partition();
   if (auto done = purges_.empty_some(copy, range(partition)); !done) return done;

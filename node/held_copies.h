@@ -56,10 +56,10 @@ class HeldCopies {
   /// Makes all copies refuse requests. Call this when the store has stopped, because it is then
   /// unknown which data is durable.
   void stop_serving(std::string why) { stopped_ = std::move(why); }
-  /// Returns `unavailable` after stop_serving().
+  /// Checks that the copies still accept requests. Returns `unavailable` after stop_serving().
   [[nodiscard]] Result<void> check_serving() const;
 
-  /// Returns null if this shard has no copy of the partition.
+  /// Returns this shard's copy of the partition, or null if the shard has none.
   [[nodiscard]] replica::PartitionCopy* find(PartitionId partition) {
     return partition.value < by_partition_.size() ? by_partition_[partition.value] : nullptr;
   }
@@ -77,7 +77,7 @@ class HeldCopies {
   /// VotePauses).
   [[nodiscard]] Result<replica::PartitionCopy*> find_voter(const wire::ReplicaScope& scope,
                                                            replica::Use use);
-  /// Returns the copy that `scope` names if it would accept a write except that it is unsure.
+  /// Returns the copy that `scope` names, if being unsure is its only reason to refuse a write.
   /// Otherwise returns null. An unsure copy still stores written records, but does not count
   /// towards the quorum.
   [[nodiscard]] replica::PartitionCopy* unsure(const wire::ReplicaScope& scope);
@@ -98,8 +98,7 @@ class HeldCopies {
   /// damaged, the copy gets a new actor and the damage is reported. Returns the error with which to
   /// answer the request.
   std::unexpected<Error> damaged(replica::PartitionCopy& copy, BytesView key, const Error& error);
-  /// Call this when a record has a bad checksum. The copy gets a new actor, and the damage is
-  /// reported.
+  /// Reports that a record has a bad checksum, and gives the record's copy a new actor.
   void note_damaged(PartitionId partition, BytesView key);
   /// The callback for a damaged record. An empty `key` means that the whole copy is unsure.
   using OnDamage = std::function<void(PartitionId, BytesView key)>;
@@ -113,7 +112,8 @@ class HeldCopies {
   [[nodiscard]] ConfigurationNumber fenced(PartitionId partition) const {
     return fences_.durable(partition);
   }
-  /// `handler` is called on this thread whenever the value of fenced() increases.
+  /// Sets the handler that is called, on this thread, whenever a newer fence of a copy has become
+  /// durable.
   void set_fence_handler(CopyFences::OnDurable handler) { on_fenced_ = std::move(handler); }
   /// set_epoch() calls this handler at the end of a change that made this node an owner of the
   /// partition, or that lowered the number of copies. After a crash, it may be called again for the
@@ -128,25 +128,28 @@ class HeldCopies {
     /// progress for the copy is invalid.
     bool began_empty = false;
   };
-  /// Returns nullopt if this node has no copy of the partition, or if the copy is not being filled.
+  /// Returns the state of a copy that is being filled. Returns nullopt if this node has no copy of
+  /// the partition, or if the copy is not being filled.
   [[nodiscard]] std::optional<Filling> filling(PartitionId partition) const;
   /// Returns true while the copy's old records are being erased. Do not fill the copy during that
   /// time, or the new records would be erased too.
   [[nodiscard]] bool is_emptying(PartitionId partition) const {
     return purges_.is_emptying(partition);
   }
-  /// Says whether tend() has more to erase.
+  /// Says whether old records remain to be erased after a call of tend(). They belong to copies
+  /// that must start empty, or to partitions that this node no longer owns.
   enum class Tended {
     /// Nothing more can be erased now. More records may become erasable after a log sync or a new
     /// epoch.
     all,
-    more,     ///< there is more to erase: call tend() again
+    more,     ///< more old records must be erased: call tend() again
     refused,  ///< the store cannot be read or written: call tend() again later
   };
   /// Erases one batch of old records, either from a copy that must start empty or from a partition
   /// that this node no longer owns.
   [[nodiscard]] Tended tend();
-  /// `handler` is called when there is work for tend().
+  /// Sets the handler that is called when there are old records to erase: those of a copy that must
+  /// start empty, or of a partition that this node no longer owns. tend() erases them.
   void set_work_handler(std::function<void()> handler) { on_work_ = std::move(handler); }
   /// Reads a record of a partition that this node does not own any more. See
   /// LocalReplica::read_left().

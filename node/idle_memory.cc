@@ -12,7 +12,7 @@ namespace coterie {
 
 void give_back_idle_memory() {
   if (mallctl != nullptr) {
-    // 4096 stands for all arenas
+    // Tell jemalloc to release its unused pages. The index 4096 stands for all arenas.
     mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
   } else {
     ::malloc_trim(0);

@@ -33,8 +33,9 @@ struct InspectionParts {
   const LocalCopies& copies;
   PeerCalls& calls;
 };
-/// Asks all owners of a stored key for their copies, this node included. Calls `done` as inspect()
-/// does, with the answers in the order of the owners.
+/// Asks all owners of a stored key for their copies, this node included. Calls `done` once, when
+/// all have answered or limits::inspection_patience has passed. The answers are in the order of the
+/// owners.
 void inspect_owners(BytesView key, const InspectionParts& parts, InspectionsDone done);
 
 }  // namespace coterie

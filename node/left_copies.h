@@ -20,10 +20,12 @@ class LeftCopies {
  public:
   LeftCopies(Store& store, CopyFences& fences) : store_(store), fences_(fences) {}
 
-  /// `purged` is the generation of the copy's last purge. It is nullopt if the copy was not
-  /// complete when this node gave it up.
+  /// Notes that this node no longer owns the partition but still stores its records. `purged` is
+  /// the generation of the copy's last purge, or nullopt if the copy was not complete when this
+  /// node gave it up.
   void add(PartitionId partition, std::optional<Generation> purged);
-  /// Call this when this node holds the partition again.
+  /// Stops tracking the partition, so that its records are not erased. Call this when this node
+  /// holds the partition again.
   void forget(PartitionId partition) { left_.erase(partition); }
   [[nodiscard]] bool contains(PartitionId partition) const { return left_.contains(partition); }
 
@@ -31,7 +33,7 @@ class LeftCopies {
   /// LocalReplica::read_left().
   [[nodiscard]] Result<coordinator::LocalRead> read(PartitionId partition, BytesView key) const;
 
-  /// Call this when the records of a partition may be erased.
+  /// Marks the partition's records as ready to be erased, so that next_to_erase() can choose it.
   void allow_erasing(PartitionId partition) { left_.at(partition).may_be_erased = true; }
   /// Returns the first partition whose records may be erased, or nullopt if there is none.
   [[nodiscard]] std::optional<PartitionId> next_to_erase() const;

@@ -101,7 +101,8 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   out.shard.slow = std::chrono::milliseconds(config.log.slow_ms);
   out.shard.upkeep = upkeep_of(config, options_.identity.shards);
   out.on_evidence = [this](ShardEvidence evidence) {
-    // It is safe to ignore a failure of post(), because the shard reports its evidence again later.
+    // A change of owners waits for this report of what the shard has stored durably. It is safe to
+    // ignore a failure of post(), because the shard repeats the report later.
     (void)parts_.mailbox.post(
         [this, evidence = std::move(evidence)] { control_.note_evidence(evidence); });
   };

@@ -35,8 +35,8 @@ class Lifecycle final : public Mesh {
     /// Runs tasks on the control loop.
     Mailbox& mailbox;
     FileSystem& files;
-    /// Writes files that need not be durable at once. If this is null, the control loop writes
-    /// them.
+    /// A background thread for writing files that need not be durable at once. If this is null, the
+    /// control loop writes these files itself.
     Worker* worker = nullptr;
     Log& log;
     ShardLoops& shards;
@@ -121,16 +121,17 @@ class Lifecycle final : public Mesh {
   Parts parts_;
   Control::Options options_;
   Control control_;
-  Stage stage_ = Stage::none;      // the stage that all shards have reached
+  Stage stage_ = Stage::none;      // how far the shards have come, from startup to shutdown
   std::size_t shards_opened_ = 0;  // number of shards that have read their logs
   /// For each shard, the partitions whose local copies are damaged or being refilled.
   std::map<ShardIndex, std::vector<PartitionId>> unsure_;
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
   bool is_stopping_ = false;
-  bool is_finished_ = false;  // everything except the shards has ended
+  bool is_finished_ = false;  // shutdown has ended everything except the shards
   // The number of components (each shard, plus gossip) that are still shutting down after stop().
   std::size_t parts_to_end_ = 0;
-  // The number of shards that are still finishing their requests after retire().
+  // The number of shards that are still finishing their requests after this node was removed from
+  // the cluster.
   std::size_t parts_to_retire_ = 0;
   TimerId stop_timer_;
   Result<void> outcome_;
@@ -149,8 +150,8 @@ void Lifecycle::ask_shards(const std::function<Answer(const Shard&)>& ask, Durat
       if (done) std::exchange(done, nullptr)(std::move(answers));
     }
   };
-  // All callbacks share this object. finish() is called when the last shard answers or the timer
-  // fires, whichever comes first.
+  // Collects the shards' answers. They are passed to `done` when the last shard answers or the
+  // timer fires, whichever comes first.
   const auto all = std::make_shared<Collecting>();
   all->done = std::move(done);
   if (has_begun()) {

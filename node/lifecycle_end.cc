@@ -48,7 +48,9 @@ void Lifecycle::retire(const std::shared_ptr<const RingView>& view) {
   parts_.log.warn("node",
                   "this node stops serving, because it is no longer a member of the cluster");
   parts_.close_doors();
-  if (!has_begun()) return;  // begin_shards() will end the shards instead of starting them
+  // If the shards are not serving yet, they have no requests to complete. begin_shards() will end
+  // them instead of starting them.
+  if (!has_begun()) return;
   for_each_shard([&](ShardIndex shard) {
     (void)post(shard, [view](Shard& running) { running.set_view(view); });
   });

@@ -55,7 +55,9 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
   LogPosition position = stored->rests_on;
   if (minted->is_known) {
     minted_ = *stored->value;
-#ifdef COTERIE_PLANT_EARLY_NOOP  // A deliberate bug, to check that the tests catch it.
+// Defining this macro plants a bug that a test must catch: a retried put does not wait until its
+// first attempt is durable.
+#ifdef COTERIE_PLANT_EARLY_NOOP
     position = LogPosition{};
 #endif
   } else {
@@ -69,7 +71,7 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
     minted_keys_.note(put.key, minted->dot);
     ++counters_.minted;
     if (minted->siblings >= limits::siblings_warn) ++counters_.many_siblings;
-#ifdef COTERIE_PLANT_LONE_DOT  // A deliberate bug, to check that the tests catch it.
+#ifdef COTERIE_PLANT_LONE_DOT  // a bug that a test must catch: only the new sibling is sent
     auto lone = *decode_record(put.key, minted_);
     lone.siblings.erase_if([&](const Sibling& each) { return each.dot != minted->dot; });
     minted_ = encode_record(put.key, lone);
@@ -112,7 +114,9 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
   if (merged->forgot_own_dot || merged->replaced_damaged) held_.redraw(copy);
   if (merged->outcome == replica::MergeOutcome::unchanged) {
     ++counters_.merges_unchanged;
-#ifdef COTERIE_PLANT_EARLY_NOOP  // A deliberate bug, to check that the tests catch it.
+// Defining this macro plants a bug that a test must catch: a merge that changes nothing does not
+// wait until the stored record is durable.
+#ifdef COTERIE_PLANT_EARLY_NOOP
     return LogPosition{};
 #endif
     return stored->rests_on;
@@ -195,7 +199,8 @@ Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
   if (message.bucket.value != 0 && held_.epoch().was_deleted(message.bucket)) {
     return bucket_is_deleted();
   }
-  // The bucket id is 0 in scans for a backup, and in scans from older versions.
+  // Scans for a backup and scans from older versions name no bucket (id 0). Treat them like scans
+  // of a bucket with `interval` durability.
   const Durability durability = message.bucket.value == 0
                                     ? Durability::interval
                                     : durability_of(held_.epoch(), message.bucket);

@@ -70,7 +70,7 @@ class LocalCopies final : public coordinator::LocalReplica {
   };
   [[nodiscard]] Result<Inspected> inspect(const wire::ReplicaInspect& message) const;
 
-  // These functions repair a copy.
+  // The following functions repair this shard's copy of a partition.
 
   /// Merges a record of another owner into the local record. `generation` is the generation under
   /// which that owner read it. A copy that is unsure accepts the record, too. For

@@ -25,10 +25,12 @@ class LocalReplicas final : public coordinator::LocalReplica {
   LocalReplicas(Store& store, DurableGate& gate, const transfer::RecordHints::Limits& hints,
                 std::uint64_t power_loss, Random& random);
 
-  /// Call this with each new epoch.
+  /// Applies a new epoch, which says which partitions this shard serves as an owner or as a
+  /// fallback.
   void set_epoch(const std::shared_ptr<const Epoch>& epoch, NodeId self, ShardIndex shard,
                  std::uint16_t shards);
-  /// Call this when the store has stopped. All requests are refused from then on.
+  /// Makes this shard refuse all further requests for records. Call this when the store has
+  /// stopped.
   void stop_serving(const std::string& why);
 
   [[nodiscard]] HeldCopies& held() { return held_; }

@@ -17,7 +17,8 @@ namespace {
 
 std::uint16_t shards_wanted(const Config& config, bool is_new) {
   if (config.node.shards != 0) return static_cast<std::uint16_t>(config.node.shards);
-  // 0 keeps the shard count that the data directory was created with.
+  // For an existing data directory, return 0, which means: keep the shard count that the directory
+  // was created with.
   if (!is_new) return 0;
   return static_cast<std::uint16_t>(std::min(usable_cores(), limits::shards_default_most));
 }

@@ -38,9 +38,10 @@ struct NodeStatus {
   /// The nodes that are running but whose gossip does not reach this node, each with the reason.
   /// Keyed by the address of the node's gossip door.
   std::map<Address, Silence> silences = {};
-  /// Advice for the operator. Set only if another process is using this node's id.
+  /// If another process is using this node's id, this text tells the operator what to do. Otherwise
+  /// nullopt.
   std::optional<std::string> double_trouble = {};
-  std::vector<ShardStatus> shards;  // only the shards that answered in time
+  std::vector<ShardStatus> shards;  // the status of each shard that answered in time
   std::size_t shards_total = 0;
   /// The changes of owners that are in progress, as far as this node knows.
   std::vector<ChangeProgress> changes;
@@ -76,6 +77,7 @@ class Node {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
+  /// Sets a function that runs on each shard's thread before the shard gets its first connection.
   /// Call this before run().
   void prepare_shards(PrepareShard prepare) { shards_.prepare_with(std::move(prepare)); }
   /// Serves requests until stop() is called. Returns an error if the node has to exit for another
@@ -98,10 +100,12 @@ class Node {
   /// Fetches the activity reports of all nodes, and calls `done` with them on the control loop. It
   /// may be called from any thread. Returns false if the node is too busy or stopping.
   bool ask_activity(activity::Survey::Done done);
-  /// Calls Control::order() on the control loop, where `done` is called, too. It may be called from
-  /// any thread. Returns false if the node is too busy or stopping.
+  /// Passes an operator's order, such as a change to the ring, to the control loop, which calls
+  /// `done` with the answer. May be called from any thread. Returns false if the node is too busy
+  /// or stopping.
   bool order(topology::Order order, Control::Answered done);
-  /// Works like order(), but calls Control::order_keys().
+  /// Passes an operator's order to list or change the gossip keys to the control loop. Threads and
+  /// the result are as for order().
   bool order_keys(KeyOrder order, KeysAnswered done);
   /// Runs `task` on the thread of the shard that holds the partition. May be called from any
   /// thread. Returns false if the node is too busy or stopping. The task is dropped if the shards
@@ -109,7 +113,7 @@ class Node {
   bool post_to(PartitionId partition, std::move_only_function<void(Shard&)> task);
 
   [[nodiscard]] const Config& config() const { return lifecycle_.options().config; }
-  /// Returns null if the node has no certificate.
+  /// Returns the node's TLS setup, or null if the node has no certificate.
   [[nodiscard]] const std::shared_ptr<Tls>& tls() const { return tls_; }
 
  private:

@@ -51,9 +51,9 @@ void ParkedFrames::when_at_hand(Wanted wanted, std::move_only_function<void()> t
   (*waiting)();
 }
 
-/// Returns true if another request can be parked. Each kind of request (enum Whose) has its own
-/// share of the capacity. A request may exceed its kind's byte limit if no other request of that
-/// kind is parked.
+/// Returns true if another request can be parked. Client requests, quorum requests and background
+/// requests each have their own share of the capacity. A request may exceed its kind's byte limit
+/// if no other request of that kind is parked.
 bool ParkedFrames::has_room(Whose whose, std::size_t bytes) const {
   const auto& held = held_.at(static_cast<std::size_t>(whose));
   const std::size_t part = part_of(whose);

@@ -90,12 +90,12 @@ class ParkedFrames {
   const Clock& clock_;
   std::map<std::uint64_t, Waiting> waiting_;
   std::uint64_t last_id_ = 0;
-  // The number and size of the parked requests, for each value of the enum Whose.
+  // The number and size of the parked requests by origin: clients, other nodes, background tasks.
   std::array<Held, 3> held_;
   std::size_t bytes_ = 0;
   std::uint64_t refused_ = 0;
-  /// The store may still call back after this object is destroyed. The callbacks check this pointer
-  /// first.
+  /// Callbacks from the store hold weak pointers to this value, so that they can tell whether this
+  /// object still exists.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

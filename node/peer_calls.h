@@ -41,8 +41,8 @@ class PeerCalls {
                          std::uint64_t* bytes = nullptr) {
     return ask_shard<Reply>(to, message.scope.partition, message, patience, std::move(done), bytes);
   }
-  /// Like ask(), for a message that has no `scope` field. The message goes to the shard that would
-  /// hold `partition`.
+  /// Sends a request like ask(), for a message that does not name its partition in a `scope` field.
+  /// The message goes to the shard of node `to` that would hold `partition`.
   template <class Reply, class Message>
   [[nodiscard]] bool ask_shard(NodeId to, PartitionId partition, const Message& message,
                                Duration patience, Done<Reply> done,
@@ -60,7 +60,7 @@ class PeerCalls {
     return is_sent;
   }
 
-  /// Returns true if the frame is the reply to a pending call.
+  /// If the frame is the reply to a pending call, completes that call and returns true.
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
   [[nodiscard]] std::size_t in_progress() const { return pending_.size(); }

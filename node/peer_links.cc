@@ -59,8 +59,8 @@ const PeerLinks::Peer* PeerLinks::peer(NodeId node) const {
   return found == peers_.end() || found->node != node ? nullptr : &*found;
 }
 
-/// Returns the connection to `target`, and creates its entry if necessary. `known` must be the
-/// result of peer() for that node.
+/// Returns the link to the shard `target`, and creates the link if necessary. `known` is the target
+/// node's entry in peers_, which caches its links, or null if the node has no entry.
 PeerLinks::Link& PeerLinks::link(const Peer* known, const Target& target) {
   const std::size_t shard = target.shard.value;
   if (known != nullptr && shard < known->links.size() && known->links[shard] != nullptr) {
@@ -147,7 +147,8 @@ std::optional<PeerLinks::Target> PeerLinks::target_of(ConnectionId connection) c
 void PeerLinks::on_open(ConnectionId connection, const wire::Hello& theirs) {
   const auto found = targets_.find(connection);
   if (found == targets_.end()) return;
-  // A different node now has this address. Gossip will report the target's new address.
+  // If a different node answers at the target's address, close the connection. Gossip will report
+  // the target's new address.
   if (theirs.node != found->second.target.node) {
     transport_->close(connection);
     on_closed(connection);

@@ -64,14 +64,14 @@ class PeerLinks {
   [[nodiscard]] std::optional<Target> target_of(ConnectionId connection) const;
 
   void on_open(ConnectionId connection, const wire::Hello& theirs);
-  /// Call this when a frame has arrived. Returns the node that sent it, or nullopt if this object
-  /// did not open the connection.
+  /// Notes that a frame has just arrived on `connection`, which shows that the peer still responds.
+  /// Returns that peer, or nullopt if this object did not open the connection.
   std::optional<NodeId> on_heard(ConnectionId connection);
-  /// Call this when the node at the other end has announced that it is stopping. No more requests
-  /// are sent over this link, and the node counts as unreachable until the link has closed.
+  /// Handles a peer's announcement that it is stopping. No more requests are sent over
+  /// `connection`, and the peer counts as unreachable until that connection has closed.
   void on_go_away(ConnectionId connection);
-  /// Call this when the transport has lost a connection. If it was a link of this object,
-  /// take_lost() returns it.
+  /// Handles the loss of a connection. If this object opened the connection, it marks the link as
+  /// lost, and the next take_lost() reports that link.
   void on_closed(ConnectionId connection);
   [[nodiscard]] bool has_lost() const { return !lost_.empty(); }
   /// Returns the links that have ended since the last call. Requests that were sent over them will
@@ -80,7 +80,7 @@ class PeerLinks {
 
  private:
   struct Link {
-    ConnectionId connection;  // 0 if there is no connection now
+    ConnectionId connection;  // the link's current connection, or 0 if it has none
     bool is_open = false;
     // Set once the node has announced that it is stopping: the time at which the link will be
     // closed.
@@ -90,8 +90,8 @@ class PeerLinks {
     // The time at which the last frame arrived. Before the first frame, it is the time at which the
     // link was opened.
     Instant heard_at;
-    // When this shard began to wait for an answer: the time of its first send after `heard_at`.
-    // Empty if it has sent nothing since.
+    // When this shard began to wait for an answer: the time of its first send since it last heard
+    // from the peer (`heard_at`). Empty if it has sent nothing since then.
     std::optional<Instant> unheard_since;
   };
 
@@ -123,8 +123,10 @@ class PeerLinks {
   MakeHello hello_;
   Transport* transport_ = nullptr;
   std::shared_ptr<const RingView> view_;
-  std::map<Target, Link> links_;  // entries are never erased, so pointers to them stay valid
-  std::vector<Peer> peers_;       // the nodes of view_, sorted by id
+  // The link to each shard that was ever contacted. Entries are never erased, so pointers to them
+  // stay valid.
+  std::map<Target, Link> links_;
+  std::vector<Peer> peers_;  // the nodes of view_, sorted by id
   std::map<ConnectionId, Dialled> targets_;
   std::vector<Target> lost_;
 };

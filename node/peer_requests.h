@@ -37,8 +37,9 @@ class PeerRequests {
     ParkedFrames& parked;
     Connections& connections;
     Mesh& mesh;
-    /// Calls Shard::settle(), which must run at the end of each event. A parked request is served
-    /// outside the shard's own events, so this object must make the call.
+    /// Calls Shard::settle(), which tells the coordinator about lost links and sets its wake-up
+    /// timer. That must happen at the end of each event. A parked request is served outside the
+    /// shard's own events, so this object must make the call.
     std::function<void()> settle;
   };
 

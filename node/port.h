@@ -38,7 +38,7 @@ struct Port {
     const Turns& turns;
     ByteStreams& streams;
     std::shared_ptr<Mailbox> mailbox;  ///< lets other threads run tasks on the shard's thread
-    std::uint64_t seed = 0;            ///< different for each shard and each run
+    std::uint64_t seed = 0;  ///< A seed for random numbers, different for each shard and each run.
   };
 
   std::string setting;  ///< the name of the setting that holds the address

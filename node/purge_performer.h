@@ -23,8 +23,8 @@ class PurgePerformer final : public transfer::PurgePort {
     DurableGate& gate;
     PeerCalls& calls;
     ParkedFrames& parked;
-    /// Asks the owners to vote on the register's contents again. This also removes the register's
-    /// expired records.
+    /// Starts a new vote of the owners on the register stored at `key`. The vote also removes the
+    /// register's expired records.
     std::function<void(PartitionId, BytesView key)> settle;
   };
 

@@ -30,9 +30,11 @@ class PurgeStates {
  public:
   explicit PurgeStates(Store& store) : store_(store) {}
 
-  /// Call this when the shard opens a copy that has a stored purge state.
+  /// Notes whether the partition's copy is lost or is being emptied, as its stored `state` says.
+  /// Call this when the shard opens the copy.
   void add(PartitionId partition, const replica::PurgeState& state);
-  /// Call this when the shard gives up a copy.
+  /// Removes the partition from the lists of lost copies and of copies being emptied. Call this
+  /// when the shard gives up its copy.
   void forget(PartitionId partition);
 
   /// Saves the copy's generation and the generation of its last purge.

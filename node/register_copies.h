@@ -31,7 +31,8 @@ class RegisterCopies {
   /// replica::take_register(), of replica::check_scope() and of the store.
   [[nodiscard]] Result<RestsOn> accept(const wire::ReplicaWrite& message);
 
-  /// See coordinator::LocalReplica::stored_page().
+  /// Returns the stored bytes of a page of a register. The result is empty if the page is missing
+  /// or cannot be read.
   [[nodiscard]] Bytes stored_page(BytesView key);
 
   /// `handler` is called whenever a coordinator has changed a register on this shard.

@@ -30,7 +30,9 @@ struct MemberMeta {
   Bytes unsure;
   /// Where Redis clients connect. The port is 0 if the member does not serve them.
   Address redis = {};
-  std::uint64_t features = 0;  ///< the member's feature bits; older builds do not send them
+  /// Bits that say which features the member supports (base/wire/feature_bits.h). 0 for older
+  /// builds, which do not send them.
+  std::uint64_t features = 0;
 
   bool operator==(const MemberMeta&) const = default;
 };
@@ -45,7 +47,9 @@ struct PeerView {
   Address gossip;
   wire::Liveness liveness = wire::Liveness::dead;
   EpochNumber epoch;
-  MemberMeta meta;  // empty until gossip has heard of the member
+  // What the member has announced about itself through gossip. Empty until gossip has heard of the
+  // member.
+  MemberMeta meta;
   // True if the member's epoch has differed from this node's for several seconds.
   bool is_epoch_late = false;
   // True if a change in progress is removing this member as dead. The member then counts as dead
@@ -58,7 +62,8 @@ struct PeerView {
 /// The ring and the state of its members, as far as the control loop knows them. A view never
 /// changes, so all shards can share it.
 struct RingView {
-  std::shared_ptr<const Epoch> epoch;  // may be null only before the shards have started
+  // The ring's current epoch. May be null only before the shards have started.
+  std::shared_ptr<const Epoch> epoch;
   // All members of the epoch, plus any other nodes known through gossip, sorted by node id.
   std::vector<PeerView> peers;
   // The range in which this node's wall clock must lie to be considered correct. nullopt if no

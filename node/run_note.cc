@@ -72,8 +72,9 @@ Result<std::uint64_t> begin_run(FileSystem& files, const std::string& path, cons
     const auto wrote = replace_file(files, path, encode_run_note(note));
     if (wrote) return doubt;
     if (wrote.error().code != ErrorCode::read_only) return std::unexpected(wrote.error());
-    // The disk is full, so the new RunNote cannot be written. Removing the old one is enough: the
-    // next run then finds no note and safely assumes a power loss.
+    // The disk is full, so the note that tells the next run how this run ended cannot be written.
+    // Removing the old note is enough: the next run then finds none and safely assumes a power
+    // loss.
     if (*before) {
       if (auto removed = files.remove(path); !removed) return std::unexpected(removed.error());
     }

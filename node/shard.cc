@@ -164,8 +164,8 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   }
   upkeep_.set_view(view_);
   if (is_attached_) {
-    // Reporting a lost link fails all pending requests to its node, so do that first. Otherwise the
-    // report would also fail any new requests that the calls below send to that node.
+    // Report the lost links to other nodes first. The report fails all pending requests to those
+    // nodes, so it would otherwise also fail any new requests that the calls below send to them.
     report_lost_links();
     if (has_new_epoch) {
       peer_requests_.on_epoch();
@@ -190,8 +190,8 @@ wire::Hello Shard::hello(ShardIndex theirs) const {
 void Shard::on_open(ConnectionId connection, const wire::Hello& theirs) {
   if (!links_.target_of(connection)) return connections_.on_open(connection, theirs);
   links_.on_open(connection, theirs);
-  // If the wrong node answered, links_.on_open() has closed the link. Report the lost link to any
-  // requests that were waiting on it.
+  // If the address belongs to a different node than expected, the call above has closed the link.
+  // Report the lost link to any requests that were waiting on it.
   settle();
 }
 

@@ -50,8 +50,9 @@ class Shard final : public TransportHandler {
     Store& store;
     Mesh& mesh;
     Log& log;
-    /// Optional callback, run on the shard's thread whenever the shard has stored progress that a
-    /// change of owners may be waiting for. It may already run during the shard's constructor.
+    /// Optional callback that reports the shard's progress in a change of owners, such as a durable
+    /// fence or a complete copy. It runs on the shard's thread, possibly already during the shard's
+    /// constructor.
     ShardStreams::OnEvidence on_evidence = {};
   };
   struct Options {
@@ -98,9 +99,9 @@ class Shard final : public TransportHandler {
   /// Returns the handoff component, so that admin commands can pause, resume or cancel it.
   [[nodiscard]] transfer::Handoff& handoff() { return upkeep_.handoff(); }
 
-  /// Call this once, when the node shuts down. The shard asks all connected clients and peers to
-  /// switch to other nodes, but keeps serving requests. `done` is called once: when nothing is in
-  /// progress and all clients have disconnected, or after limits::drain_most.
+  /// Prepares the shard for shutdown: asks all connected clients and peers to switch to other
+  /// nodes, but keeps serving requests. Call this only once. `done` is called once: when nothing is
+  /// in progress and all clients have disconnected, or after limits::drain_most.
   void drain(std::move_only_function<void()> done);
 
   /// Returns the purge component, so that admin commands can start, pause or resume it.
@@ -110,8 +111,8 @@ class Shard final : public TransportHandler {
   /// Returns this shard's incoming streams, so that their rate limit can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 
-  /// Adds a server for an additional client protocol, such as Redis. These servers use the
-  /// accessors below.
+  /// Adds a server for an additional client protocol, such as Redis. Such a server uses the shard
+  /// through service(), connections() and the other accessors that follow.
   void add(std::unique_ptr<PortServer> server) { servers_.push_back(std::move(server)); }
   [[nodiscard]] PortServer& server(std::size_t index) { return *servers_[index]; }
   [[nodiscard]] service::Service& service() { return service_; }
@@ -120,13 +121,13 @@ class Shard final : public TransportHandler {
   [[nodiscard]] const Clock& clock() const { return clock_; }
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] PeerCalls& calls() { return calls_; }
-  /// A callback that handles a wire::Broadcast from another node and passes the reply frame to
-  /// `answer`.
+  /// A callback that handles another node's request about Redis channels or scripts
+  /// (wire::Broadcast), and passes the reply frame to `answer`.
   using BroadcastHandler = std::function<void(std::uint64_t request_id, BytesView body,
                                               std::move_only_function<void(Bytes)> answer)>;
   void set_broadcast_handler(BroadcastHandler handler) { on_broadcast_ = std::move(handler); }
-  /// Call this after handling each event. It reports lost links to the shard's components and
-  /// schedules the next wake-up.
+  /// Reports lost links to the shard's components, and sets the timer for the coordinator's next
+  /// wake-up. Call this after handling each event.
   void settle();
 
   // The next two functions receive requests and answers from other shards of this node (see Mesh).
@@ -155,7 +156,9 @@ class Shard final : public TransportHandler {
   [[nodiscard]] coordinator::Options coordinator_options() const;
 
   ClampedClock clock_;
-  Environment env_;  // the constructor's environment, with its clock replaced by clock_
+  // The Environment given to the constructor, except that its clock is clock_, which keeps the wall
+  // time close to that of the other nodes.
+  Environment env_;
   Options options_;
   std::shared_ptr<const RingView> view_;
   bool is_attached_ = false;

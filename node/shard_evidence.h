@@ -22,15 +22,17 @@ struct ShardEvidence {
 
     bool operator==(const Keeps&) const = default;
   };
-  std::optional<Keeps> keeps;  ///< empty unless this node is leaving the cluster
+  /// How many hints with records this shard still holds. Empty unless this node is leaving the
+  /// cluster.
+  std::optional<Keeps> keeps;
 };
 
 /// Identifies a shard's log and says how far it has been written and synced.
 struct OwnLog {
   /// A random number that was chosen when the log was created; 0 if the log is not open.
   std::uint64_t log_id = 0;
-  std::uint64_t synced = 0;  ///< the last position that is synced
-  std::uint64_t last = 0;    ///< the last position that was written
+  std::uint64_t synced = 0;  ///< the last log position that is synced
+  std::uint64_t last = 0;    ///< the last log position that was written
 };
 
 }  // namespace coterie

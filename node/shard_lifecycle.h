@@ -24,7 +24,7 @@ namespace coterie {
 /// it too.
 class ShardLifecycle {
  public:
-  /// All of these must outlive this object.
+  /// The dependencies of a ShardLifecycle, which must all outlive it.
   struct Parts {
     const Clock& clock;
     Timers& timers;
@@ -41,15 +41,18 @@ class ShardLifecycle {
     std::function<Transport&(Shard&)> connect;
   };
   struct Options {
-    /// The options for the Shard object. open() fills in `shard.doubt`.
+    /// The options for the Shard object. open() fills in `shard.doubt`, which says whether a power
+    /// loss may have destroyed writes.
     Shard::Options shard;
     std::uint32_t partitions = 0;
     /// True if the shard's earlier data is gone, so that all its partitions count as damaged. See
     /// LogStoreOptions.
     bool has_lost_all = false;
-    /// Called when this shard has stored something that a change of owners may wait for.
+    /// Receives this shard's reports of what it has stored durably, such as fences. A change of
+    /// owners waits for these reports before it enters its next stage.
     ShardStreams::OnEvidence on_evidence;
-    /// The limits of the store and the location of its files. open() fills in the other members.
+    /// The limits of the store and the location of its files. open() fills in the fields that
+    /// describe the shard, such as its index and the number of partitions.
     LogStoreOptions store;
     /// The path of the file that records whether the shard was shut down cleanly (see RunNote).
     std::string run_note = "run";

@@ -18,11 +18,12 @@ class ShardLoops {
   using OnOpened = std::function<void(Result<OwnLog>)>;
 
   virtual ~ShardLoops() = default;
-  /// Starts the event loop of the next shard, counting from index 0. The shard then reads its log
-  /// on that loop.
+  /// Starts the event loop of one more shard: the first call starts shard 0, the second shard 1,
+  /// and so on. The shard then reads its log on that loop.
   virtual void start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) = 0;
-  /// Runs a task on a shard's loop, if its log is open. The control loop and all shards may call
-  /// this. Returns false if the shard's mailbox is full or the loop has ended.
+  /// Runs a task on a shard's loop, provided that the shard has opened its log. The control loop
+  /// and all shards may call this. Returns false if the shard's mailbox is full or the loop has
+  /// ended.
   [[nodiscard]] virtual bool post(ShardIndex shard,
                                   std::move_only_function<void(ShardLifecycle&)> task) = 0;
   /// Closes the logs, ends all loops and destroys the shards. Then it calls `ended` on the control

@@ -19,7 +19,7 @@
 
 namespace coterie {
 
-/// Gives anti-entropy and repairs access to the copies in HeldCopies and LocalCopies.
+/// Gives anti-entropy and repairs access to the partition copies that this shard holds.
 class ShardCopies final : public transfer::RepairedCopies {
  public:
   using Settle = std::function<void(PartitionId, BytesView key)>;
@@ -49,8 +49,8 @@ class ShardCopies final : public transfer::RepairedCopies {
 /// Sends anti-entropy and repair requests to the other owners through PeerCalls.
 class PeerOwners final : public transfer::OtherOwners {
  public:
-  /// `answered` is called each time an answer has been processed. Its argument is the time at which
-  /// the processing began.
+  /// `answered` is called each time another owner's answer has been processed. Its argument is the
+  /// time at which the processing began.
   PeerOwners(const Clock& clock, PeerCalls& calls, std::function<void(Instant)> answered)
       : clock_(clock), calls_(calls), answered_(std::move(answered)) {}
   void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
@@ -95,11 +95,11 @@ class ShardRepair {
     std::function<std::vector<transfer::NeedsRepair>()> marks;
     /// Called once the two copies named in a repair mark are in sync.
     std::function<void(const transfer::NeedsRepair&)> repaired;
-    /// Called when this node has received writes that it lacked, and another owner may lack them,
-    /// too.
+    /// Marks the given owner's copy of the partition for a comparison. Called when anti-entropy has
+    /// brought this node writes that the owner may lack, too.
     std::function<void(PartitionId, NodeId)> may_lack;
-    /// Called when an owner has refused a record of a linearizable bucket. See
-    /// transfer::RepairedCopies::settle().
+    /// Starts a new vote on a register, which brings all its owners up to date. Called when an
+    /// owner has refused the register's record because that owner has promised a higher ballot.
     ShardCopies::Settle settle;
   };
 
@@ -115,7 +115,8 @@ class ShardRepair {
   ShardRepair& operator=(const ShardRepair&) = delete;
   ~ShardRepair();
 
-  /// Call this for each new view, once this shard can send frames.
+  /// Tells anti-entropy and scrub the current epoch and which nodes are alive. Call it for each new
+  /// view, once this shard can send frames.
   void set_view(const std::shared_ptr<const RingView>& view);
   [[nodiscard]] transfer::AntiEntropy& anti_entropy() { return anti_entropy_; }
   [[nodiscard]] const transfer::AntiEntropy& anti_entropy() const { return anti_entropy_; }

@@ -21,8 +21,8 @@
 
 namespace coterie {
 
-/// Lets transfer::Streams, which receives partitions, send requests to other nodes and write to
-/// this shard's copies.
+/// Performs the I/O for transfer::Streams, the code that receives partitions: it sends requests to
+/// other nodes, and writes to this shard's copies.
 class StreamPerformer final : public transfer::StreamPort {
  public:
   struct Parts {
@@ -90,8 +90,8 @@ class ShardStreams {
   ShardStreams& operator=(const ShardStreams&) = delete;
   ~ShardStreams();
 
-  /// Call this for each new view, once this shard can send frames. Pass the view's epoch to
-  /// HeldCopies first.
+  /// Passes a new view to the streams, and reports the shard's progress in changes of owners again.
+  /// Call this only once the shard can send frames, and after HeldCopies has the view's epoch.
   void set_view(const std::shared_ptr<const RingView>& view);
   [[nodiscard]] transfer::Streams& streams() { return streams_; }
   [[nodiscard]] transfer::StreamSource& source() { return source_; }

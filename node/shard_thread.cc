@@ -38,7 +38,8 @@ Error too_many_connections() {
 
 }  // namespace
 
-/// The members are declared in order of creation, so that they are destroyed in reverse order.
+/// The objects that a running shard uses. They are declared in order of creation, so that they are
+/// destroyed in reverse order.
 struct ShardThread::Running {
   std::unique_ptr<PosixFileSystem> files;
   std::unique_ptr<LmdbTable> table;
@@ -46,9 +47,13 @@ struct ShardThread::Running {
   std::unique_ptr<UvWorker> checkpoint;
   std::unique_ptr<UvWorker> fetch;
   std::unique_ptr<PagePool> pages;
-  std::unique_ptr<UvByteStreams> streams;  // nullptr until the shard starts serving requests
+  // The shard's connections on additional ports, such as the Redis port. nullptr until the shard
+  // starts serving requests.
+  std::unique_ptr<UvByteStreams> streams;
   std::unique_ptr<ShardLifecycle> life;
-  std::unique_ptr<UvTransport> transport;  // nullptr until the shard starts serving requests
+  // The shard's connections with clients and other nodes. nullptr until the shard starts serving
+  // requests.
+  std::unique_ptr<UvTransport> transport;
   UvLoop::HookId flush;
 };
 

@@ -24,7 +24,7 @@ class ShardThread {
     std::uint64_t map_bytes = 0;
     Ports ports = {};
     PrepareShard prepare = {};
-    std::shared_ptr<Tls> tls = {};  ///< null without TLS
+    std::shared_ptr<Tls> tls = {};  ///< the node's TLS context; null without TLS
     /// The connection count at which the shard starts refusing clients. Peers are refused at twice
     /// this count.
     std::size_t connections = limits::connections_a_shard;
@@ -35,13 +35,14 @@ class ShardThread {
   ShardThread(const ShardThread&) = delete;
   ShardThread& operator=(const ShardThread&) = delete;
 
-  /// Runs a task on the shard's thread, if its log is open. Returns false if the shard's mailbox is
-  /// full or the thread has ended.
+  /// Runs a task on the shard's thread. The task is dropped if the shard's log is not open. Returns
+  /// false if the shard's mailbox is full or the thread has ended.
   [[nodiscard]] bool post(std::move_only_function<void(ShardLifecycle&)> task);
   /// Gives the shard a new connection. The client's or node's first message (the hello) has been
   /// read already.
   void adopt(GreetedSocket socket);
-  /// Gives the shard a new connection that arrived on Options::ports[port].
+  /// Gives the shard a new connection that arrived on an additional port, such as the Redis port.
+  /// `port` is an index into Options::ports.
   void adopt(std::size_t port, GreetedSocket socket);
   /// Refuses new requests, closes the store and stops the thread. Does not wait for the thread to
   /// exit.
@@ -64,7 +65,8 @@ class ShardThread {
   Log& log_;
   UvLoop loop_;
   bool is_stopping_ = false;
-  std::unique_ptr<Running> running_;  // used only on the shard's thread
+  // The open shard with its files, workers and connections. Used only on the shard's thread.
+  std::unique_ptr<Running> running_;
   std::thread thread_;
 };
 

@@ -33,8 +33,8 @@ class ShardThreads final : public ShardLoops {
   void adopt(ShardIndex shard, GreetedSocket socket) {
     threads_[shard.value]->adopt(std::move(socket));
   }
-  /// Hands a connection that was accepted at ports()[port] to a shard chosen round-robin. The
-  /// shards must already be serving requests.
+  /// Hands a connection from an additional port, such as the Redis port, to a shard chosen
+  /// round-robin. `port` is an index into ports(). The shards must already be serving requests.
   void adopt(std::size_t port, GreetedSocket socket) {
     threads_[adopted_++ % threads_.size()]->adopt(port, std::move(socket));
   }

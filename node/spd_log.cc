@@ -45,7 +45,7 @@ spdlog::sink_ptr open_sink(const std::string& file, LogFormat format) {
   return sink;
 }
 
-/// Returns the members of a JSON object, without the braces around them.
+/// Formats a log line as the fields of a JSON object, without the braces around them.
 std::string json_members(std::string_view component, std::string_view line,
                          std::span<const LogField> fields) {
   using Json = nlohmann::ordered_json;

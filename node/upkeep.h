@@ -37,8 +37,8 @@ class Upkeep {
     ParkedFrames& parked;
     const coordinator::Admission& admission;
     ShardStreams::OnEvidence on_evidence;
-    /// Called when an owner has refused a record of a linearizable bucket. See
-    /// transfer::RepairedCopies::settle().
+    /// Starts a new vote on a register, which brings all its owners up to date. Called when an
+    /// owner has refused the register's record because that owner has promised a higher ballot.
     ShardCopies::Settle settle;
   };
   struct PurgeOptions {
@@ -46,7 +46,8 @@ class Upkeep {
     Duration interval = limits::purge_interval_default;
   };
   struct Options {
-    transfer::Handoff::Options handoff;  // Upkeep's constructor sets handoff.self
+    // `handoff.self` need not be set: Upkeep's constructor fills in this node's id.
+    transfer::Handoff::Options handoff;
     PurgeOptions purge;
     transfer::AntiEntropyOptions anti_entropy;
     transfer::ScrubOptions scrub;
@@ -58,13 +59,14 @@ class Upkeep {
   Upkeep(const Upkeep&) = delete;
   Upkeep& operator=(const Upkeep&) = delete;
 
-  /// Call this for each new view, after passing the view's epoch to Parts::replicas.
+  /// Passes a new view of the cluster to the background tasks handoff, purge and sweep.
+  /// Parts::replicas must already have the view's epoch.
   void set_view(const std::shared_ptr<const RingView>& view);
-  /// Passes the current view to the background tasks that send frames. Call this as soon as frames
-  /// can be sent, and again after each set_view().
+  /// Passes the current view to anti-entropy, scrub and streams. Call this as soon as the shard can
+  /// send frames, and again after each set_view().
   void set_view_of_senders();
-  /// Call this when a change of owners has finished and made this node an owner of the partition.
-  /// This node's copy is then compared with those of the other owners.
+  /// Schedules a comparison of this node's new copy with the copies of the other owners. Call it
+  /// when a change of owners has finished and made this node an owner of the partition.
   void on_gained(PartitionId partition, const Epoch& epoch);
 
   [[nodiscard]] transfer::Handoff& handoff() { return handoff_; }

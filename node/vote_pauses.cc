@@ -29,8 +29,9 @@ void VotePauses::add(const replica::PartitionCopy& copy) {
   const auto stored = store_.get(Space::meta, pause_key(copy.partition()));
   if (stored && !*stored) return;
   const auto through = stored ? decode_pause(**stored) : std::nullopt;
-  // The stored entry names the last configuration in which the copy must not vote. If it cannot be
-  // read, assume the current one, because the copy may have forgotten ballots that it promised.
+  // The copy may vote on registers again only in a configuration later than `through`. If the
+  // stored number cannot be read, use the current configuration, because the copy may have
+  // forgotten ballots that it promised.
   through_[copy.partition()] = through.value_or(copy.configuration());
 }
 

@@ -19,18 +19,20 @@ class VotePauses {
  public:
   explicit VotePauses(Store& store) : store_(store) {}
 
-  /// Loads the copy's voting pause, if an earlier run stored one. Call this when the shard starts
-  /// holding the copy.
+  /// Loads from the store whether an earlier run has barred this copy from voting on registers.
+  /// Call this when the shard starts holding the copy.
   void add(const replica::PartitionCopy& copy);
-  /// Records that the copy must not vote in its current configuration. Call this before logging any
-  /// write that takes the copy out of the `unsure` state. Errors: those of the store.
+  /// Records that the copy must not vote on registers until the partition's next configuration.
+  /// Call this before logging any write that takes the copy out of the `unsure` state. Returns any
+  /// error from the store.
   [[nodiscard]] Result<void> begin(const replica::PartitionCopy& copy);
-  /// Returns `unsure` if the copy must not vote.
+  /// Returns the error `unsure` if the copy must not vote on registers.
   [[nodiscard]] Result<void> check(const replica::PartitionCopy& copy) const;
 
  private:
   Store& store_;
-  // For each copy, the last configuration in which it must not vote.
+  // For each paused copy, the configuration in which its pause began. The copy may vote on
+  // registers again once its configuration number is higher.
   std::map<PartitionId, ConfigurationNumber> through_;
 };
 

@@ -141,8 +141,8 @@ void AssignmentFlow::visit_arcs(Vertex vertex, const Visit& visit) const {
   visit(slot_arc(slot, end - begin));
 }
 
-/// Lists each node's partitions. Partitions whose owners were set by fix() are left out, so that
-/// fill() cannot move them.
+/// Lists the partitions that each node owns. Partitions with pinned owners are left out, so that
+/// the search for an assignment cannot move them.
 void AssignmentFlow::list_owned() {
   for (auto& partitions : owned_) partitions.clear();
   for (std::uint32_t partition = 0; partition < shape_.partitions; ++partition) {
@@ -182,8 +182,8 @@ void AssignmentFlow::measure_distances() {
 }
 
 /// Sets each vertex's potential to its distance from the partitions that still need an owner. After
-/// that, tight() is true exactly for the arcs on shortest paths. Returns false if no path leads to
-/// a node that can take another partition.
+/// that, an arc is on a shortest path exactly if its cost equals the difference of the potentials
+/// at its ends. Returns false if no path leads to a node that can take another partition.
 bool AssignmentFlow::raise_potentials() {
   list_owned();
   measure_distances();

@@ -7,8 +7,8 @@
 
 namespace coterie {
 
-/// The sizes of an assignment problem. Nodes are numbered zone by zone. Zone z has the nodes from
-/// zone_begin[z] to zone_begin[z + 1] - 1.
+/// The numbers of partitions, copies, zones and nodes for which owners are assigned. Nodes are
+/// numbered zone by zone: zone z has the nodes from zone_begin[z] to zone_begin[z + 1] - 1.
 struct FlowShape {
   std::uint32_t partitions = 0;
   std::uint32_t replicas = 0;
@@ -32,8 +32,8 @@ struct FlowShape {
 /// The same calls give the same assignment on every machine.
 class AssignmentFlow {
  public:
-  /// If `keep` is set, a new owner costs 1 and a previous owner (see mark_had()) costs 0. If it is
-  /// not set, all owners cost 0.
+  /// If `keep` is set, partitions stay with their previous owners where possible: a new owner costs
+  /// 1, and a previous owner (see mark_had()) costs 0. Otherwise all owners cost 0.
   AssignmentFlow(FlowShape shape, bool keep);
 
   void mark_had(std::uint32_t partition, std::uint32_t node);
@@ -120,11 +120,11 @@ class AssignmentFlow {
   std::vector<std::uint8_t> cells_;
   std::vector<std::uint8_t> slot_owners_;  // number of owners for each partition and zone
   std::vector<std::uint32_t> vacancies_;   // how many owners each partition still needs
-  // For each partition: 1 if fill() must not change its owners.
+  // For each partition: 1 if its owners are pinned and must not change.
   std::vector<std::uint8_t> fixed_;
   std::vector<std::uint32_t> loads_;     // how many partitions each node owns
   std::vector<std::uint32_t> zone_of_;   // the zone of each node
-  std::vector<std::uint32_t> capacity_;  // for each node: the highest load that fill() allows
+  std::vector<std::uint32_t> capacity_;  // for each node: how many partitions it may own
   // The partitions that each node owns. Filled by list_owned().
   std::vector<std::vector<std::uint32_t>> owned_;
   // The potential of each vertex. The potentials are chosen so that no open arc has a reduced cost
@@ -136,7 +136,7 @@ class AssignmentFlow {
   // For each vertex: the number of arcs from the nearest partition that still needs an owner, along
   // a shortest path.
   std::vector<std::int32_t> levels_;
-  // For each vertex: the first arc that push() still has to try.
+  // For each vertex: the index of the next arc along which to try sending flow.
   std::vector<std::uint32_t> next_arc_;
   std::int32_t sink_distance_ = 0;
 };

@@ -10,12 +10,15 @@
 namespace coterie {
 
 struct BirthInput {
-  ClusterId cluster;            ///< a random id, chosen by the node that proposes the epoch
-  std::uint64_t hash_seed = 0;  ///< a random number, chosen by the node that proposes the epoch
+  /// The new cluster's id, chosen at random by the node that proposes the epoch.
+  ClusterId cluster;
+  /// The seed for hashing keys to tokens, chosen at random by the node that proposes the epoch.
+  std::uint64_t hash_seed = 0;
   std::uint32_t partitions = 0;
   std::uint32_t replicas = 0;
   std::vector<Member> members;  ///< all nodes of the setting `initial_members`, in any order
-  /// In any order. first_epoch() sorts the buckets by name and numbers them from 1.
+  /// The cluster's first buckets, in any order. first_epoch() sorts them by name and numbers them
+  /// from 1.
   std::vector<Bucket> buckets;
 };
 

@@ -151,7 +151,8 @@ Result<void> delete_bucket(EpochContents& next, std::string_view name) {
 Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                             std::span<const std::string> names) {
   for (std::size_t i = 0; i < names.size(); ++i) {
-    // Ignore the error, because there may be no bucket with this name.
+    // Delete the bucket that the restored bucket replaces. Ignore the error, because there may be
+    // no bucket with this name.
     (void)delete_bucket(next, names[i]);
     const auto staging = find_bucket(next, prefix + std::to_string(i));
     if (staging == next.buckets.end() || !staging->is_staging()) {

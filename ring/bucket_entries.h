@@ -29,7 +29,7 @@ struct BucketSettings {
 
 /// Changes the settings of a bucket. R and W can always be raised. They can be lowered only if the
 /// bucket's lowest R plus its lowest W stays above N. This includes earlier settings:
-/// - A former R counts until a change opened by transition::open_fence() has finished.
+/// - A former R counts until new fences shut out the requests that use it (transition::open_fence).
 /// - A former W always counts, because old writes may have reached only that many owners.
 ///
 /// If there is an error, `next` is unchanged. Errors: `unknown_bucket`; `invalid_argument` if a

@@ -27,7 +27,8 @@ struct Change {
   /// The members that an operator has declared dead, sorted. The change does not wait for their
   /// fences.
   std::vector<NodeId> removed;
-  std::vector<Handover> handovers;  ///< sorted by partition; at least one
+  /// The partitions that move, each with its new owners. Sorted by partition, and never empty.
+  std::vector<Handover> handovers;
   /// The members that leave the cluster when the change finishes; sorted. They own no partitions
   /// outside this change, and get no new ones. If the change is aborted, they stay members.
   std::vector<NodeId> leaving;

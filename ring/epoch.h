@@ -23,7 +23,7 @@ namespace coterie {
 /// may have changed since; gossip knows the current ones.
 struct Member {
   NodeId id;
-  std::string zone = "default";  ///< a name that is_zone_name() accepts
+  std::string zone = "default";  ///< the name of the member's zone, in printable ASCII
   /// The node's share of the copies is its weight divided by the sum of all weights. From 1 to
   /// limits::weight_most.
   std::uint32_t weight = 1;
@@ -36,12 +36,14 @@ struct Member {
 /// class `Epoch`.
 struct EpochContents {
   EpochNumber number;           ///< lineage and number both begin at 1
-  ClusterId cluster;            ///< not zero
+  ClusterId cluster;            ///< the id of the cluster; never zero
   std::uint64_t hash_seed = 0;  ///< the seed for hashing keys to tokens; see token_of()
   std::uint32_t partitions = 0;
   std::uint32_t replicas = 0;
   std::vector<Member> members;  ///< sorted by id
-  std::vector<NodeId> voters;   ///< sorted; an odd number, at most limits::voters_most
+  /// The nodes that decide the next epoch, sorted by id. Their number is odd, and at most
+  /// limits::voters_most.
+  std::vector<NodeId> voters;
   std::vector<Bucket> buckets;  ///< sorted by id; names are unique
   /// The owners of all partitions, one partition after the other. The owners of partition p begin
   /// at index p * replicas. They are distinct, and the preferred coordinator is first.
@@ -49,10 +51,11 @@ struct EpochContents {
   /// The configuration number of each partition, at least 1.
   std::vector<ConfigurationNumber> configurations;
   std::vector<Stage> stages;    ///< for each partition: the stage of its change, or `stable`
-  std::vector<Change> changes;  ///< sorted by id
+  std::vector<Change> changes;  ///< the changes of owners in progress, sorted by id
   /// The highest id of all buckets that were deleted, or 0 if none was.
   BucketId highest_deleted_bucket{};
-  /// The lowest Bucket::revision_base for a new linearizable bucket.
+  /// The revisions of a new linearizable bucket begin above this number. Deleting a bucket raises
+  /// the number, so that a key's revision cannot go backwards in a re-created bucket.
   std::uint64_t next_revision_base = 0;
 
   /// Returns the number of copies per partition after the changes in progress have finished. It
@@ -147,7 +150,8 @@ class Epoch {
   [[nodiscard]] const Handover* handover(PartitionId partition) const;
 
   EpochContents contents_;
-  std::vector<std::uint16_t> buckets_by_name_;  // indexes into contents_.buckets
+  // The indexes of contents_.buckets, sorted by the name of the bucket.
+  std::vector<std::uint16_t> buckets_by_name_;
   std::uint64_t hash_ = 0;
 };
 

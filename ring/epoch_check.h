@@ -13,7 +13,7 @@ namespace coterie {
 /// Returns true if the text has 1 to limits::zone_name_bytes printable ASCII characters, with no
 /// leading or trailing space.
 [[nodiscard]] bool is_zone_name(std::string_view text);
-/// Checks one bucket as check_epoch() does, except for its id.
+/// Validates the name and the settings of a bucket, but not its id.
 [[nodiscard]] Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas);
 
 }  // namespace coterie

@@ -87,8 +87,8 @@ class PositionChoice {
     return std::ranges::any_of(room_, [](std::uint32_t room) { return room > 0; });
   }
 
-  /// Keeps the previous owner at the current position, for a partition whose owners must not be
-  /// reordered. augment() never overrides this choice.
+  /// Gives the current position in the partition's owner list to the node that had it before. This
+  /// is for partitions whose owners must not be reordered, so the choice is final.
   void fix(std::uint32_t partition, const std::vector<std::uint16_t>& previous) {
     const auto node = previous[std::size_t{partition} * table_.replicas + position_];
     chosen_[partition] = node;
@@ -144,13 +144,14 @@ class PositionChoice {
   std::uint32_t candidates_;
   // The partitions in random order, reshuffled for each position in the owner list.
   std::vector<std::uint32_t> order_;
-  std::vector<std::uint16_t> chosen_;  // the chosen owner of each partition
-  // For each node: the partitions for which it was chosen.
+  // For each partition: the owner chosen for this position of its owner list.
+  std::vector<std::uint16_t> chosen_;
+  // For each node: the partitions in which it got this position of the owner list.
   std::vector<std::vector<std::uint32_t>> chosen_by_;
   // For each node: the number of its partitions in which it has not yet been assigned a position in
   // the owner list.
   std::vector<std::uint32_t> loads_;
-  // For each node: how many more times it may be chosen.
+  // For each node: in how many more partitions it may get this position of the owner list.
   std::vector<std::uint32_t> room_;
 };
 

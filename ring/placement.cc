@@ -115,8 +115,8 @@ class Planner {
       keep_owners();
     }
     // Give all nodes their minimum share of partitions first, then allow up to their maximum share.
-    // fill() never lowers a node's load, so the result is the cheapest assignment within these
-    // bounds.
+    // The second call never lowers a node's load, so the result moves the fewest copies possible
+    // within these bounds.
     flow_.fill(least);
     const std::uint64_t left = flow_.fill(most);
     check(left == 0, "loads within the shares can always be placed");
@@ -279,7 +279,8 @@ class Planner {
   std::uint32_t replicas_;
   std::uint32_t previous_replicas_;
   std::vector<PlacementNode> nodes_;
-  std::vector<std::uint16_t> previous_;  // the previous owners, as indexes into nodes_
+  // The previous owners of each partition, one partition after another, as indexes into nodes_.
+  std::vector<std::uint16_t> previous_;
   std::vector<std::uint32_t> fixed_;
   Shares shares_;
   AssignmentFlow flow_;

@@ -11,7 +11,7 @@
 namespace coterie {
 
 struct PlacementInput {
-  std::vector<PlacementNode> nodes;  ///< their order does not affect the result
+  std::vector<PlacementNode> nodes;  ///< the nodes that may own partitions, in any order
   std::uint32_t partitions = 0;
   std::uint32_t replicas = 0;
   /// The current owners, in the same layout as EpochContents::owners. Empty for the first

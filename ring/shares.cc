@@ -109,7 +109,7 @@ std::uint32_t zone_most_of(const Zones& zones, std::uint32_t replicas) {
   return most;
 }
 
-/// The input of share_out().
+/// The input for computing how many copies each node should own.
 struct Given {
   std::span<const PlacementNode> nodes;
   std::uint32_t partitions;

@@ -29,7 +29,8 @@ struct Shares {
   /// How many owners of a partition may be in the same zone. This is ceil(N / zones). If some zones
   /// have too few nodes for that, it is the smallest number that works.
   std::uint32_t zone_most = 0;
-  std::vector<LoadBounds> loads;  ///< for each node, in the order of the input
+  /// The minimum and maximum number of copies for each node, in the order of the input nodes.
+  std::vector<LoadBounds> loads;
 };
 
 /// Divides all copies (partitions x replicas) among the nodes by weight, in exact integer
@@ -44,10 +45,10 @@ struct Shares {
 [[nodiscard]] Shares shares_of(std::span<const PlacementNode> nodes, std::uint32_t partitions,
                                std::uint32_t replicas);
 
-/// Like shares_of(), but some partitions keep their owners. `fixed` says how many of these
-/// partitions each node owns. If that is more than the node's share, the node keeps them and gets
-/// no others. The other nodes divide the rest by weight. The per-zone limits apply only to
-/// partitions that are not fixed.
+/// Divides the copies among the nodes by weight, like shares_of(), but some partitions keep their
+/// owners. `fixed` says how many of these partitions each node owns. If that is more than the
+/// node's share, the node keeps them and gets no others. The other nodes divide the rest by weight.
+/// The per-zone limits apply only to partitions that are not fixed.
 [[nodiscard]] Shares shares_beside(std::span<const PlacementNode> nodes, std::uint32_t partitions,
                                    std::uint32_t replicas, std::span<const std::uint32_t> fixed);
 

@@ -99,7 +99,8 @@ bool is_same(std::span<const NodeId> one, std::span<const NodeId> other) {
   return std::ranges::equal(one, other);
 }
 
-/// Returns true if a partition may change from `before` to `after` in a single epoch.
+/// Returns true if a partition's owners and stage may go from `before` to `after` in a single
+/// epoch.
 bool is_step(const transition::Configuration& before, const transition::Configuration& after) {
   const bool keeps_old = is_same(before.old_owners, after.old_owners);
   const bool keeps_new = is_same(before.new_owners, after.new_owners);

@@ -15,7 +15,8 @@ namespace {
 constexpr std::uint64_t table_page_bytes = 4096;
 constexpr std::array other_spaces = {Space::hints, Space::acceptors, Space::meta};
 
-/// Sorts leaves by key. If a leaf is in the list several times, only its latest version stays.
+/// Sorts Merkle tree leaves by partition, depth and index. If a leaf is in the list several times,
+/// only its latest version stays.
 std::vector<StoredLeaf> sorted(std::vector<StoredLeaf> leaves) {
   const auto place = [](const StoredLeaf& leaf) {
     return std::tuple(leaf.partition, leaf.depth, leaf.leaf);
@@ -75,8 +76,9 @@ void CheckpointParts::add_partition(Part& part) {
   }
 }
 
-/// Adds hints, votes and meta entries to `part`. They are independent of each other, so they can be
-/// split across commits at any point.
+/// Adds hints, votes and meta entries to `part`, which is one LMDB transaction of the checkpoint.
+/// These entries are independent of each other, so they can be split across transactions at any
+/// point.
 void CheckpointParts::add_others(Part& part) {
   while (other_space_ < other_spaces.size()) {
     const auto space = other_spaces[other_space_];

@@ -18,7 +18,8 @@ namespace coterie {
 /// The data that one checkpoint moves into the table. It does not change while a worker uses it.
 struct Frozen {
   Overlay overlay;
-  std::vector<StoredLeaf> leaves;  // changed leaves of the Merkle trees, as they were at `position`
+  // The changed leaves of the Merkle trees, as they were at the checkpoint's log position.
+  std::vector<StoredLeaf> leaves;
   LogPosition position;
 };
 
@@ -78,9 +79,10 @@ class CheckpointParts {
   Options options_;
   bool has_begun_ = false;
   bool is_done_ = false;
-  std::size_t moved_ = 0;  // number of records that were added to commits so far
+  std::size_t moved_ = 0;  // number of overlay records added to the table's transactions so far
   EntryTree::Cursor record_;
-  std::vector<StoredLeaf> leaves_;  // the leaves in frozen_, sorted by key, without duplicates
+  // The changed Merkle tree leaves that this checkpoint stores, sorted by key, without duplicates.
+  std::vector<StoredLeaf> leaves_;
   std::size_t leaf_ = 0;
   std::size_t other_space_ = 0;
   EntryTree::Cursor other_;

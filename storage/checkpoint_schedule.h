@@ -30,11 +30,13 @@ class CheckpointSchedule {
   CheckpointSchedule(const ShardData& data, const Checkpointer& checkpointer, Timers& timers,
                      const Options& options, std::function<void()> on_age);
 
-  /// Call this after each write to the overlay.
+  /// Starts the timer for the overlay's age, unless it is running or has already expired. Call this
+  /// after each write to the overlay.
   void on_write() {
     if (!is_overdue_) age_timer_.start(options_.overlay_age);
   }
-  /// Call this when a checkpoint has taken over the overlay.
+  /// Resets the overlay's age, so that it no longer makes a checkpoint due. Call this when a
+  /// checkpoint has taken over the overlay.
   void on_freeze();
   [[nodiscard]] bool is_full() const { return filled() >= 1; }
   [[nodiscard]] bool is_due() const { return is_overdue_ || is_full(); }
@@ -47,12 +49,14 @@ class CheckpointSchedule {
   /// These short pauses keep the overlay from filling up, which would block writers until the
   /// checkpoint ends.
   [[nodiscard]] bool holds_writers() const;
-  /// Call this at the end of each turn. It saves the value of holds_writers() for
-  /// has_released_writers().
+  /// Notes whether log writes are paused now, so that has_released_writers() can detect the end of
+  /// the pause. Call this at the end of each turn.
   void end_turn() { held_writers_ = holds_writers(); }
-  /// Returns true if holds_writers() was true at the end of the last turn, and is false now.
+  /// Returns true if log writes were paused for a checkpoint at the end of the last turn, and may
+  /// continue now.
   [[nodiscard]] bool has_released_writers() const { return held_writers_ && !holds_writers(); }
-  /// Call this when the store closes. holds_writers() returns false from then on.
+  /// Stops pausing log writes for checkpoints that have fallen behind: holds_writers() returns
+  /// false from now on. Call this when the store closes.
   void stop_holding() { may_hold_ = false; }
 
  private:

@@ -38,8 +38,8 @@ class Checkpointer {
   /// checkpoint's data did not fit in the table. The old and new data are then merged, because
   /// deletions in the new data may free enough space.
   void freeze(Frozen frozen);
-  /// Call this when the log has been synced through `synced`. The commit begins once all of the
-  /// checkpoint's data is synced.
+  /// Notes that the log is synced through `synced`. The checkpoint's commit to the table begins
+  /// once all of its data is synced.
   void log_synced(LogPosition synced);
   /// Call this when the log is synced through `synced` and has no room for its next batch. The
   /// commit then begins at once, because it may free log segments.
@@ -55,8 +55,8 @@ class Checkpointer {
   [[nodiscard]] const Overlay* frozen() const { return frozen_ ? &frozen_->overlay : nullptr; }
   /// Returns the fraction of the checkpoint's data that is already in the table, from 0 to 1.
   [[nodiscard]] double progress() const { return progress_; }
-  /// True if the last commit failed because the disk or the table was full. The checkpointer then
-  /// waits before it tries again.
+  /// True if new data may be merged into the current checkpoint. This is the case while the
+  /// checkpointer waits to retry a commit that failed because the disk or the table was full.
   [[nodiscard]] bool can_join() const { return retry_timer_.has_value(); }
   [[nodiscard]] bool is_busy() const { return in_flight_; }
   [[nodiscard]] const std::optional<Error>& full() const { return full_; }

@@ -132,7 +132,7 @@ void Committer::start_sync_timer() {
 /// a crash may simply have truncated them.
 void Committer::note_sync() {
   if (batches_.noted() == synced_ || failure_) return;
-  // Retry later, because a sync that is already running might not cover the new batch.
+  // Write the empty batch later, because a sync that is already running might not cover it.
   if (is_busy()) return start_sync_timer();
   // This batch only records how far the log is synced, so drop it rather than start a new segment
   // for it.

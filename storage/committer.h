@@ -41,14 +41,17 @@ class Committer {
     std::function<bool()> is_held = [] { return false; };
   };
 
-  /// `on_progress` is called on the loop, never from within a method of this class.
+  /// `last` is the position of the log's last append. `on_progress` is called when background work
+  /// on the log, such as a write or a sync, has finished or failed. It runs on the event loop,
+  /// never from within a method of this class.
   Committer(std::unique_ptr<LogWriter> writer, Worker& worker, const Clock& clock, Timers& timers,
             const Options& options, LogPosition last, std::function<void()> on_progress);
   ~Committer();
   Committer(const Committer&) = delete;
   Committer& operator=(const Committer&) = delete;
 
-  /// Adds one append to the current batch. A batch that is full may be written at once.
+  /// Adds `writes` to the current log batch as one atomic group (an append), and returns the
+  /// append's log position. A batch that is full may be written at once.
   LogPosition add(std::span<const Write> writes);
   /// Makes the next flush() begin a sync of everything added so far.
   void request_sync();

@@ -137,8 +137,8 @@ EntryTree::Place EntryTree::descend(std::uint64_t head, BytesView key, Path* pat
   Node* node = root_;
   for (std::size_t depth = 0; depth < depth_; ++depth) {
     auto* inner = static_cast<Inner*>(node);
-    // Start the search at index 1, because every key below the second one belongs to the first
-    // child.
+    // Skip this tree node's key at index 0: any key that sorts before the key at index 1 belongs to
+    // the first child.
     auto taken = inner->lower_bound(1, head, key);
     if (!inner->is(taken, head, key)) --taken;
     if (path != nullptr) {

@@ -18,7 +18,7 @@ class OverlayEntry {
   [[nodiscard]] static OverlayEntry* make(Arena& arena, BytesView key);
 
   [[nodiscard]] BytesView key() const { return {key_, key_bytes_}; }
-  /// Returns nullopt if the key was erased.
+  /// Returns the key's latest value, or nullopt if the key was erased.
   [[nodiscard]] std::optional<BytesView> value() const {
     return has_value_ ? std::optional(BytesView(value_, value_bytes_)) : std::nullopt;
   }
@@ -97,7 +97,9 @@ class EntryTree {
   Node* root_ = nullptr;
   std::size_t depth_ = 0;  // number of levels above the leaves
   Leaf* first_ = nullptr;
-  mutable Place hint_;  // the place where the last find() ended
+  // The position where the last find() ended. An insert at the same position can skip the search
+  // from the root.
+  mutable Place hint_;
 };
 
 }  // namespace coterie

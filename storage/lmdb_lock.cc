@@ -28,7 +28,8 @@ int make_file_in_memory() {
 
 LmdbLockInMemory::LmdbLockInMemory(const std::string& directory)
     : path_(directory + "/lock.mdb"), file_(make_file_in_memory()) {
-  // The symlink points into /proc/<pid>, so its target disappears when this process dies.
+  // lock.mdb becomes a symlink to the in-memory file. The link points into /proc/<pid>, so its
+  // target disappears when this process dies.
   const auto target = "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(file_);
   const auto fresh = path_ + ".new";
   ::unlink(fresh.c_str());

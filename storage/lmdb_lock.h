@@ -13,7 +13,7 @@ class LmdbLockInMemory {
   explicit LmdbLockInMemory(const std::string& directory);
   LmdbLockInMemory(const LmdbLockInMemory&) = delete;
   LmdbLockInMemory& operator=(const LmdbLockInMemory&) = delete;
-  /// Removes the link. LMDB still has the file itself open.
+  /// Removes the symbolic link lock.mdb. LMDB keeps the in-memory lock file open.
   ~LmdbLockInMemory();
 
  private:

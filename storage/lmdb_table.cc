@@ -65,7 +65,8 @@ void touch_pages(BytesView value) {
   (void)seen;
 }
 
-/// LMDB wants mutable pointers even to data that it does not change.
+/// Wraps `bytes` for LMDB without copying them. The cast is needed because LMDB wants mutable
+/// pointers even to data that it does not change.
 MDB_val borrow(BytesView bytes) {
   return {.mv_size = bytes.size(), .mv_data = const_cast<char*>(bytes.data())};
 }

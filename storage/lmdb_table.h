@@ -21,8 +21,8 @@ namespace coterie {
 class LmdbTable final : public Table {
  public:
   struct Options {
-    /// Absolute or relative path. The directory is made if it does not exist, but its parent must
-    /// exist.
+    /// The directory of the table's files, as an absolute or relative path. It is created if it
+    /// does not exist, but its parent must exist.
     std::string directory;
     /// The maximum size of the table. LMDB reserves this much address space, but no disk space.
     std::uint64_t map_bytes = 0;

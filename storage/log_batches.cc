@@ -21,8 +21,8 @@ LogPosition LogBatches::add(std::span<const Write> writes) {
   auto& batch = batches_.back();
   log_format::write_append(batch.bytes, writes);
   for (const auto& write : writes) {
-    // A batch lists the partitions that would be damaged if it were lost. Hints do not count,
-    // because they concern other nodes' copies.
+    // Each batch of the log lists the partitions that would be damaged if the batch were lost.
+    // Hints do not count, because they concern other nodes' copies.
     if (write.space == Space::hints) continue;
     if (write.space != Space::records || write.key.size() < sizeof(Token)) {
       batch.has_other_spaces = true;

@@ -49,11 +49,11 @@ class LogBatches {
   /// Saves the buffer of a written batch for use by a later batch. This avoids the reallocations of
   /// growing a new buffer.
   void reuse(Bytes buffer);
-  /// Frees the buffer that reuse() keeps.
+  /// Frees the spare buffer that was saved for a later batch.
   void free_buffer() { spare_ = {}; }
   void clear() { batches_.clear(); }
 
-  /// The position of the last append.
+  /// Returns the log position of the most recent append (group of writes).
   [[nodiscard]] LogPosition last() const { return last_; }
   /// Returns the highest synced position recorded in a batch header so far. After a crash, the
   /// headers are how the node learns how far the log was synced.
@@ -64,7 +64,7 @@ class LogBatches {
   LogPosition last_;
   LogPosition noted_;
   std::deque<LogBatch> batches_;
-  Bytes spare_;  // a buffer that reuse() has saved for the next batch
+  Bytes spare_;  // the buffer of a written batch, saved for the next batch
 };
 
 }  // namespace coterie

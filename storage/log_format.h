@@ -16,7 +16,7 @@
 /// the header itself. So a reader can find the next batch even if a payload is damaged.
 namespace coterie::log_format {
 
-inline constexpr std::uint32_t magic = 0x474c5443;  // "CTLG"
+inline constexpr std::uint32_t magic = 0x474c5443;  // The first four bytes of every batch: "CTLG".
 inline constexpr BytesView magic_bytes = "CTLG";
 inline constexpr std::uint16_t version = 1;
 inline constexpr std::size_t header_bytes = 96;
@@ -74,8 +74,8 @@ void finish_batch(Bytes& batch, Header& header, std::span<const std::uint32_t> p
 
 /// Encodes a group of writes (an "append") at the end of a batch's payload.
 void write_append(Bytes& payload, std::span<const Write> writes);
-/// Removes the next append from `payload` and returns its writes, without leaf hashes. Errors:
-/// corrupt.
+/// Removes the next group of writes (an "append") from the front of `payload` and returns the
+/// writes. Their Merkle leaf hashes are not set. Errors: corrupt.
 [[nodiscard]] Result<std::vector<Write>> read_append(BytesView& payload);
 
 }  // namespace coterie::log_format

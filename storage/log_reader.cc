@@ -67,8 +67,8 @@ class Replayer {
   }
 
   [[nodiscard]] bool continues(const Header& header) const {
-    // Let a batch with a newer format version pass, so that replay_segment() reports the
-    // unsupported version.
+    // Treat a batch with a newer format version as the log's next batch, so that replay_segment()
+    // reports the unsupported version.
     if (header.version > log_format::version) return true;
     if (header.previous != previous_) return false;
     return header.first.value == last_.value + 1 ||
@@ -171,8 +171,9 @@ class Replayer {
         if (!header) continue;
         last_run_ = std::max(last_run_, header->run);
         note_found(header->last());
-        // Skip batches that show nothing beyond the last replayed append. For a batch without
-        // appends, use the synced position that it records.
+        // Only batches that prove that the log went beyond the last replayed append matter here. A
+        // batch proves this with its own appends or, if it has none, with the synced position in
+        // its header.
         if ((header->appends == 0 ? header->synced : header->last()) <= last_) continue;
         auto partitions = log_format::read_partitions(rest, *header);
         const bool concerns_all = !partitions || header->has_other_spaces;
@@ -202,8 +203,8 @@ class Replayer {
       if (batch.header.synced <= covered) continue;
       replay.is_damaged = true;
     }
-    // The table stores the log position of its last checkpoint. An intact log always has a batch
-    // that ends there or later.
+    // Check whether the log is older than the table. The table stores the log position of its last
+    // checkpoint, and an intact log always has a batch that ends there or later.
     const bool is_older = is_short && (!last_found_ || *last_found_ < options_.table);
     if (is_older || (is_short && *last_found_ > options_.table)) replay.is_damaged = true;
     if (replay.is_damaged) {
@@ -227,8 +228,9 @@ class Replayer {
     auto next = last_.value + 1;
     for (const auto& batch : later_) {
       const auto first = batch.header.first.value;
-      // In a batch without appends, `first` is the position of the next append. The batch that
-      // contains that append has the same `first`, so the two may be sorted in either order.
+      // Check that no append is missing before this batch. A batch without appends has the same
+      // `first` as the batch that holds the next append, and may be sorted after that batch. So its
+      // `first` may be lower than `next`.
       const bool follows = batch.header.appends == 0 ? first <= next : first == next;
       if (!follows || batch.concerns_all) return std::nullopt;
       all.insert(all.end(), batch.partitions.begin(), batch.partitions.end());

@@ -21,7 +21,7 @@ struct LogReaderOptions {
   LogPosition table;
 };
 
-/// The result of replay_log().
+/// The result of replaying a log at startup: where the log ends, and whether writes were lost.
 struct LogReplay {
   LogEnd end;
   /// True if some appends were lost even though they had been synced.
@@ -29,7 +29,8 @@ struct LogReplay {
   /// The partitions that lost writes, or nullopt if they cannot be determined. Empty if only hints
   /// for other nodes were lost.
   std::optional<std::vector<std::uint32_t>> damaged;
-  std::string what_happened;  // a human-readable explanation; empty if nothing was damaged
+  // Describes the damage to the log for operators. Empty if nothing was damaged.
+  std::string what_happened;
 };
 
 using ReplayVisitor = std::function<Result<void>(LogPosition, std::vector<Write>)>;

@@ -24,7 +24,7 @@ struct LogSegment {
   std::uint64_t unfilled_bytes = 0;
 };
 
-/// Returns a name like "segment-00000007".
+/// Returns the file name of a log segment, such as "segment-00000007".
 [[nodiscard]] std::string segment_name(std::uint64_t number);
 /// Parses the number from a segment's file name. Returns 0 if `name` is not such a name.
 [[nodiscard]] std::uint64_t segment_number(const std::string& name);

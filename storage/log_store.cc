@@ -243,7 +243,9 @@ void LogStore::on_progress() {
   continue_checkpoint();
   recycle_log();
   if (schedule_.is_due()) freeze();
-  if (schedule_.has_released_writers()) arm_turn_end();  // flush the held-back batches
+  // Writes to the log were paused so that a checkpoint could catch up. Flush them once the pause
+  // ends.
+  if (schedule_.has_released_writers()) arm_turn_end();
   update_health();
   if (const auto latest = news(); latest != told_) {
     told_ = latest;
@@ -297,8 +299,8 @@ void LogStore::continue_close() {
     if (checkpointer_.frozen() != nullptr) return;
   }
   health_.stop("closed");
-  // Mark the stop as already reported, so that closing the store does not trigger the progress
-  // handler.
+  // The store has just stopped because it is being closed. Mark this state as already reported, so
+  // that the progress handler is not called for it.
   told_ = news();
   // This must come last, because the callback may destroy this store.
   std::exchange(close_done_, nullptr)();

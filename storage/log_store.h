@@ -41,8 +41,8 @@ class LogStore final : public Store {
   [[nodiscard]] bool is_at_hand(Space space, BytesView key) const override;
   [[nodiscard]] bool fetch(std::vector<Wanted> wanted, Instant until,
                            std::move_only_function<void()> done) override;
-  /// Fails like Store::append(). Also returns invalid_argument if a key is empty, and too_large if
-  /// a key exceeds limits::table_key_bytes.
+  /// Appends the writes as Store::append() describes. Two more errors are possible:
+  /// invalid_argument if a key is empty, and too_large if a key exceeds limits::table_key_bytes.
   [[nodiscard]] Result<LogPosition> append(std::span<Write> writes) override;
   [[nodiscard]] LogPosition last() const override;
   [[nodiscard]] LogPosition written() const override;
@@ -59,12 +59,12 @@ class LogStore final : public Store {
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   void close(std::move_only_function<void()> done) override;
 
-  /// Call this at the end of each event loop turn; otherwise a timer calls it right afterwards.
-  /// Writes the turn's appends to the log, or hands them to the commit thread, and ends the table's
-  /// read transaction. May call the progress handler.
+  /// Writes this turn's appends to the log, or hands them to the commit thread, and ends the
+  /// table's read transaction. May call the progress handler. Call this at the end of each event
+  /// loop turn; otherwise a timer calls it right afterwards.
   void flush();
 
-  /// A random number, chosen when the log was created.
+  /// Returns the log's id: a random number, chosen when the log was created.
   [[nodiscard]] std::uint64_t log_id() const { return committer_->log_id(); }
 
   /// Returns a log message that describes the problems open() found, or an empty string if there
@@ -77,7 +77,8 @@ class LogStore final : public Store {
   void begin(RecoveredLog log);
   [[nodiscard]] Result<void> check_writes(std::span<const Write> writes) const;
   LogPosition take(std::span<const Write> writes);
-  /// Starts a timer that calls flush() right after this turn, in case nobody else calls it.
+  /// Starts a timer that flushes this turn's appends right after the turn, in case nobody calls
+  /// flush().
   void arm_turn_end() const { turn_end_.start(Duration::zero()); }
   void freeze();
   void continue_checkpoint();
@@ -86,7 +87,8 @@ class LogStore final : public Store {
   void update_health();
   void continue_close();
 
-  /// The state that the store monitors. It calls the progress handler whenever a field changes.
+  /// The log positions and the health of the store. The store calls the progress handler whenever
+  /// one of these fields changes.
   struct News {
     LogPosition written;
     LogPosition synced;
@@ -103,7 +105,7 @@ class LogStore final : public Store {
   TreeDeepening deepening_;
   DamagedPartitions damaged_;
   StoreHealth health_;
-  std::unique_ptr<Committer> committer_;  // null until open() has recovered the log
+  std::unique_ptr<Committer> committer_;  // writes and syncs the log; null until it is recovered
   std::string recovery_note_;
   std::function<void()> handler_;
   News told_;             // the store's state when the progress handler was last called

@@ -155,7 +155,8 @@ Result<void> LogWriter::write_at_end(LogBatch& batch, bool is_opening) {
 Result<LogPosition> LogWriter::sync() {
   const auto through = written();
   if (sync_failure_) return std::unexpected(*sync_failure_);
-  // This run has written nothing, and older data was synced when the log was opened.
+  // There is nothing to sync: this process has written nothing yet, and older data was synced when
+  // the log was opened.
   if (!has_begun_) return through;
 #ifndef COTERIE_PLANT_NO_FDATASYNC  // a bug planted on purpose, which a test must find
   if (auto done = current_.file->sync(); !done) {

@@ -38,7 +38,7 @@ struct LogEnd {
   std::uint64_t next_number = 1;  // number for the file name of the next new segment
 };
 
-/// What the loop needs to know about the log's segments.
+/// The size of the log and the state of its spare segments, as reported to the event loop.
 struct SegmentState {
   /// True if fewer than LogWriter::reserve_segments spare segments are left. Callers should then
   /// write nothing but erasures.
@@ -61,8 +61,8 @@ class LogWriter {
   /// The number of spare segments held in reserve, so that records can still be erased when the
   /// disk is full.
   static constexpr std::size_t reserve_segments = 1;
-  /// The maximum number of spare segments. Once all logged writes are in the table, the lower limit
-  /// spares_at_rest applies.
+  /// The maximum number of spare segments, which are files kept ready for future log writes. Once
+  /// all logged writes are in the table, the lower limit spares_at_rest applies.
   static constexpr std::size_t spares_most = 4;
   static constexpr std::size_t spares_at_rest = 2;
 

@@ -67,7 +67,7 @@ class MemoryStore final : public Store {
   [[nodiscard]] StoreStatus status() const override;
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
   [[nodiscard]] Backlog backlog() const override { return backlog_; }
-  /// Calls `done` before returning.
+  /// Treats all writes as synced, stops the store, and calls `done` before returning.
   void close(std::move_only_function<void()> done) override;
 
  private:
@@ -79,8 +79,8 @@ class MemoryStore final : public Store {
   void tell();
 
   const Durability durability_;
-  // Erased keys stay in these maps without a value, because read() needs the log position at which
-  // they were erased.
+  // The store's data, one map per Space. Erased keys stay in these maps without a value, because
+  // read() needs the log position at which they were erased.
   std::map<Space, std::map<Bytes, Entry, std::less<>>> maps_;
   ShardTrees trees_;
   LogPosition last_;

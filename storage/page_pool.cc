@@ -17,8 +17,8 @@ void PagePool::look() {
     known_faults_ = faults;
     note_faults();
   }
-  // If no read has waited for the disk for a while, assume that the data is in memory again. A
-  // fetch may still be waiting for the disk; it sets is_cold_ again when it ends.
+  // If no read has waited for the disk for a while, assume that the data is in memory again. If a
+  // background read is still waiting for the disk, it corrects this assumption when it ends.
   if (is_cold_ && now >= cold_until_) is_cold_ = false;
 }
 

@@ -40,11 +40,13 @@ class PagePool {
 
   /// True if the loop or a worker thread recently had to wait for a page to be read from disk.
   [[nodiscard]] bool is_cold() const { return is_cold_; }
-  /// Checks whether the loop's thread has had major page faults, and updates is_cold(). Call this
-  /// after reading on the loop. It is cheap, because the check runs at most once per
-  /// limits::cold_look.
+  /// Checks whether the loop's thread has had to wait for the disk (major page faults). The result
+  /// decides whether pages must be prefetched; see is_cold(). Call this after reading on the loop.
+  /// It is cheap, because the check runs at most once per limits::cold_look.
   void look();
-  /// Reads the wanted data into memory. The arguments and the result are those of Store::fetch().
+  /// Reads the wanted data into memory on worker threads, then calls `done` on the loop. Returns
+  /// false if too many fetches are pending, or if this one would probably miss the deadline
+  /// `until`. See Store::fetch().
   [[nodiscard]] bool fetch(std::vector<Wanted> wanted, Instant until,
                            std::move_only_function<void()> done);
   /// Returns the total number of fetches so far.
@@ -58,7 +60,7 @@ class PagePool {
     Instant until;
     std::move_only_function<void()> done;
     bool is_range = false;
-    std::size_t next = 0;  // index in `wanted`; everything before it has been read
+    std::size_t next = 0;  // the index of the first entry of `wanted` that is not fully read
     bool has_waited = false;
 
     /// True if all entries of `wanted` have been read.

@@ -183,7 +183,8 @@ bool read_content(ByteReader& reader, Sibling& sibling) {
   return reader.ok() && flags_of(sibling) == flags;
 }
 
-/// Checks a stored record, and returns the bytes between its kind and its checksum.
+/// Validates a stored record, and returns its body: the bytes after the record's kind and before
+/// its checksum.
 Result<BytesView> open(BytesView key, BytesView bytes) {
   const auto opened = open_record(key, bytes);
   if (!opened) return std::unexpected(opened.error());

@@ -17,7 +17,8 @@ namespace coterie {
 struct Sibling {
   Dot dot;
   Timestamp timestamp;
-  std::uint64_t expires_ms = 0;  // wall-clock milliseconds since 1970; 0 if it never expires
+  // When the value expires, in wall-clock milliseconds since 1970. 0 if it never expires.
+  std::uint64_t expires_ms = 0;
   RequestId request;
   /// True if this sibling represents a delete. Only lww buckets store deletes as siblings, so that
   /// the newest put or delete wins.
@@ -67,7 +68,7 @@ enum class RecordKind : std::uint8_t {
 
 struct OpenedRecord {
   RecordKind kind = RecordKind::versions;
-  BytesView rest;  ///< the bytes between the kind and the checksum
+  BytesView rest;  ///< the record's encoded content, without its format, kind and checksum
 };
 
 /// Verifies the format, kind and checksum of any stored record. The checksum also covers `key`. The

@@ -92,8 +92,8 @@ bool read_clients(ByteReader& reader, std::vector<RegisterClient>& clients) {
   return reader.ok();
 }
 
-/// Writes a list of items that each refer to a page. The callback `rest` writes an item's other
-/// fields.
+/// Writes a list whose entries each refer to a page of a register: first the page's number and
+/// version, then the entry's other fields, which the callback `rest` writes.
 template <class Item, class Rest>
 void write_named(ByteWriter& writer, const std::vector<Item>& items, const Rest& rest) {
   writer.varint(items.size());

@@ -18,7 +18,7 @@ struct Ballot {
   /// configuration.
   ConfigurationNumber configuration;
   std::uint64_t counter = 0;
-  RunId coordinator;  ///< the run of the coordinator's process
+  RunId coordinator;  ///< the run id of the coordinator that created this ballot
 
   constexpr auto operator<=>(const Ballot&) const = default;
   [[nodiscard]] constexpr bool is_none() const { return counter == 0; }
@@ -32,8 +32,9 @@ struct Ballot {
 /// One of the records that share a partition key.
 struct RegisterEntry {
   BytesView sort_key;
-  std::uint64_t revision = 0;    ///< the register's revision after the change that wrote the entry
-  std::uint64_t expires_ms = 0;  ///< wall-clock milliseconds since 1970; 0 if it never expires
+  std::uint64_t revision = 0;  ///< the register's revision after the change that wrote the entry
+  /// When the record expires, in wall-clock milliseconds since 1970. 0 means never.
+  std::uint64_t expires_ms = 0;
   BytesView value;
   /// If this is not empty, all records whose sort keys start with it expire together with this
   /// record.
@@ -116,15 +117,18 @@ struct Register {
   /// The ballot under which the owner accepted the register's contents. Empty if the owner has
   /// promised a ballot but accepted nothing yet.
   Ballot accepted;
-  std::uint64_t revision = 0;           ///< grows with each change
-  std::vector<RegisterEntry> entries;   ///< ordered by sort key
-  std::vector<RegisterClient> clients;  ///< sorted by id
+  std::uint64_t revision = 0;          ///< grows with each change
+  std::vector<RegisterEntry> entries;  ///< the records, ordered by sort key
+  /// The clients that changed the register recently, sorted by id.
+  std::vector<RegisterClient> clients;
   /// The number of B-tree levels below this page. If it is not 0, `links` is used instead of
   /// `entries`.
   std::uint8_t height = 0;
   std::vector<PageLink> links;
   std::uint64_t page_counter = 0;  ///< the highest page number or page version assigned so far
-  std::vector<HeldPage> held;      ///< sorted by page number
+  /// Changed pages that stay in this record until a majority of the owners have stored them
+  /// separately. Sorted by page number.
+  std::vector<HeldPage> held;
   std::vector<DroppedPage> dropped;
 
   bool operator==(const Register&) const = default;
@@ -144,7 +148,8 @@ struct Register {
 
 /// Returns the number of records in a register or page, and in all pages below it.
 [[nodiscard]] std::uint64_t records_in(const Register& value);
-/// Returns the earliest expiry among the records that records_in() counts, or 0 if none expires.
+/// Returns the earliest expiry among the records in a register or page and in all pages below it,
+/// or 0 if none expires.
 [[nodiscard]] std::uint64_t first_expiry_ms(const Register& value);
 /// Returns true if the register has expired records or unused pages. Removing them takes a round of
 /// voting among the owners.

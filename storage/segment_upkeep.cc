@@ -100,7 +100,8 @@ void SegmentUpkeep::learn_room(const Result<void>& room, bool is_low) {
     retry_later();
     return;
   }
-  // If the disk was too full for a batch, the log counts as full until that batch has been written.
+  // The disk has room again. But if a batch of writes was waiting for room, the log counts as full
+  // until that batch has been written.
   if (!std::exchange(waits_for_room_, false)) full_.reset();
   if (retry_timer_) timers_.cancel(*retry_timer_);
   retry_timer_.reset();

@@ -41,16 +41,18 @@ class SegmentUpkeep {
   /// Recycles the segments that contain nothing written after `position`. Keeps at most
   /// `spares_most` spare segments, and creates new ones if there are too few.
   void recycle(LogPosition position, std::size_t spares_most);
-  /// Call this when the log has failed. After that, `on_change` is never called again.
+  /// Cancels the timers for retries and for filling spare segments. `on_change` is never called
+  /// again. Call this when the log has failed.
   void stop();
 
   /// Updates the cached state of the segments. Call this when the commit thread finishes a job that
   /// another class submitted, such as a log write.
   void learn(const SegmentState& state) { state_ = state; }
-  /// Call this when writing a batch of log entries fails because the disk is full. Do not retry the
-  /// write while waits_for_room() is true.
+  /// Records that a write to the log failed because the disk is full, and starts the retry timer.
+  /// Do not retry the write while waits_for_room() is true.
   void on_no_room(const Error& why);
-  /// Call this after a batch of log entries has been written or synced.
+  /// Clears the "disk full" state if there are enough spare segments again. Call this after a batch
+  /// of log entries has been written or synced.
   void on_written();
   /// Makes a new spare segment if there are too few.
   void replenish();

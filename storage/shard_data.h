@@ -23,8 +23,9 @@ class ShardData {
   ShardData(const Table& table, const Checkpointer& checkpointer, Worker& worker,
             std::uint32_t partitions);
 
-  /// These functions return the same as Store::read() and Store::scan(). If they need the table,
-  /// they begin a read transaction, which stays open until Table::end_read().
+  /// These functions read one key or scan a range of keys, as Store::read() and Store::scan() do.
+  /// If they need the table, they begin a read transaction, which stays open until
+  /// Table::end_read().
   [[nodiscard]] Result<Store::Stored> read(Space space, BytesView key) const;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit) const;

@@ -213,7 +213,7 @@ Result<void> ShardTrees::deepen(const Scan& scan) {
   if (is_whole) {
     finish_deepening();
   } else {
-    deepening_->next = last + '\0';  // the smallest key greater than `last`
+    deepening_->next = last + '\0';  // continue right after the last key that was read
   }
   return {};
 }

@@ -40,8 +40,8 @@ class ShardTrees {
   /// Loads the trees that the last checkpoint stored. Errors: corrupt, those of the table.
   [[nodiscard]] Result<void> load(const Table& table);
 
-  /// Call this when the record at `key` has changed. The hashes are its leaf_hash() before and
-  /// after the change; 0 stands for no record.
+  /// Updates the Merkle tree after the record at `key` has changed. The hashes are the record's
+  /// leaf_hash() before and after the change; 0 stands for no record.
   void change(BytesView key, std::uint64_t old_hash, std::uint64_t new_hash);
   using Scan = std::function<Result<void>(BytesView from, BytesView to, const Store::Visitor&)>;
   /// Recomputes the leaf that covers `key` from all records in the leaf's range, which `scan` reads
@@ -61,8 +61,8 @@ class ShardTrees {
   /// Returns true if any Merkle tree has so many records per leaf that a deeper tree should replace
   /// it.
   [[nodiscard]] bool wants_deepening() const;
-  /// Describes which records deepen() will read next. Returns nullopt if deepen() has nothing to
-  /// do.
+  /// Describes the records that the next step of building a deeper Merkle tree will read. Returns
+  /// nullopt if no tree needs to be deeper.
   [[nodiscard]] std::optional<Wanted> next_page();
   /// Does one step of building a deeper Merkle tree. A step reads only a limited number of records,
   /// so that the event loop does not stall. Writes between two steps also update the deeper tree.
@@ -74,7 +74,7 @@ class ShardTrees {
   /// tree.
   struct Deepening {
     PartitionTree tree;
-    Bytes next;  // all records with a lower key are in the new tree
+    Bytes next;  // the key to read next; all records with a lower key are already in `tree`
     Bytes end;
   };
 

@@ -15,12 +15,13 @@ class SlowWrites {
   struct Options {
     /// Writes are slow if they take longer than this on average.
     Duration slow_write{};
-    /// How long is_slow() stays true after slow writes are detected.
+    /// After slow writes are detected, the loop should leave its writes to another thread for this
+    /// long.
     Duration pause{};
   };
   SlowWrites(const Clock& clock, const Options& options) : clock_(clock), options_(options) {}
 
-  /// Call begin() before each write on the loop, and end() after it.
+  /// Starts timing a log write on the event loop. Pass the result to end() after the write.
   [[nodiscard]] Instant begin() const { return clock_.now(); }
   void end(Instant began) {
     const Instant now = clock_.now();

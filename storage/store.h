@@ -45,7 +45,7 @@ struct LogPosition {
 struct Write {
   Space space = Space::records;
   Bytes key;
-  std::optional<Bytes> value;  // nullopt erases the key
+  std::optional<Bytes> value;  // the key's new value; nullopt erases the key
   std::uint64_t old_leaf_hash = 0;
   std::uint64_t new_leaf_hash = 0;
   /// True if the write frees space, or must be made before something else can be erased. Even a
@@ -88,7 +88,7 @@ enum class Backlog : std::uint8_t {
   none,
   slowed,         ///< the store slows writes down to the speed of checkpoints
   clients_wait,   ///< writes from clients should be refused
-  replicas_wait,  ///< writes from other nodes should be refused, too
+  replicas_wait,  ///< writes from both clients and other nodes should be refused
 };
 
 struct StoreStatus {
@@ -102,7 +102,7 @@ struct StoreStatus {
   std::uint64_t checkpoints = 0;
   std::uint64_t syncs = 0;
   bool is_cold = false;       // true if recent reads had to wait for the disk
-  std::uint64_t fetches = 0;  // the number of fetch() calls accepted so far
+  std::uint64_t fetches = 0;  // the number of prefetches (see fetch()) accepted so far
   // The number of fetch() reads that are queued or running on worker threads.
   std::uint64_t fetching = 0;
   Backlog backlog = Backlog::none;
@@ -183,7 +183,8 @@ class Store {
   [[nodiscard]] virtual bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                        const TreeCell& cell) = 0;
   [[nodiscard]] virtual StoreStatus status() const = 0;
-  /// The same as status().backlog, but fast enough to be called for every write.
+  /// Returns how far checkpoints have fallen behind. Unlike status(), this is fast enough to be
+  /// called for every write.
   [[nodiscard]] virtual Backlog backlog() const = 0;
 
   /// Marks a partition as no longer damaged after it has been repaired from its other owners. This

@@ -15,7 +15,8 @@ namespace coterie {
 /// Decides whether a store accepts writes and, if it does not, gives the reason.
 class StoreHealth {
  public:
-  /// For `table_reserve_bytes`, see LogStoreOptions::table_reserve_bytes.
+  /// `table_reserve_bytes` is the space to keep free in the table. With less free space, the store
+  /// accepts only erasures (see LogStoreOptions).
   StoreHealth(const Table& table, const ShardData& data, std::uint64_t table_reserve_bytes)
       : table_(table), data_(data), table_reserve_bytes_(table_reserve_bytes) {}
 

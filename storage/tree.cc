@@ -67,7 +67,7 @@ void PartitionTree::change(Token token, std::uint64_t old_hash, std::uint64_t ne
   const std::size_t index = leaf_of(token);
   for (TreeCell* cell : {&leaves_[index], &root_}) {
     cell->hash ^= old_hash ^ new_hash;
-    // The count may be too low if it came from a damaged disk, so do not go below 0.
+    // The cell's record count may be too low if it came from a damaged disk, so do not go below 0.
     if (old_hash != 0 && cell->records > 0) --cell->records;
     if (new_hash != 0) ++cell->records;
   }

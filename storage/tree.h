@@ -17,7 +17,8 @@ struct TreeCell {
   std::uint64_t hash = 0;
   std::uint64_t records = 0;
 
-  /// Adds the cell of another set. The two sets must have no record in common.
+  /// Adds the records that `other` summarizes to this cell. The two cells must have no record in
+  /// common.
   TreeCell& operator+=(const TreeCell& other);
   bool operator==(const TreeCell&) const = default;
 };
@@ -42,11 +43,12 @@ inline constexpr unsigned tree_depth_most = 6;
 /// depths are compared at the smaller depth.
 class PartitionTree {
  public:
-  /// `depth` is at most tree_depth_most, and `partitions` is a power of two.
+  /// Creates an empty tree. `partitions` is the ring's number of partitions, a power of two.
+  /// `depth` is at most tree_depth_most.
   PartitionTree(PartitionId partition, std::uint32_t partitions, unsigned depth);
 
-  /// Call this when the record at `token` has changed. The token must lie in the partition. The
-  /// hashes are the record's leaf_hash() before and after the change; 0 stands for no record.
+  /// Updates the tree after the record at `token` has changed. The token must lie in the partition.
+  /// The hashes are the record's leaf_hash() before and after the change; 0 stands for no record.
   void change(Token token, std::uint64_t old_hash, std::uint64_t new_hash);
   /// Sets a leaf to the value loaded from a checkpoint, without marking the leaf as changed.
   void restore_leaf(std::size_t index, const TreeCell& cell);

@@ -19,8 +19,8 @@ void TreeDeepening::step() {
   fetch(*std::move(page));
 }
 
-/// Asks the worker threads to load the next batch of records into memory. If the fetch is rejected
-/// or times out, on_change() retries once `patience` has passed.
+/// Asks the worker threads to load the next records for the deeper Merkle tree into memory. If they
+/// reject the request or it times out, a timer retries after limits::request_deadline_default.
 void TreeDeepening::fetch(Wanted page) {
   constexpr Duration patience = limits::request_deadline_default;
   patience_.start(patience);
@@ -33,8 +33,8 @@ void TreeDeepening::fetch(Wanted page) {
 }
 
 void TreeDeepening::deepen() {
-  // After an error, do not retry here. The next append will notice that the tree is still too
-  // shallow.
+  // If adding levels to a Merkle tree fails, do not retry here. The next append to the log will
+  // notice that the tree is still too shallow.
   if (trees_.deepen(scan_)) on_change();
   if (pages_ != nullptr) pages_->look();
 }

@@ -16,7 +16,8 @@ namespace coterie {
 /// records. Each step reads only a limited number of records, so that the loop's turns stay short.
 class TreeDeepening {
  public:
-  /// `scan` reads the store's records. `pages` may be null.
+  /// `scan` reads the store's records. `pages` has the worker threads that load those records from
+  /// disk in advance. If `pages` is null, nothing is loaded in advance.
   TreeDeepening(ShardTrees& trees, ShardTrees::Scan scan, PagePool* pages, const Clock& clock,
                 Timers& timers);
   ~TreeDeepening() { *alive_ = false; }
@@ -37,8 +38,9 @@ class TreeDeepening {
   const ShardTrees::Scan scan_;
   PagePool* const pages_;
   const Clock& clock_;
-  SingleTimer pause_;     // the pause between batches of records
-  SingleTimer patience_;  // the timeout for worker threads to load the next records
+  SingleTimer pause_;  // the pause between batches of records
+  // Retries the rebuild of a tree if the worker threads do not load the next records in time.
+  SingleTimer patience_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

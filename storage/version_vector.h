@@ -32,8 +32,8 @@ class VersionVector {
   using Entries = SmallVector<Entry, 4>;
 
   VersionVector() = default;
-  /// Returns nullopt unless the actors are in strictly ascending order and every sequence number is
-  /// between 1 and sequence_most.
+  /// Builds a version vector from `entries`. Returns nullopt unless the actors are in strictly
+  /// ascending order and every sequence number is between 1 and sequence_most.
   [[nodiscard]] static std::optional<VersionVector> from_sorted(Entries entries);
 
   [[nodiscard]] bool covers(const Dot& dot) const { return dot.sequence <= sequence(dot.actor); }

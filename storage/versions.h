@@ -44,8 +44,8 @@ namespace coterie {
 [[nodiscard]] Result<void> admits_remove(const Record& record, const VersionVector& seen,
                                          const Dot& dot);
 
-/// Validates untrusted records before a call to sync(). Errors: too_large if the merged context
-/// would exceed limits::context_actors and so could not be stored.
+/// Checks whether two untrusted versions of a record may be merged by sync(). Errors: too_large if
+/// the merged context would exceed limits::context_actors and so could not be stored.
 [[nodiscard]] Result<void> admits_sync(const Record& a, const Record& b);
 
 /// Merges two versions of a record. The merge is commutative, associative and idempotent. The

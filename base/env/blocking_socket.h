@@ -40,7 +40,7 @@ class BlockingSocket {
   /// Returns the number of bytes read, 0 at the end of the input, or -1 after an error.
   [[nodiscard]] std::ptrdiff_t read(std::span<char> into);
   [[nodiscard]] bool write(BytesView bytes);
-  /// Ends the TLS session, if there is one.
+  /// Sends the TLS message that says no more data follows (close_notify). Does nothing without TLS.
   void end_output();
 
   [[nodiscard]] int descriptor() const { return socket_; }

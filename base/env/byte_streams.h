@@ -22,9 +22,10 @@ class ByteStreamHandler {
  public:
   virtual ~ByteStreamHandler() = default;
   virtual void on_open(ConnectionId connection, const StreamEnds& ends) = 0;
-  /// The bytes are valid during the call.
+  /// Called when data has arrived on the connection. `bytes` is valid only during the call.
   virtual void on_bytes(ConnectionId connection, BytesView bytes) = 0;
-  /// Called when the other side has finished sending. It may still read.
+  /// Called when the other side has finished sending. That side may still read what this side
+  /// sends.
   virtual void on_input_end(ConnectionId connection) = 0;
   /// Called when bytes that send() had to queue have been sent.
   virtual void on_sent(ConnectionId connection) = 0;

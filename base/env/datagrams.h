@@ -20,8 +20,8 @@ class Datagrams {
   virtual ~Datagrams() = default;
   /// Tries to send the packet. Failures are not reported.
   virtual void send(const Address& to, BytesView packet) = 0;
-  /// Call this if `address` may no longer reach the right node. If the address contains a host
-  /// name, the name is resolved again.
+  /// Reports that `address` may no longer reach the right node. If the address contains a host
+  /// name, the name will be resolved again.
   virtual void doubt(const Address& address) { static_cast<void>(address); }
 };
 

@@ -42,7 +42,8 @@ class FileSystem {
   [[nodiscard]] virtual Result<std::vector<std::string>> list(
       const std::string& directory) const = 0;
   [[nodiscard]] virtual Result<void> remove(const std::string& path) = 0;
-  /// If `to` exists, it is replaced. The change is durable only after sync_directory().
+  /// Renames a file, and replaces `to` if it exists. The change is durable only after
+  /// sync_directory().
   [[nodiscard]] virtual Result<void> rename(const std::string& from, const std::string& to) = 0;
   /// Makes creations, renames and removals in this directory durable.
   [[nodiscard]] virtual Result<void> sync_directory(const std::string& path) = 0;

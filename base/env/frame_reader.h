@@ -36,7 +36,7 @@ class FrameReader {
   /// Returns a non-empty buffer for the next read. `scratch` must be 8-byte aligned and longer than
   /// a frame header, and nothing else may modify it until settle() is called.
   [[nodiscard]] std::span<char> space(std::span<char> scratch);
-  /// Tells the reader that `count` bytes were read into space().
+  /// Tells the reader that `count` bytes were read into the buffer that space() returned.
   void filled(std::size_t count);
   /// Adds bytes that the caller has already read into a separate buffer. Use this instead of
   /// space() and filled().
@@ -61,9 +61,12 @@ class FrameReader {
   std::size_t frame_bytes_most_;
   std::unique_ptr<char[]> own_;
   std::size_t own_bytes_ = 0;
-  bool is_beginning_ = false;  // true if own_ is a small buffer with no spare room
+  // True if own_ is small and completely full. The next read then copies these bytes to the shared
+  // scratch space and continues there.
+  bool is_beginning_ = false;
   char* data_ = nullptr;  // points to the received bytes, in own_ or in the shared scratch space
-  // Points to the shared scratch space if own_ was copied there for the next read. Otherwise null.
+  // Points to the shared scratch space if the private buffer's bytes were copied there, so that the
+  // next read can append to them. Otherwise null.
   char* lent_ = nullptr;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;

@@ -14,7 +14,7 @@ class OwnedHello {
   explicit OwnedHello(const wire::Hello& hello) : hello_(hello), build_(hello.build) {
     hello_.build = {};
   }
-  /// The result points into this object.
+  /// Returns the hello as a wire::Hello, whose `build` field points into this object.
   [[nodiscard]] wire::Hello view() const {
     wire::Hello hello = hello_;
     hello.build = build_;

@@ -18,8 +18,8 @@ using namespace std::chrono_literals;
 constexpr Duration news = 1s;
 // If a DNS lookup takes longer than this, the previous result is used.
 constexpr Duration patience = 200ms;
-// How long find() uses a cached DNS result before refreshing it. Calling doubt() shortens this
-// time.
+// How long a cached DNS result is used before the name is looked up again. The lookup comes sooner
+// if a caller has reported with doubt() that the address may be outdated.
 constexpr Duration lifetime = 1min;
 constexpr Duration doubt_time = 1min;
 
@@ -68,7 +68,7 @@ class Names::Book : public std::enable_shared_from_this<Book> {
 
  private:
   struct Name {
-    std::vector<Address> addresses;  // the result of the last lookup; ports are ignored
+    std::vector<Address> addresses;  // the result of the last DNS lookup; ports are ignored
     Instant asked{Duration::min() / 2};
     Instant answered{Duration::min() / 2};
     Instant doubted_until{Duration::min() / 2};

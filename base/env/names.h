@@ -26,10 +26,12 @@ class Names {
   void look_up(const Address& name, Resolver::Done done);
 
   /// Resolves a packet's destination from the cache, without blocking. Returns nullopt if DNS has
-  /// not answered yet. The cache entry is normally refreshed once a minute, but once a second while
-  /// the name is unresolved and for a minute after doubt().
+  /// not answered yet. The cache entry is normally refreshed once a minute. It is refreshed once a
+  /// second while the name is unresolved, and for a minute after doubt() has reported it as
+  /// possibly stale.
   [[nodiscard]] std::optional<Address> find(const Address& name);
-  /// Call this if the address that find() returns may not lead to the right node any more.
+  /// Makes find() refresh the cached address of `name` more often for the next minute. Call this if
+  /// that address may no longer lead to the right node.
   void doubt(const Address& name);
 
  private:

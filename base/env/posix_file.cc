@@ -73,7 +73,8 @@ class PosixFile final : public File {
   }
 
   [[nodiscard]] Result<void> sync() override {
-    // Do not try again after a failure: the kernel may have dropped the unwritten pages.
+    // A failed sync is not retried, because the kernel may already have dropped the unwritten
+    // pages.
     if (uninterrupted([&] { return ::fdatasync(fd_.get()); }) < 0) {
       return refuse(errno, "sync", path_);
     }
@@ -134,8 +135,8 @@ void write_in_place(int directory) {
   if (::fstatfs(directory, &system) != 0 || system.f_type != BTRFS_SUPER_MAGIC) return;
   if (::ioctl(directory, FS_IOC_GETFLAGS, &flags) != 0) return;
   flags |= FS_NOCOW_FL;
-  // Failure is tolerated: a later write may then run out of disk space despite its reservation, but
-  // that write returns an error, so no data is lost.
+  // Continue even if copy-on-write cannot be turned off. A later write may then run out of disk
+  // space despite its reservation, but that write returns an error, so no data is lost.
   [[maybe_unused]] const int set = ::ioctl(directory, FS_IOC_SETFLAGS, &flags);
 }
 

@@ -23,8 +23,8 @@ class Tls : public std::enable_shared_from_this<Tls> {
   /// old certificates and keys stay in use.
   [[nodiscard]] Result<void> reload();
 
-  /// Creates the session for an outgoing connection to a node. Returns null if the TLS mode is
-  /// `accept`.
+  /// Creates the session for an outgoing connection to a node. Returns null in the TLS mode
+  /// `accept`, in which outgoing connections are not encrypted.
   [[nodiscard]] std::shared_ptr<TlsSession> dial(const Address& to);
   /// Creates the session for an accepted connection. If `is_for_nodes` is set, the other side must
   /// present a node certificate. Otherwise it may present a user certificate, or none.

@@ -10,7 +10,7 @@ namespace coterie {
 /// The identity in a certificate's subject. A field is empty if its attribute is missing or appears
 /// more than once.
 struct CertificateHolder {
-  std::string cluster;  ///< the subject's O (organization)
+  std::string cluster;  ///< the cluster's name, from the subject's O (organization)
   std::string kind;     ///< the subject's OU (organizational unit): "node" or "user"
   std::string name;     ///< the subject's CN (common name)
 };
@@ -19,8 +19,12 @@ struct CertificateHolder {
 /// The requirements that the other side's certificate must meet in a TLS handshake.
 struct CertificateDemands {
   std::string cluster{};  ///< the cluster that the certificate must name; empty accepts any
-  std::string host{};     ///< the host that this side has dialled, if any
-  bool is_node = true;    ///< if false, a user's certificate is accepted as well as a node's
+  /// The host that this side has dialled, which the certificate must name. Empty if no host is
+  /// required.
+  std::string host{};
+  /// If true, the certificate must belong to a node. If false, a user's certificate is accepted
+  /// too.
+  bool is_node = true;
 };
 
 /// Returns why a certificate is refused, or nullopt if it passes. `verdict` is the result of

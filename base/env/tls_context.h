@@ -13,7 +13,8 @@ struct x509_store_st;
 
 namespace coterie {
 
-/// The first four fields are paths of PEM files. A client needs only `authority`.
+/// The TLS settings of a node or a client. The first four fields are paths of PEM files. A client
+/// needs only `authority`.
 struct TlsSettings {
   std::string authority{};
   std::string certificate{};

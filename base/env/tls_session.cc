@@ -60,8 +60,9 @@ struct TlsSession::Callbacks {
     return 1;
   }
 
-  /// Counts every received TLS record towards the limit on empty records. decrypt() reduces the
-  /// count again when it finds application data.
+  /// Fails the session if the other side sends too many TLS records without data. Every received
+  /// record is first counted as empty. decrypt() reduces the count again when it finds application
+  /// data.
   static void count_record(int is_sent, int /*version*/, int kind, const void* /*bytes*/,
                            std::size_t /*size*/, SSL* ssl, void* /*argument*/) {
     if (is_sent == 1 || kind != SSL3_RT_HEADER) return;

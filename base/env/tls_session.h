@@ -30,7 +30,8 @@ class TlsSession {
   /// session fails.
   using Observer = std::function<void(const std::string& failure)>;
 
-  /// This side is the TLS client if `demands` names a host, and otherwise the server.
+  /// `demands` says what the other side's certificate must contain. If it names a host, this side
+  /// is the TLS client; otherwise this side is the server.
   TlsSession(const TlsContext& context, CertificateDemands demands, Observer observer = {});
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
@@ -46,7 +47,8 @@ class TlsSession {
   void encrypt(BytesView plain);
   /// Queues the TLS message close_notify, which says that this side sends no more data.
   void end_output();
-  /// Call this when the other side has closed or reset the socket.
+  /// Fails the session if this side is the TLS client and the handshake is not complete. Call this
+  /// when the other side has closed or reset the socket.
   void on_socket_end();
   /// Returns the bytes to write to the socket next. Any of the functions above may produce such
   /// bytes.
@@ -65,8 +67,9 @@ class TlsSession {
   struct Callbacks;
 
   void shake_hands();
-  /// Handles an OpenSSL call that did not succeed, for example because it needs more input.
-  /// `result` is the call's return value.
+  /// Handles an OpenSSL call that returned `result` and did not succeed. Does nothing if OpenSSL
+  /// only needs more input. Otherwise the input has ended, and the session fails unless the other
+  /// side closed it cleanly.
   void note_stop(int result);
   void fail_with(std::string why);
 

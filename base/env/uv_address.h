@@ -11,7 +11,8 @@
 // Converts between libuv's types and ours. For the uv_*.cc files only.
 namespace coterie::uv {
 
-/// Returns nullopt if the host is not a numeric address.
+/// Converts `address` to the form that socket calls take. Returns nullopt if the host is not a
+/// numeric address.
 [[nodiscard]] std::optional<sockaddr_storage> to_socket_address(const Address& address);
 [[nodiscard]] Address from_socket_address(const sockaddr* address);
 /// Returns an error with the message "<what>: <libuv's description of `status`>".

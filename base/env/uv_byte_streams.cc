@@ -199,7 +199,7 @@ void close_with(FileDescriptor socket, BytesView last_words) {
   static_cast<void>(
       ::send(socket.get(), last_words.data(), last_words.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
   // Discard any pending input. Closing with unread data would send a TCP reset, and the other side
-  // could lose `last_words`.
+  // could lose the final message that was just sent.
   std::array<char, 4096> rest{};
   for (int reads = 0; reads < 1024; ++reads) {
     if (::recv(socket.get(), rest.data(), rest.size(), MSG_DONTWAIT) <= 0) break;

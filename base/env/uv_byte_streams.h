@@ -34,7 +34,7 @@ class UvByteStreams final : public ByteStreams {
 
  private:
   class Socket;
-  /// Returns null if the connection has ended.
+  /// Returns the socket of the connection, or null if the connection has ended.
   [[nodiscard]] Socket* find(ConnectionId connection) const;
 
   UvLoop& loop_;

@@ -20,7 +20,7 @@ namespace coterie::uv {
 
 class Connection;
 
-/// The implementation of UvTransport.
+/// Opens and owns all connections of one UvTransport, and finds them by id.
 class Connections {
  public:
   Connections(UvLoop& loop, TransportHandler& handler, const UvTransport::Options& options);
@@ -43,7 +43,7 @@ class Connections {
   static constexpr unsigned slot_bits = 24;
 
   std::shared_ptr<Connection> add();
-  /// Returns null if the connection is gone.
+  /// Takes the connection out of this collection and returns it. Returns null if the id is unknown.
   std::shared_ptr<Connection> remove(ConnectionId id);
   void flush();
   std::span<char> scratch() {

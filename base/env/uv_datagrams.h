@@ -32,7 +32,7 @@ class UvDatagrams final : public Datagrams {
   UvDatagrams& operator=(const UvDatagrams&) = delete;
   ~UvDatagrams() override;
 
-  /// Drops the packet if `to` has a host name that is not resolved yet.
+  /// Tries to send the packet. Drops it if `to` has a host name that is not resolved yet.
   void send(const Address& to, BytesView packet) override;
   void doubt(const Address& address) override;
   /// Returns the bound address, including the port that the system chose if 0 was requested.

@@ -74,7 +74,7 @@ class UvListener::Impl {
   ~Impl() {
     while (!half_open_.empty()) drop(half_open_.begin()->second);
     if (pause_) loop_.timers().cancel(*pause_);
-    // Closing a poll handle does not close the file that it polls.
+    // This closes only libuv's poll handle, not the listening socket that it polls.
     if (poll_ != nullptr)
       uv_close(uv::handle(poll_),
                [](uv_handle_t* closed) { delete reinterpret_cast<uv_poll_t*>(closed); });
@@ -129,7 +129,7 @@ class UvListener::Impl {
     TimerId timer;
     FrameReader reader;
     bool has_spoken = false;
-    std::shared_ptr<Handshake> handshake = {};  // null if the connection does not use TLS
+    std::shared_ptr<Handshake> handshake = {};  // the state of the TLS handshake; null without TLS
   };
 
   void attend() {
@@ -356,7 +356,7 @@ class UvListener::Impl {
   OnHello on_hello_;
   Options options_;
   FileDescriptor door_;
-  uv_poll_t* poll_ = nullptr;  // deleted by its close callback
+  uv_poll_t* poll_ = nullptr;  // watches the listening socket; deleted by its close callback
   std::optional<TimerId> pause_;
   // Connections that have not sent a hello yet, oldest first. Each is freed by its close callback.
   std::map<std::uint64_t, Guest*> half_open_;

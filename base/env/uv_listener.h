@@ -27,7 +27,7 @@ struct GreetedSocket {
   /// Bytes that were read after the hello.
   Bytes leftover;
   Address from;
-  std::shared_ptr<TlsSession> tls = {};  ///< null for a plain connection
+  std::shared_ptr<TlsSession> tls = {};  ///< the connection's TLS state; null without TLS
 };
 
 /// Refuses a connection: sends `why` in an error frame, if that is possible without blocking, and
@@ -79,8 +79,9 @@ class UvListener final {
     /// hello, such as Redis. If it is set, the listener hands over each socket as soon as it knows
     /// whether the socket uses TLS.
     std::function<Bytes(const Error&)> foreign_refusal = {};
-    /// Null without TLS. Otherwise the listener has one thread for handshakes, so that they do not
-    /// delay the loop or other listeners. A handshake counts towards `hello_timeout`.
+    /// The TLS setup for accepted connections, or null without TLS. With TLS, the listener has one
+    /// thread for handshakes, so that they do not delay the loop or other listeners. A handshake
+    /// counts towards `hello_timeout`.
     std::shared_ptr<Tls> tls = {};
     /// True if the other side of a TLS connection must present a node certificate.
     bool is_for_nodes = false;

@@ -97,7 +97,7 @@ class LoopTimers final : public Timers {
     std::uint64_t id;
   };
   struct Slot {
-    std::uint64_t id = 0;  // 0 if the slot is free
+    std::uint64_t id = 0;  // the id of the timer that uses this slot, or 0 if the slot is free
     Callback callback;
   };
 
@@ -134,13 +134,16 @@ class LoopTurns final : public Turns {
     return woke() > polls_since_ ? woke() : last_began_;
   }
 
-  /// Call this when the loop has handled the events of the current turn.
+  /// Remembers when the current turn began, because the next turn's events may have been waiting
+  /// since then. Call this when the loop has handled the current turn's events.
   void served() { last_began_ = began(); }
-  /// Call this before the loop handles an event. Only the first call in a turn has an effect.
+  /// Records the time of the current turn's first event. Call this before the loop handles any
+  /// event.
   void note_event() {
     if (!first_event_) first_event_ = clock_.now();
   }
-  /// Call this when the loop is about to wait for events.
+  /// Adds the length of the turn that has just ended to the histogram. Call this when the loop is
+  /// about to wait for events.
   void polls() {
     polls_since_ = clock_.now();
     if (first_event_) lengths_.add(polls_since_ - *first_event_);
@@ -210,7 +213,8 @@ class LoopMailbox final : public Mailbox {
 
  private:
   const std::size_t capacity_;
-  const std::optional<UvWaker>& waker_;  // has a value as long as post() accepts tasks
+  // Wakes the event loop when a task is posted. It has a value as long as post() accepts tasks.
+  const std::optional<UvWaker>& waker_;
   std::mutex mutex_;
   Tasks tasks_;
   Tasks running_;
@@ -218,7 +222,8 @@ class LoopMailbox final : public Mailbox {
   bool is_closed_ = false;
 };
 
-/// Passes tasks to the loop's mailbox as long as the loop exists.
+/// A mailbox that may outlive its event loop. It passes tasks to the loop's own mailbox, and
+/// refuses them once the loop is gone.
 class LastingMailbox final : public Mailbox {
  public:
   explicit LastingMailbox(Mailbox& mailbox) : mailbox_(&mailbox) {}
@@ -355,8 +360,8 @@ class UvLoop::Impl {
     armed_ = next;
     uv_timer_stop(&timer_);
     if (!next) return;
-    // libuv counts in whole milliseconds. Without the is_due check, an overdue timer might not fire
-    // until the next millisecond.
+    // libuv counts in whole milliseconds, so an overdue timer might not fire until the next
+    // millisecond. To avoid that, a timer that is already due gets a timeout of 0.
     uv_update_time(&loop_);
     const bool is_due = *next <= clock_.now();
     const auto due = static_cast<std::uint64_t>(whole_milliseconds(next->time_since_epoch()));

@@ -68,8 +68,8 @@ class UvLoop final {
   HookId at_turn_end(TurnEnd rank, std::move_only_function<void()> hook);
   void remove_hook(HookId id);
 
-  /// Call this just before serving an event of a libuv handle. The length of a turn
-  /// (Turns::lengths()) is measured from the first call in the turn.
+  /// Starts measuring the length of the current turn (Turns::lengths()), if this is the turn's
+  /// first event. Call this just before serving an event of a libuv handle.
   void note_event();
 
   /// The libuv loop, for code that adds libuv handles of its own. The memory of a handle must live

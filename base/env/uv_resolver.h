@@ -22,7 +22,7 @@ class UvResolver final : public Resolver {
  private:
   class Impl;
   UvLoop& loop_;
-  std::shared_ptr<Impl> impl_;  // created on the first lookup
+  std::shared_ptr<Impl> impl_;  // holds the pending lookups; null before the first lookup
 };
 
 }  // namespace coterie

@@ -13,7 +13,8 @@
 #include "base/env/file_descriptor.h"
 #include "base/env/tls_session.h"
 
-// Only the implementations of UvTransport and UvByteStreams use this header.
+// A TCP socket on a libuv loop. Only the implementations of UvTransport and UvByteStreams use this
+// header.
 namespace coterie::uv {
 
 /// Receives the events of a Stream. All calls come from libuv's callbacks. Each `status` argument
@@ -78,7 +79,8 @@ class Stream {
   ~Stream() = default;
 
   [[nodiscard]] int write_raw(std::vector<Bytes>& frames, std::uint64_t& calls);
-  /// Sends the output of the TLS session, unless a write is under way.
+  /// Sends the encrypted bytes that the TLS session has produced, unless an earlier write to the
+  /// socket is still in progress.
   [[nodiscard]] int write_encrypted(std::uint64_t& calls);
   void on_raw_written(int status);
   void on_encrypted_read(StreamEvents& events, std::ptrdiff_t size);
@@ -89,7 +91,8 @@ class Stream {
   std::shared_ptr<StreamEvents> events_;
   std::vector<Bytes> in_flight_;
   std::shared_ptr<TlsSession> tls_;
-  std::vector<Bytes> encrypted_;  // empty between writes; kept to save allocations
+  // A scratch list for the encrypted bytes of one write. It is a member to save allocations.
+  std::vector<Bytes> encrypted_;
 };
 
 }  // namespace coterie::uv

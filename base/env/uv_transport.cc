@@ -20,7 +20,8 @@ Connections::Connections(UvLoop& loop, TransportHandler& handler,
       hook_(loop.at_turn_end(UvLoop::TurnEnd::flush, [this] { flush(); })) {}
 
 Connections::~Connections() {
-  const NoBrokenPipes guard;  // closing may write to a connection that is already broken
+  // Block SIGPIPE, because closing may write to a connection that is already broken.
+  const NoBrokenPipes guard;
   loop_.remove_hook(hook_);
   for (const auto& connection : slots_) {
     if (connection != nullptr) connection->close();

@@ -17,7 +17,8 @@ class Connections;
 }
 
 struct TransportCounters {
-  std::uint64_t frames_in = 0;  // frames_in and frames_out include hellos
+  // The number of frames received. Like frames_out, it includes hellos.
+  std::uint64_t frames_in = 0;
   std::uint64_t frames_out = 0;
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
@@ -27,7 +28,8 @@ struct TransportCounters {
   /// Connections that were closed because the other side sent a frame that was malformed, too large
   /// or of an unknown kind.
   std::uint64_t frames_malformed = 0;
-  /// Calls of send() that returned false.
+  /// The number of frames that send() refused, for example because the connection was gone or its
+  /// queue was full.
   std::uint64_t sends_refused = 0;
   std::uint64_t dials = 0;
   /// The number of outgoing connection attempts that ended without a hello from the other side.
@@ -64,7 +66,8 @@ class UvTransport final : public Transport {
   /// already read. If the socket is unusable, closes it and returns an `io` error.
   [[nodiscard]] Result<ConnectionId> adopt(GreetedSocket socket, const wire::Hello& ours);
 
-  /// If `to` is a host name, resolves it and tries its addresses in order.
+  /// Opens a connection to `to`. If `to` has a host name, resolves the name and tries its addresses
+  /// in order.
   ConnectionId dial(const Address& to, const wire::Hello& ours) override;
   [[nodiscard]] bool send(ConnectionId connection, Bytes frame) override;
   /// Sends as many queued frames as the socket accepts without blocking, then closes the

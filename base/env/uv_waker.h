@@ -24,7 +24,9 @@ class UvWaker {
 
  private:
   struct Handle;
-  Handle* handle_;  // deleted when libuv has closed it
+  // The eventfd, its libuv poll handle and the callback. Deleted only when libuv has closed the
+  // poll handle.
+  Handle* handle_;
 };
 
 }  // namespace coterie

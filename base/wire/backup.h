@@ -32,7 +32,9 @@ enum class ItemKind : std::uint8_t {
 /// Identifies the state of a register at one point in time.
 struct RegisterHead {
   std::uint64_t revision = 0;
-  std::uint64_t page_version = 0;  ///< pages that change later get higher versions
+  /// No page of the register has a higher version than this. Pages that change later get higher
+  /// versions.
+  std::uint64_t page_version = 0;
   std::uint64_t records = 0;
 };
 [[nodiscard]] Bytes encode(const RegisterHead& head);
@@ -57,7 +59,7 @@ struct PatchStep {
   BytesView value;
 };
 void append_step(Bytes& patch, const PatchStep& step);
-/// The caller must check reader.ok() afterwards.
+/// Decodes the next step of a patch. The caller must check reader.ok() afterwards.
 [[nodiscard]] PatchStep read_step(ByteReader& reader);
 
 /// Asks for the items of a range within one partition.
@@ -75,13 +77,14 @@ struct BackupScan {
 [[nodiscard]] Result<BackupScan> decode_backup_scan(BytesView bytes);
 
 struct BackupPage {
-  BytesView next;                ///< the `from` of the next page; empty if the range has ended
+  BytesView next;  ///< the key at which the next page begins; empty if the range has ended
   std::uint64_t generation = 0;  ///< the highest purge generation among the owners that answered
   std::uint64_t bytes_read = 0;  ///< the size of the records that one owner has read for this page
-  /// One byte per entry in BackupScan::known: 1 if that item is on this page, otherwise 0.
+  /// One byte for each item that the caller already has (BackupScan::known): 1 if that item is on
+  /// this page, otherwise 0.
   BytesView confirmed;
-  /// A patch that adds the items that are not in BackupScan::known. If an item's value is empty,
-  /// the item is a register whose copies differ.
+  /// A patch that adds the items that the caller does not have yet (see BackupScan::known). An item
+  /// with an empty value stands for a register whose copies differ.
   BytesView added;
 };
 [[nodiscard]] Bytes encode(const BackupPage& page);
@@ -91,8 +94,8 @@ struct BackupPage {
 struct ChangesRead {
   /// The caller already has the records of all pages up to this version.
   std::uint64_t page_version = 0;
-  BytesView from;           ///< the first sort key
-  std::uint64_t bytes = 0;  ///< no more is added once the reply reaches this size
+  BytesView from;           ///< the sort key at which reading begins
+  std::uint64_t bytes = 0;  ///< no more records are added once the reply has this size
 };
 [[nodiscard]] Bytes encode(const ChangesRead& read);
 [[nodiscard]] Result<ChangesRead> decode_changes_read(BytesView bytes);

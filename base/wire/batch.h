@@ -41,7 +41,8 @@ struct Step {
   Action action = Action::read;
   BytesView value;
   std::int64_t amount = 0;
-  /// For `put`, 0 means the bucket's default. For `expire`, 0 means that the record never expires.
+  /// The time until the record expires. For `put`, 0 means the bucket's default. For `expire`, 0
+  /// means that the record never expires.
   std::uint64_t time_to_live_ms = 0;
 
   bool operator==(const Step&) const = default;
@@ -50,7 +51,7 @@ struct Step {
 /// Steps that are applied together. All conditions are checked before the first action. If one does
 /// not hold, nothing is changed.
 struct Batch {
-  std::vector<Step> steps;  ///< at most limits::batch_steps
+  std::vector<Step> steps;  ///< the steps of the batch; at most limits::batch_steps
 
   /// Returns true if the batch changes nothing.
   [[nodiscard]] bool only_reads() const;
@@ -71,15 +72,16 @@ struct StepResult {
 struct BatchReply {
   bool is_applied = false;          ///< false if a condition did not hold
   std::uint32_t failed = 0;         ///< the index of the first step whose condition did not hold
-  std::vector<StepResult> results;  ///< one for each step
+  std::vector<StepResult> results;  ///< the result of each step
 };
 
 /// The arguments of the function `range`, which reads the records of one partition key in the order
 /// of their sort keys.
 struct RangeRead {
-  BytesView from;             ///< the range starts at this sort key
-  BytesView to;               ///< the range ends before this sort key; empty if there is no end
-  std::uint32_t records = 0;  ///< the maximum number of records; 0 means as many as fit
+  BytesView from;  ///< the range starts at this sort key
+  BytesView to;    ///< the range ends before this sort key; empty if there is no end
+  /// The maximum number of records to return; 0 means as many as fit in the reply.
+  std::uint32_t records = 0;
 };
 
 struct RangeRecord {
@@ -96,8 +98,8 @@ struct RangeReply {
 [[nodiscard]] Bytes encode(const RangeRead& range);
 [[nodiscard]] Bytes encode(const RangeReply& reply);
 [[nodiscard]] Bytes encode(const BatchReply& reply);
-/// The decoded values point into `bytes`. Errors: corrupt; too_large (too many steps, or a key that
-/// is too long).
+/// These functions decode what encode() wrote. The decoded values point into `bytes`. Errors:
+/// corrupt; too_large (too many steps, or a key that is too long).
 [[nodiscard]] Result<Batch> decode_batch(BytesView bytes);
 [[nodiscard]] Result<BatchReply> decode_batch_reply(BytesView bytes);
 [[nodiscard]] Result<RangeRead> decode_range(BytesView bytes);

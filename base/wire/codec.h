@@ -79,7 +79,8 @@ struct Envelope {
 [[nodiscard]] Bytes encode(const EpochPrepare& message, const Envelope& envelope);
 [[nodiscard]] Bytes encode(const EpochAccept& message, const Envelope& envelope);
 [[nodiscard]] Bytes encode(const EpochVote& message, const Envelope& envelope);
-/// `kind` must be push_pull, gossip_keys, or the reply to one of them.
+/// Encodes a PushPull, the body that several kinds of gossip frame share. `kind` must be push_pull,
+/// gossip_keys, or the reply to either.
 [[nodiscard]] Bytes encode(const PushPull& message, Kind kind, const Envelope& envelope);
 
 /// Verifies `body` and returns the message in it, which borrows from `body`. Below is one decode()

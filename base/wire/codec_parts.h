@@ -12,7 +12,8 @@ using SiblingsOffset = flatbuffers::Offset<flatbuffers::Vector<flatbuffers::Offs
 SiblingsOffset build_siblings(FrameBuilder& frame, const SiblingViews& siblings,
                               bool first_is_bulk);
 [[nodiscard]] bool says_nothing(const Evidence& evidence);
-/// Adds `evidence` to the frame, unless all its fields have their default values.
+/// Adds `evidence`, which describes how the owners answered a request, to the frame. Adds nothing
+/// if all its fields have their default values.
 flatbuffers::Offset<fb::Evidence> build_evidence(FrameBuilder& frame, const Evidence& evidence);
 
 }  // namespace coterie::wire

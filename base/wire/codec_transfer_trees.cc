@@ -11,7 +11,7 @@ namespace coterie::wire {
 
 namespace {
 
-constexpr std::uint8_t level_most = 5;  // the deepest level whose cells have children
+constexpr std::uint8_t level_most = 5;  // the deepest Merkle tree level whose cells have children
 constexpr std::uint8_t depth_most = 6;
 constexpr std::size_t children = 16;
 

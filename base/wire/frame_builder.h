@@ -25,7 +25,7 @@ class FrameBuilder {
   explicit FrameBuilder(BytesView bulk);
 
   flatbuffers::FlatBufferBuilder& operator*() { return builder_; }
-  /// Returns the offset of the large value that was given to the constructor.
+  /// Returns the FlatBuffers offset with which a table refers to the message's large value.
   [[nodiscard]] BytesOffset bulk() const { return bulk_offset_; }
   /// Adds a vector of bytes. Writes nothing if `bytes` is empty.
   BytesOffset bytes(BytesView bytes);

@@ -25,15 +25,15 @@ struct Hello {
   std::uint16_t version = protocol_version;
   std::uint16_t version_oldest = protocol_version_oldest;
   Role role = Role::client;
-  /// Zero if the sender is a client, or has no epoch yet.
+  /// The id of the sender's cluster. Zero if the sender is a client, or has no epoch yet.
   ClusterId cluster;
-  NodeId node;  // zero if the sender is a client
+  NodeId node;  // the sender's node id; zero if the sender is a client
   RunId run;
   /// The shard that the connecting side wants to talk to.
   ShardIndex shard;
   std::uint16_t shards = 0;
   std::uint64_t features = 0;
-  std::uint8_t authentication = 0;  // 0 means no authentication
+  std::uint8_t authentication = 0;  // the method of authentication; only 0 (none) is supported
   BytesView build;
 };
 
@@ -42,7 +42,7 @@ struct ErrorReply {
   ErrorCode code = ErrorCode::internal;
   std::uint32_t retry_after_ms = 0;
   BytesView message;
-  /// `generation` and `epoch` mean the same as in Error (base/error.h).
+  /// Why a request was stale: a later purge's generation, or else the refusing node's epoch.
   std::uint64_t generation = 0;
   EpochNumber epoch = {};
 };
@@ -102,9 +102,9 @@ struct Evidence {
 };
 
 struct GetReply {
-  /// The client sends this with its next put of the key. Empty if the key was never written.
+  /// The versions read. A put with this context replaces them. Empty if the key was never written.
   BytesView context;
-  /// Empty if the record is absent, deleted or expired.
+  /// The key's concurrent values. Empty if the record is absent, deleted or expired.
   SiblingViews siblings;
   /// True if the read asked fewer owners than the bucket's R.
   bool weak = false;
@@ -114,7 +114,7 @@ struct GetReply {
 };
 
 struct Put {
-  /// The id stays the same when the put is retried.
+  /// Identifies this put. The id stays the same when the put is retried.
   RequestId id;
   Key key;
   BytesView context;
@@ -122,14 +122,14 @@ struct Put {
   bool is_delete = false;
   Quorum w;
   Durability durability = Durability::bucket_default;
-  std::uint64_t time_to_live_ms = 0;  // 0 means the bucket's default
+  std::uint64_t time_to_live_ms = 0;  // time until the value expires; 0 means the bucket's default
   bool want_evidence = false;
   bool forwarded = false;
   Sloppy sloppy = Sloppy::bucket_default;
 };
 
 struct PutReply {
-  /// The client sends this with its next put of the key. See context_after() (storage/versions.h).
+  /// The versions that the client's next put replaces. See context_after() (storage/versions.h).
   BytesView context;
   /// How many siblings the key has now. If there are several, a client should resolve them.
   std::uint16_t siblings = 0;
@@ -143,7 +143,7 @@ struct PutReply {
 struct Scan {
   BucketId bucket;
   PartitionId partition;
-  BytesView partition_key;  ///< if empty, all of the bucket's records in this partition are read
+  BytesView partition_key;  ///< the one partition key to scan; empty scans the whole partition
   /// The range of sort keys: `from` is included, `to` is not. An empty `to` means no end. Only
   /// allowed with a partition key.
   BytesView sort_key_from;
@@ -167,7 +167,7 @@ struct ScanEntry {
 struct ScanReply {
   std::vector<ScanEntry> entries;
   BytesView cursor;             // the cursor of the next page, or empty if this was the last one
-  std::uint16_t stand_ins = 0;  // how many fallbacks answered, as in GetReply
+  std::uint16_t stand_ins = 0;  // how many fallbacks answered in place of owners
   BytesView backup;             // an encoded BackupPage (backup.h) if the scan was for a backup
 };
 
@@ -181,7 +181,7 @@ struct RingMember {
   NodeId node;
   Liveness liveness = Liveness::dead;
   std::uint16_t shards = 0;
-  BytesView client_address;  // in the format of Address::text(); empty if unknown
+  BytesView client_address;  // where clients connect, as host:port; empty if unknown
   BytesView peer_address;
 };
 
@@ -201,7 +201,7 @@ struct ReplicaScope {
   Generation generation;
 };
 
-/// Asks a replica to merge this record into its own.
+/// Asks a replica to merge the enclosed record into its own record of the same key.
 struct ReplicaWrite {
   ReplicaScope scope;
   /// The key as nodes store it (storage/key.h): token | bucket | length, partition key | sort key.
@@ -235,7 +235,7 @@ struct ReplicaRead {
 struct ReplicaReadReply {
   /// The digest of the record's version (storage/versions.h). 0 if there is no record.
   std::uint64_t digest = 0;
-  /// Empty if only the digest was asked for, or if there is no record.
+  /// The stored record. Empty if only the digest was asked for, or if there is no record.
   BytesView record;
   Generation generation;
   /// The generation of the last purge that this copy applied. A record that was read from another
@@ -248,10 +248,10 @@ struct ReplicaScan {
   /// The key range [from, to) to scan. Both keys are in the storage format (storage/key.h).
   BytesView from;
   BytesView to;
-  std::uint32_t limit_records = 0;  // 0 means as many records as fit in one page
+  std::uint32_t limit_records = 0;  // the maximum number of records; 0 means a full page
   bool stands_in = false;           // asks a fallback for the records in its hints
   BucketId bucket;                  // send only this bucket's records; 0 means all
-  std::uint64_t known_hash = 0;     // hash of the sender's own entries in this range, or 0
+  std::uint64_t known_hash = 0;     // the sender's page hash, or 0; an equal page is not sent
 };
 
 struct ReplicaScanEntry {
@@ -265,7 +265,7 @@ struct ReplicaScanReply {
   bool truncated = false;
   Generation generation;
   Generation purged;      // generation of the last purge that this copy applied
-  bool is_known = false;  // true if the entries were omitted because they match `known_hash`
+  bool is_known = false;  // the entries were omitted: the requester has the same ones
 };
 
 /// Asks a copy for its version of one record. Used by the `explain` command.
@@ -293,7 +293,7 @@ struct TreeRoot {
   std::uint64_t hash = 0;
 };
 
-/// Asks which Merkle roots differ from the receiver's. One of its shards must hold all the trees.
+/// Asks which Merkle roots differ from the receiver's. All partitions must be on one shard there.
 struct TreeRoots {
   /// The sender's configuration and generation for the first partition in `roots`.
   ReplicaScope scope;
@@ -304,7 +304,7 @@ struct TreeRoots {
 enum class TreeState : std::uint8_t {
   equal = 0,
   differing = 1,
-  /// Like `equal` and `differing`, but the answering node's copy may lack data.
+  /// The roots are equal or differ, as above, but the answering node's copy may lack data.
   equal_unsure = 2,
   differing_unsure = 3,
   /// The node has no copy of the partition under the requested configuration.
@@ -315,12 +315,12 @@ struct TreeDifference {
   /// The tree's index in TreeRoots::roots.
   std::uint16_t place = 0;
   std::uint8_t depth = 0;
-  /// The 16 cells of level 1, shortened to 32 bits each. Empty if the depth is 0.
+  /// The hashes of the root's 16 children, shortened to 32 bits. Empty if the tree is only a root.
   std::vector<std::uint32_t> cells;
 };
 
 struct TreeRootsReply {
-  std::vector<TreeState> states;  // one for each root in the request
+  std::vector<TreeState> states;  // the result of comparing each root in the request
   std::vector<TreeDifference> differing;
 };
 
@@ -346,7 +346,7 @@ struct RangeDigests {
   BytesView to;
   /// The hash of each of the sender's records in the range, shortened to 32 bits, in key order.
   std::vector<std::uint32_t> hashes;
-  /// Like `hashes`, but shortened to 16 bits. Only one of the two lists is sent.
+  /// The same record hashes, shortened to 16 bits. Either this list or `hashes` is sent.
   std::vector<std::uint16_t> short_hashes;
 };
 
@@ -362,7 +362,7 @@ struct RangeDigestsReply {
   std::vector<std::uint16_t> missing;
   /// The answer covers only keys below this one. Empty means the whole range.
   BytesView covered_to;
-  /// The XOR of the full leaf hashes for all records below `covered_to`, except those in `unknown`.
+  /// Reveals hash collisions: the XOR of the full hashes of the covered records not in `unknown`.
   std::uint64_t rest = 0;
 };
 
@@ -382,7 +382,7 @@ struct RangePiece {
 
 struct RangePiecesReply {
   std::vector<RangePiece> pieces;
-  /// The end of the last piece. Empty means the end of the range.
+  /// The key at which the last piece ends. Empty if the pieces cover the whole requested range.
   BytesView covered_to;
 };
 
@@ -402,11 +402,11 @@ enum class RecordState : std::uint8_t { same = 0, differing = 1, absent = 2, dam
 
 struct RecordAnswer {
   RecordState state = RecordState::same;
-  BytesView record;  // empty unless `state` is `differing`
+  BytesView record;  // the responder's record if `state` is `differing`; otherwise empty
 };
 
 struct ReplicaRecordsReply {
-  /// In the same order as ReplicaRecords::wanted. If not all answers fit, request the rest again.
+  /// One answer per wanted record, in order. If not all fit, the requester asks for the rest again.
   std::vector<RecordAnswer> answers;
   Generation generation;
   /// True if the copy may lack data.
@@ -432,7 +432,7 @@ struct PurgeList {
 };
 
 struct PurgeListReply {
-  std::vector<PurgeEntry> entries;  // in key order
+  std::vector<PurgeEntry> entries;  // the records that could be purged, in key order
   /// The key at which this page ends (exclusive). Empty if this is the last page.
   BytesView reach;
   Generation generation;  // the copy's generation when the records were listed
@@ -445,7 +445,7 @@ struct PurgeRaise {
   ReplicaScope scope;
   /// The generation of the latest purge on any owner. Only a restored copy can be behind it.
   Generation purged;
-  /// The actor from the copy's PurgeListReply. A restarted copy has a new actor, and so refuses.
+  /// The actor from the copy's PurgeListReply. The copy refuses if a restart has changed its actor.
   ActorId actor;
 };
 
@@ -494,7 +494,7 @@ struct EpochFetch {
 };
 
 struct EpochReply {
-  BytesView epoch;  ///< empty if the node has no epoch newer than EpochFetch::have
+  BytesView epoch;  ///< the encoded epoch; empty unless it is newer than the requester's
 };
 
 }  // namespace coterie::wire

@@ -5,8 +5,8 @@
 
 namespace coterie::wire {
 
-/// If the node's hello announces accounts_feature, a client sends this message next and waits for
-/// the reply.
+/// Logs a client in. If the node's hello announces accounts_feature, the client sends this message
+/// next and waits for the reply.
 struct LogIn {
   BytesView user;
   BytesView password;

@@ -38,8 +38,8 @@ struct StreamBatch {
 };
 
 struct StreamBatchReply {
-  std::vector<ReplicaScanEntry> entries;  // in key order
-  /// The key up to which `entries` has all requested records. Empty if no more records follow.
+  std::vector<ReplicaScanEntry> entries;  // the stream's next records, in key order
+  /// The key at which the next request must begin. Empty if no more records follow.
   BytesView reach;
   Generation generation;  // the copy's generation when the records were read
   Generation purged;
@@ -53,8 +53,8 @@ struct ChangeEvidence {
 struct PartitionEvidence {
   PartitionId partition;
   ConfigurationNumber fenced;
-  /// The earlier owners from which this node has copied every record that they held when they set
-  /// their fence for the configuration `covered_at`.
+  /// The old owners whose records this node has copied completely. "Completely" means all records
+  /// that the old owner held when it set its fence for the configuration `covered_at`.
   std::vector<NodeId> covered;
   /// The configuration that opened the change of owners during which this node copied the records
   /// of the nodes in `covered`. 0 if there was no such change.
@@ -63,9 +63,9 @@ struct PartitionEvidence {
 
 struct ChangeEvidenceReply {
   std::uint64_t change = 0;
-  std::vector<PartitionEvidence> partitions;  // sorted by partition
-  /// True if this change removes the node, and the node has no hints with records left to hand off.
-  /// The node then accepts no new hints.
+  std::vector<PartitionEvidence> partitions;  // the node's progress, sorted by partition
+  /// True if the replying node leaves the cluster in this change, and has no hints with records
+  /// left to hand off. The node then accepts no new hints.
   bool holds_nothing_for_others = false;
 };
 
@@ -79,17 +79,17 @@ struct NodeFacts {
 /// The relation of a node to a cluster.
 enum class NodeStanding : std::uint8_t {
   waiting = 1,  ///< the node has no data and no cluster, and is waiting to join one
-  forming = 2,  ///< like `waiting`, but it is configured to form a cluster with others
+  forming = 2,  ///< the node has no data and no cluster, and is configured to form a cluster
   damaged = 3,  ///< the node holds data, but no epoch that says where the data belongs
   member = 4,
   former = 5,  ///< the node was a member, but is not one in the newest epoch that it knows
 };
 
 struct NodeFactsReply {
-  NodeId node;  // not zero
+  NodeId node;  // the id of the node that replies; never zero
   NodeStanding standing = NodeStanding::waiting;
-  BytesView cluster_name;  // the name in the node's configuration
-  ClusterId cluster;       // zero if the node belongs to no cluster
+  BytesView cluster_name;  // the cluster name in the node's configuration file
+  ClusterId cluster;       // the id of the node's cluster; zero if it belongs to none
   EpochNumber epoch;       // the newest epoch that the node knows; 0 if none
   BytesView gossip_address;
   BytesView zone;  // `zone` and `weight` come from the node's configuration file
@@ -101,7 +101,7 @@ struct NodeFactsReply {
   std::uint64_t stream_bytes_a_second = 0;  // measured speed of streams to the node; 0 if unknown
   // The partitions that the node holds, sorted. Only sent if asked for.
   std::vector<std::uint32_t> partitions;
-  std::vector<std::uint64_t> partition_bytes;  // the data size of each partition listed above
+  std::vector<std::uint64_t> partition_bytes;  // the data size of each entry of `partitions`
   BytesView activity = {};  // the activity report as JSON (docs/metrics.md); empty from older nodes
 };
 

@@ -22,7 +22,7 @@ struct EpochBallot {
 struct EpochPrepare {
   EpochNumber slot;
   std::uint64_t base_hash = 0;  // hash of the epoch before `slot`
-  EpochBallot ballot;           // the round is never 0
+  EpochBallot ballot;           // the proposer's ballot; its round is never 0
 };
 
 /// Asks a voter to accept this epoch for `slot`, unless it has promised a higher ballot.
@@ -41,7 +41,9 @@ struct EpochVote {
   EpochVerdict verdict = EpochVerdict::granted;
   EpochBallot promised;
   EpochBallot accepted;
-  BytesView epoch;  // the previously accepted or the decided epoch; otherwise empty
+  // The encoded epoch that the voter accepted earlier for this slot, or the epoch that was already
+  // decided. Empty if the answer reports neither.
+  BytesView epoch;
 };
 
 }  // namespace coterie::wire

@@ -14,7 +14,7 @@ namespace coterie::wire {
 
 /// How far one shard's log is synced.
 struct LogMark {
-  std::uint64_t log_id = 0;  // 0 if unknown
+  std::uint64_t log_id = 0;  // the random id that the log got when it was created; 0 if unknown
   std::uint64_t synced = 0;  // the LogPosition up to which the log is synced
 
   bool operator==(const LogMark&) const = default;
@@ -30,7 +30,8 @@ struct LifeMark {
   EpochNumber vote_slot;  // the epoch that the node last voted on; 0 if none or unknown
   EpochBallot promised;
   EpochBallot accepted;
-  std::vector<LogMark> logs;  // one for each shard; empty until the shards are open
+  // How far each shard's log is synced. Empty until the shards are open.
+  std::vector<LogMark> logs;
   /// True if the sender has lost all its data and is asking which mark other nodes remember for it.
   bool is_recovering = false;
 

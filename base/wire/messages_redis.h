@@ -13,17 +13,17 @@ namespace coterie::wire {
 /// not understand this message, so send it only to nodes that announce a Redis address.
 struct Broadcast {
   enum class Topic : std::uint8_t {
-    publish = 1,        ///< `words` holds a channel and a message
+    publish = 1,        ///< publishes a message; `words` holds the channel and the message
     channels = 2,       ///< asks for channels with subscribers; `words` may hold a pattern
     subscribers = 3,    ///< asks how many subscribers each channel in `words` has
-    patterns = 4,       ///< asks for the patterns with subscribers
-    keep_script = 5,    ///< `words` holds a script
+    patterns = 4,       ///< asks which channel patterns clients have subscribed to
+    keep_script = 5,    ///< adds the script in `words` to the script cache
     forget_scripts = 6  ///< clears the script cache; `words` is empty
   };
-  /// The maximum size of `words`, and of BroadcastReply::counts.
+  /// The maximum number of entries in `words`, and in BroadcastReply::counts.
   static constexpr std::size_t entries_most = 65536;
 
-  /// If the receiver does not know the topic, its BroadcastReply has no counts.
+  /// What the receiver is asked to do. If it does not know the topic, its reply has no counts.
   Topic topic = Topic::publish;
   std::vector<BytesView> words;
 };

@@ -13,7 +13,9 @@ struct Apply {
   /// Identifies the call, and stays the same across retries. `high` identifies the client, and
   /// `low` is the client's sequence number for the call. Zero for read-only calls.
   RequestId id;
-  Key key;  ///< the sort key is empty: the arguments name the records
+  /// The register's bucket and partition key. The sort key is empty, because `arguments` says which
+  /// records to use.
+  Key key;
   BytesView function;
   BytesView arguments;
   /// The client has received the answers to all its calls up to and including this sequence number.
@@ -48,10 +50,10 @@ struct RegisterPrepare {
 
 struct RegisterPrepareReply {
   bool is_granted = false;
-  /// Only set if `is_granted` is false: the counter of the higher ballot that the owner has
-  /// promised.
+  /// If the owner refused, the counter of the higher ballot that it has already promised. Not set
+  /// if `is_granted` is true.
   std::uint64_t promised = 0;
-  BytesView record;  ///< the owner's register, or empty if it has none
+  BytesView record;  ///< the owner's encoded copy of the register; empty if it stores none
 };
 
 }  // namespace coterie::wire

@@ -34,8 +34,9 @@ std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
   const auto is_older = [age_s](const Json& target) {
     return target.at("kind") == "record" && target.at("oldest_s") >= age_s;
   };
-  // Take each node id from the answer. If a member advertises a loopback address, a request from
-  // this machine may reach a different node.
+  // For each node id: whether the node may still hold undelivered writes. The id comes from the
+  // node's answer, because a request to a member that advertises a loopback address may reach a
+  // different node.
   std::map<std::string, bool> holds_writes;
   for (const auto& answer : fetch_all(members.access, members.doors, "/v1/handoff")) {
     if (!answer || answer->status != 200) continue;
@@ -90,7 +91,8 @@ Result<Json> export_accounts(const Members& members) {
   return fail(ErrorCode::unavailable, "the accounts cannot be read: " + answer->body);
 }
 
-/// Returns everything that a backup stores besides the records.
+/// Returns everything that a backup stores besides the records, such as the start time, the bucket
+/// settings and the accounts.
 std::expected<Json, int> describe_cluster(const Options& options) {
   Json out = {{"began_ms", wall_clock_ms()}, {"buckets", Json::array()}};
   const auto asked = ask(options, buckets_path);

@@ -18,7 +18,8 @@ namespace coterie::admin_tool {
 /// The URL path of a short document with the cluster's id, number of replicas and buckets.
 inline constexpr const char* buckets_path = "/v1/ring?partition=0";
 
-/// Prints the error and returns the corresponding exit code.
+/// Prints the error, followed by the extra line `more` if it is not empty. Returns the exit code
+/// for the error.
 int backup_error(const Options& options, Error error, const std::string& more = {});
 /// Returns a function that prints progress on standard error, at most every two seconds.
 [[nodiscard]] backup::Progress progress_of(std::string work);

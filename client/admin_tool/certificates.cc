@@ -90,7 +90,8 @@ bool fill_certificate(X509* made, const CertificateDraft& draft, X509* issuer) {
          std::ranges::all_of(draft.extensions, add_extension);
 }
 
-/// If `issuer` is nullptr, the certificate is its own issuer.
+/// Builds a certificate from `draft`, signs it with `key`, and returns it as PEM text. If `issuer`
+/// is nullptr, the certificate is its own issuer.
 Result<std::string> sign_certificate(const CertificateDraft& draft, X509* issuer, EVP_PKEY* key) {
   const OpenSsl<X509> made(X509_new());
   if (!made || !fill_certificate(made.get(), draft, issuer == nullptr ? made.get() : issuer) ||

@@ -20,7 +20,7 @@ namespace {
 constexpr int authority_days = 3650;
 constexpr int certificate_days = 730;
 constexpr int certificate_days_most = 36500;
-constexpr std::size_t certificate_name_bytes = 64;  // the maximum that X.509 allows
+constexpr std::size_t certificate_name_bytes = 64;  // the longest name that X.509 allows
 
 struct CertificatesOptions {
   std::string action;

@@ -52,14 +52,15 @@ struct About {
   /// True if the arguments are keys, which may contain any bytes. If false, they must be UTF-8,
   /// like all names in a cluster.
   bool takes_any_bytes = false;
-  /// False if the command does not need the options for TLS and accounts.
+  /// True if the command logs in to a cluster, and therefore takes the options for TLS and
+  /// accounts.
   bool logs_in = true;
 };
 
 struct Command {
   About about;
   std::function<void(OptionList&)> declare;
-  std::function<int(const Options&)> run;  ///< returns the exit code
+  std::function<int(const Options&)> run;  ///< runs the command and returns its exit code
 };
 
 /// Help texts for options that several commands share.

@@ -15,11 +15,11 @@ namespace coterie::admin_tool {
 inline constexpr std::size_t local_nodes_most = 32;
 
 struct LocalNode {
-  std::size_t number = 0;  ///< the first node is 1
+  std::size_t number = 0;  ///< the number in the node's folder name: 1 for node1, and so on
   std::filesystem::path directory;
-  /// The node's settings, or why they cannot be read. The node can be stopped in both cases.
+  /// The node's settings, or why they cannot be read. Stopping the node does not need its settings.
   Result<LocalConfig> config;
-  std::optional<LocalProcess> process;  ///< nullopt if the node is not running
+  std::optional<LocalProcess> process;  ///< the node's process; nullopt if the node is not running
 
   [[nodiscard]] std::string name() const { return "node " + std::to_string(number); }
 };

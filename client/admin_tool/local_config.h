@@ -21,7 +21,7 @@ struct LocalConfig {
   std::optional<Address> redis;
   /// The cluster's first members. Empty if this node was added to an existing cluster.
   std::vector<std::string> initial_members;
-  bool has_tls = false;  ///< true if the user has added a certificate
+  bool has_tls = false;  ///< true if the node's configuration names a TLS certificate
 };
 
 /// Appends node configurations to `nodes` until it has `count` entries. If `nodes` was empty, the

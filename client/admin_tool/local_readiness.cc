@@ -63,7 +63,7 @@ std::string why_unready(const Options& options, const LocalConfig& config,
     return config.initial_members.empty() ? "" : status.at("verdict").at("text").get<std::string>();
   }
   for (const auto& node : status.at("nodes")) {
-    // A node that has left the cluster no longer serves requests.
+    // A node that has left the cluster no longer serves requests, so do not wait for it.
     if (node.at("self").get<bool>() && !node.at("member").get<bool>()) return "";
   }
   return unhealthy.empty() ? unready_in(status, nodes) : unhealthy;

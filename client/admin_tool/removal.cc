@@ -36,7 +36,7 @@ Losses losses_of(const Json& ring, const std::set<std::string>& alive, const std
   for (const auto& partition : ring.at("partitions")) {
     const auto& owners = partition.at("owners");
     if (std::ranges::find(owners, Json(node)) == owners.end()) continue;
-    // Older builds do not send this field.
+    // Nodes with an older build do not report which owners are refilling their copy.
     const auto refilling = partition.value("refilling", Json::array());
     ++out.owned;
     const auto away = std::ranges::count_if(owners, [&](const Json& owner) {

@@ -45,7 +45,8 @@ std::uint64_t revisions_used(const Json& description) {
                     limits::revisions_a_generation;
 }
 
-/// Returns revisions_used() of the newest backup that can be read.
+/// Returns a revision higher than any that the backed-up cluster has given to clients, as estimated
+/// from the newest readable backup. Returns 0 if no backup can be read.
 std::uint64_t newest_revisions_used(const Backups& backups) {
   for (const std::uint64_t number : std::views::reverse(backups.numbers)) {
     const auto chain = backup::Directory(*backups.files).open(number);
@@ -116,8 +117,8 @@ class RestoreSteps {
          {&Self::choose_buckets, &Self::check_accounts, &Self::verify, &Self::check_empty}) {
       if (const int code = (this->*step)(); code != exit_well) return code;
     }
-    // check_empty runs again here, in case clients wrote data while the staging buckets were being
-    // filled.
+    // Check once more that the buckets to be replaced are empty. Clients may have written to them
+    // while the staging buckets were being filled.
     for (const auto step : {&Self::stage, &Self::warn_of_high_revisions, &Self::fill,
                             &Self::check_empty, &Self::add_accounts, &Self::finish}) {
       if (const int code = (this->*step)(); code != exit_well) {

@@ -25,7 +25,8 @@ int rank_of(const std::string& level) {
   return static_cast<int>(at - levels.begin());
 }
 
-/// Returns the entry in which a node describes itself, or nullptr if there is none.
+/// Returns the entry of a status document that describes the node that sent the document, or
+/// nullptr if there is no such entry.
 const Json* own_entry(const Json& status) {
   for (const auto& node : status.at("nodes")) {
     if (node.at("self").get<bool>()) return &node;

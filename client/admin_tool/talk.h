@@ -57,8 +57,9 @@ int not_understood(const Options& options, const std::string& why);
 [[nodiscard]] std::expected<std::string, int> tell_one(const Options& options, const Address& door,
                                                        const std::string& path,
                                                        const std::string& order);
-/// The result of a command. With --json, show_done() prints it as
-/// {"format": 1, "action": <action>, <what>: <count>}. Otherwise it prints its `words` argument.
+/// The result of a command, as an action and a count. With --json, show_done() prints {"format": 1,
+/// "action": <action>, <what>: <count>}. Without --json, show_done() prints the text `words`
+/// instead.
 struct Done {
   std::string action;
   std::string what;
@@ -88,9 +89,10 @@ struct Members {
 /// members that did not carry it out. tell() reads one number from each answer, from the JSON field
 /// named by `what`.
 struct Told {
-  std::vector<std::string> ids;  // the members that answered with a number other than 0
-  std::uint64_t sum = 0;         // the sum of the numbers in all answers
-  int code = exit_well;          // the exit code for the command
+  std::vector<std::string> ids;  // the members that reported a count other than 0
+  // The sum of the counts that the members reported in the JSON field `what`.
+  std::uint64_t sum = 0;
+  int code = exit_well;  // the exit code for the command
 };
 [[nodiscard]] Told tell(const Options& options, const Members& members, const std::string& path,
                         const std::string& order, const std::string& what);
@@ -100,8 +102,9 @@ struct Told {
 [[nodiscard]] std::expected<std::string, int> member_named(const Options& options,
                                                            const Members& members,
                                                            const std::string& text);
-/// Returns the id of a node like member_named(), but prints nothing. `status` is a /v1/status
-/// document. If it is unclear which node is meant, returns a message for the user.
+/// Returns the id of the node that `text` names by its address or the beginning of its id. `status`
+/// is a /v1/status document. If it is unclear which node is meant, returns a message for the user.
+/// Unlike member_named(), this prints nothing.
 [[nodiscard]] std::expected<std::string, std::string> node_named(const std::string& status,
                                                                  const std::string& text);
 

@@ -87,8 +87,8 @@ int list_users(const Options& options) {
   if (!asked) return asked.error();
   Json out = Json::parse(asked->body);
   out["silent"] = Json::array();
-  // Ask the other members, too, unless the tool logged in with the password from a node's data
-  // directory. Only that node accepts this password.
+  // Ask the other members for their account status, too, unless the tool logged in with the
+  // password from a node's data directory. Only that node accepts this password.
   if (options.access.account.user != local_user) {
     const auto members = members_of(options);
     if (!members) return members.error();

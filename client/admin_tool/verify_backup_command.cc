@@ -18,7 +18,8 @@ Result<void> verify_one(const backup::Directory& directory, const backup::Chain&
   const backup::Blocks& own = chain.patches.back();
   if (auto fine = backup::verify_blocks(own, progress_of("reading " + own.name)); !fine)
     return fine;
-  // verify_items() reads the whole chain, so it runs only for the last backup of a chain.
+  // Checking the backup's items means reading the whole chain, so do it only for the last backup of
+  // a chain.
   const auto next = directory.open(chain.summary.number + 1);
   if (next && next->summary.builds_on > 0) return {};
   return backup::verify_items(chain, progress_of("verifying " + own.name));

@@ -34,7 +34,8 @@ std::string epoch_text(const Json& epoch) {
          std::to_string(epoch.at("number").get<std::uint64_t>());
 }
 
-/// Shows the difference between a node's clock and the clock of the node that sent the document.
+/// Returns a table cell that shows how far the clock of `node` is ahead of or behind the clock of
+/// the node that the tool asked.
 Cell clock_cell(const Json& node) {
   // Older builds do not send this field.
   if (node.value("clock_ahead_ms", Json()).is_null()) return {"-", Color::faint};

@@ -33,12 +33,13 @@ class KnownItems final : public Items {
   struct Next {
     std::vector<Bytes> keys;
     std::vector<std::uint64_t> hashes;
-    // the exclusive end of the key range; empty if the range extends to the token `last`
+    // The exclusive end of the key range that `keys` covers. Empty if the range extends to the last
+    // token that the caller asked for.
     Bytes end;
   };
-  /// Returns the keys and hashes of up to one page of items, from the key `from` to the token
-  /// `last`. The records of large registers are skipped, because a scan returns only a register's
-  /// head.
+  /// Returns the keys and hashes of up to one page of the previous backup's items, from the key
+  /// `from` to the token `last`. The records of large registers are skipped, because a scan returns
+  /// only a register's head.
   Next look_ahead(BytesView from, Token last) {
     for (seek(from); is_register_record(current());) advance();
     Next out;

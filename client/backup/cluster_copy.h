@@ -12,7 +12,7 @@ namespace coterie::backup {
 
 struct ClusterCopy {
   client::Client& client;
-  std::vector<Bucket> buckets;  ///< sorted by id
+  std::vector<Bucket> buckets;  ///< the buckets to back up, sorted by id
   Items& known;                 ///< the items of the previous backup; nodes do not send these again
   Blocks scratch;
   Pace pace;

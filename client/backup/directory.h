@@ -13,7 +13,8 @@ namespace coterie::backup {
 struct Summary {
   std::uint64_t number = 0;
   std::uint64_t builds_on = 0;  ///< how many earlier backups this one needs; 0 for a full backup
-  /// The Tally::hash of the previous backup, if this one builds on it.
+  /// The hash of the previous backup's list of items (Tally::hash). Set only if this backup builds
+  /// on the previous one.
   std::uint64_t base_hash = 0;
   Tally tally;
   std::string description;  ///< JSON: the cluster, the time, buckets and accounts
@@ -45,8 +46,9 @@ class Directory {
   /// file.
   using Source =
       std::function<Result<std::string>(Items& known, const Blocks& scratch, const ItemSink& sink)>;
-  /// Writes the next backup. `base` is the newest backup, or empty for a full one. The caller must
-  /// have locked the directory. After an error or a crash, the new backup does not exist.
+  /// Writes the next backup. For an incremental backup, `base` is the newest existing backup; for a
+  /// full backup, `base` is empty. The caller must have locked the directory. After an error or a
+  /// crash, the new backup does not exist.
   [[nodiscard]] Result<Summary> write(const Chain& base, const Source& source);
 
  private:

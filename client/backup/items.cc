@@ -65,7 +65,8 @@ class Patched final : public Items {
   std::unique_ptr<Items> owned_base_;
   Bytes block_;
   ByteReader steps_{BytesView()};
-  std::uint64_t kept_ = 0;  // how many more items the patch's current step copies from base_
+  // How many more items the patch's current step copies unchanged from the older list.
+  std::uint64_t kept_ = 0;
   std::optional<Item> item_;
   Result<void> status_;
 };

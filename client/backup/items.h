@@ -26,7 +26,7 @@ struct ItemKey {
 [[nodiscard]] ItemKey split_key(const Item& item);
 /// Returns the fraction of the ring that lies before the key's token, from 0 to 1.
 [[nodiscard]] double share_before(BytesView key);
-/// Returns the key of the item for one record of a register.
+/// Returns the key under which a backup stores one record of a register.
 [[nodiscard]] Bytes record_key(BytesView register_key, BytesView sort_key);
 
 /// The number of records in a list of items, and a hash of the list.

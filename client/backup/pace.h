@@ -12,7 +12,7 @@ namespace coterie::backup {
 /// Limits the bytes per second that a backup or a restore transfers.
 class Pace {
  public:
-  /// 0 means that there is no limit.
+  /// `bytes_a_second` is the maximum transfer rate, or 0 for no limit.
   explicit Pace(std::uint64_t bytes_a_second) : bytes_a_second_(bytes_a_second) {}
 
   void count(std::uint64_t bytes) {

@@ -8,7 +8,8 @@
 namespace coterie::backup {
 namespace {
 
-/// Returns the size of the first half of a patch's steps. Returns 0 if the patch has only one step.
+/// Returns the byte offset that splits a patch into two halves with about the same number of steps.
+/// Returns 0 if the patch has only one step.
 std::size_t first_half_bytes(BytesView patch) {
   std::vector<std::size_t> starts;
   for (ByteReader reader(patch); reader.ok() && reader.left() > 0; (void)wire::read_step(reader)) {
@@ -52,8 +53,8 @@ class Restorer {
     for (;;) {
       auto sent = patiently([this] { return send(); });
       if (!sent || halves_.empty()) return sent;
-      // Each half of a split change may make the owners rewrite many megabytes, so send only one at
-      // a time.
+      // A change that was too large has been split into halves. Each half may make the owners
+      // rewrite many megabytes, so send only one at a time.
       changes_.push_back(std::move(halves_.back()));
       halves_.pop_back();
     }
@@ -62,7 +63,8 @@ class Restorer {
   [[nodiscard]] std::uint64_t records() const { return tally_.records; }
 
  private:
-  /// Returns the patch to which records of this register can be appended.
+  /// Returns the patch of the queued write that collects the records of `key`'s register. Queues a
+  /// new write if the last one is full or belongs to another register.
   Bytes& change_of(const std::string& bucket, const ItemKey& key) {
     if (changes_.empty() || changes_.back().bucket != bucket ||
         changes_.back().partition_key != key.partition_key ||
@@ -86,7 +88,8 @@ class Restorer {
     }
   }
 
-  /// Adds the two halves of a change to halves_. Returns false if the change has only one record.
+  /// Splits a register change that was too large, and queues both halves for sending. Returns false
+  /// if the change has only one record.
   bool split(const client::BackupRequest& change) {
     const std::size_t middle = first_half_bytes(change.arguments);
     if (middle == 0) return false;

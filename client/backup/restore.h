@@ -12,7 +12,8 @@ namespace coterie::backup {
 
 struct Restore {
   client::Client& client;
-  /// The staging bucket for each bucket id of the backup. Other buckets are skipped.
+  /// Maps a bucket id in the backup to the name of the staging bucket that receives its items.
+  /// Buckets that are not in this map are not restored.
   std::map<BucketId, std::string> staging;
   Pace pace;
   Progress progress;

@@ -19,7 +19,8 @@ struct Access {
   client::TlsOptions tls{};
   client::Account account{};
   std::string password_file{};
-  std::shared_ptr<Tls> loaded_tls{};  ///< the content of the files in `tls`; null without TLS
+  /// The certificates and keys loaded from the files that `tls` names. Null without TLS.
+  std::shared_ptr<Tls> loaded_tls{};
 };
 
 /// Adds the options for TLS and accounts, which are the same in all tools.

@@ -27,8 +27,8 @@ struct Run {
   int signal = 0;  // the signal that interrupted the command, or 0
 };
 
-/// Runs an import or a comparison to completion. If reading the file fails, the records already in
-/// flight are still processed.
+/// Runs the command `import` or `compare` to completion. If reading the input file fails, the
+/// records already in flight are still processed.
 Run drive(RecordFlow& flow, client::Client& client, std::uint64_t total, Progress& progress,
           const Clock& clock) {
   const Interruption interruption;

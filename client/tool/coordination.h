@@ -14,7 +14,7 @@ namespace coterie::tool {
 
 /// The options of the commands that need a linearizable bucket.
 struct Coordination {
-  bool if_absent = false;  // set by the option `put --if-absent`
+  bool if_absent = false;  // `put --if-absent`: write only if the key does not exist
   // The value of `put --if-revision`. 0 means that the key must not exist.
   std::optional<std::uint64_t> if_revision;
   std::int64_t amount = 0;  // the increment for the `add` command

@@ -39,8 +39,8 @@ void BucketReader::on_page(std::vector<Place>& places, client::ScanPage page) {
   if (page.is_last) places.pop_back();
   for (auto& record : page.records) {
     if (is_partition && record.siblings.empty()) {
-      // A record without a value is a placeholder for a register that must be scanned separately
-      // (see Client::scan).
+      // A record without a value stands for a register that is large or is being changed. Such a
+      // register must be scanned separately (see Client::scan).
       places.push_back({.range = {.bucket = options_.range.bucket,
                                   .partition_key = std::move(record.partition_key)}});
     } else {

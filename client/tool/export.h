@@ -50,7 +50,7 @@ class BucketReader {
   [[nodiscard]] std::uint32_t parts() const {
     return options_.range.partition_key.empty() ? options_.partitions : 1;
   }
-  /// A range, and how far it has been read.
+  /// A range of records to scan, and how far the scan has come.
   struct Place {
     client::Range range;
     client::Cursor cursor;

@@ -7,15 +7,16 @@
 namespace coterie::tool {
 namespace {
 
-// A signal handler can reach only global variables.
+// The number of the last signal that arrived, or 0 if none has. It is global, because a signal
+// handler can reach only global variables.
 volatile std::sig_atomic_t arrived = 0;
 
 void set_handler(void (*handler)(int)) {
   for (const int signal : {SIGINT, SIGTERM}) {
     struct sigaction action {};
     sigaction(signal, nullptr, &action);
-    // The parent process may have set the signal to be ignored. Shells do this for commands that a
-    // script runs in the background.
+    // If the parent process has set the signal to be ignored, leave it so. Shells do this for
+    // commands that a script runs in the background.
     if (action.sa_handler == SIG_IGN) continue;
     action = {};
     action.sa_handler = handler;

@@ -14,7 +14,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// The greatest number of milliseconds that std::chrono can hold.
+/// The highest allowed expiry time: the greatest number of milliseconds that std::chrono can hold.
 constexpr std::uint64_t expires_most = std::numeric_limits<std::int64_t>::max();
 
 void set_bytes(Json& object, const std::string& name, BytesView bytes) {

@@ -17,8 +17,8 @@ class Progress {
   struct State {
     std::uint64_t done = 0;
     std::uint64_t failed = 0;
-    /// The total number of items, if known in advance. Otherwise the output shows the value of
-    /// `read` in its place.
+    /// The total number of items, if known in advance. Otherwise the output shows the number of
+    /// items read so far (`read`) as the total.
     std::optional<std::uint64_t> total;
     std::uint64_t read = 0;
   };
@@ -27,7 +27,7 @@ class Progress {
   Progress(ProgressMode mode, std::string verb, Instant now)
       : mode_(mode), verb_(std::move(verb)), begun_(now), shown_(now) {}
 
-  /// Prints the state, unless something was printed a moment ago.
+  /// Prints the progress, unless the last update was printed only a moment ago.
   void show(const State& state, Instant now);
   /// Prints the final progress state, even if the previous update was only a moment ago.
   void finish(const State& state, Instant now);

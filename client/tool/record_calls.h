@@ -15,7 +15,8 @@ class RecordCalls {
  public:
   virtual ~RecordCalls() = default;
   virtual void get(client::Key key, client::Callback<client::GetResult> done) = 0;
-  /// `time_to_live` means the same as in client::PutOptions.
+  /// Sends a put or a delete. `time_to_live` says how long the value lives; zero means the bucket's
+  /// default.
   virtual void write(client::Write write, std::chrono::milliseconds time_to_live,
                      client::Callback<client::PutResult> done) = 0;
 };

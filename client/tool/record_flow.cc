@@ -139,8 +139,9 @@ void RecordFlow::end(Job& job) {
     if (queue->second.empty()) {
       queues_.erase(queue);
     } else {
-      // Let step() start the next record with this key. Starting it here could recurse deeply,
-      // because a record that ends at once would start its successor in the same way.
+      // Schedule the next record with this key to start later, in step(). Starting it here could
+      // recurse deeply, because a record that ends at once would start its successor in the same
+      // way.
       later_.emplace(parts_.clock.now(), queue->second.front());
     }
   }

@@ -39,7 +39,7 @@ struct Tally {
   std::uint64_t siblings = 0;
   /// Messages about the first few problems.
   std::vector<std::string> complaints;
-  /// The number of problems that did not fit into `complaints`.
+  /// The number of further problems, for which `complaints` keeps no message.
   std::uint64_t complaints_left_out = 0;
 
   [[nodiscard]] std::uint64_t ended() const {
@@ -57,7 +57,8 @@ class RecordFlow {
     FileRecord record;
     /// The time until the record expires, or 0 if it never expires.
     std::chrono::milliseconds time_to_live{0};
-    /// Says which request of the job comes next. The numbers are defined in import.cc.
+    /// The next request for this record: the first write, a read of the key, or a write with the
+    /// context from that read. The values are those of `Step` in import.cc.
     int step = 0;
     client::Context context;
     /// True if an earlier write of this record may have been executed.
@@ -80,8 +81,8 @@ class RecordFlow {
   struct Parts {
     /// Returns the next record, or nullopt at the end. It is not called again after an error.
     std::function<Result<std::optional<FileRecord>>()> source;
-    /// Starts the next request of a job. The callback of the request must call good(), different(),
-    /// failed() or go_on().
+    /// Starts the next request of a job. When the request ends, its callback must report the
+    /// outcome with good(), different() or failed(), or start a further request with go_on().
     std::function<void(Job&)> perform;
     const Clock& clock;
   };
@@ -118,7 +119,7 @@ class RecordFlow {
   void failed(Job& job, const Error& error);
 
  private:
-  /// Calls Parts::perform for a job, or ends the job if its record has expired.
+  /// Starts the job's next request, or ends the job if its record has expired.
   void perform(Job& job);
   void begin(FileRecord record);
   void give_up(Job& job);
@@ -133,7 +134,8 @@ class RecordFlow {
   std::uint64_t last_id_ = 0;
   std::unordered_map<std::uint64_t, Job> jobs_;
   std::multimap<Instant, std::uint64_t> later_;
-  /// The jobs of each key, if keeps_order is set. The first job of each queue is in progress.
+  /// The ids of the unfinished jobs for each key, in input order. Only the first job of each queue
+  /// is in progress. Empty unless Options::keeps_order is set.
   std::unordered_map<std::string, std::deque<std::uint64_t>> queues_;
   bool is_stopped_ = false;
   std::uint64_t given_up_ = 0;

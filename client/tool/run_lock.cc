@@ -124,8 +124,8 @@ Outcome guard(GuardedProgram& program, const client::Lock& lock,
         continue;
       }
       outcome.is_losing = true;
-      // The lock stays valid for another third of its time to live. Give the program most of that
-      // time to exit before killing it.
+      // The lock is about to be lost, but stays valid for another third of its time to live. Give
+      // the program most of that time to exit before killing it.
       kills_at = clock.now() + time_to_live / 4;
       program.send(SIGTERM);
       program.send(SIGCONT);

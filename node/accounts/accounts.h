@@ -41,7 +41,8 @@ class Accounts {
 
   explicit Accounts(Parts parts) : parts_(std::move(parts)) {}
 
-  /// Returns null until the node has read the users from its file or from the system bucket.
+  /// Returns the table of all users, or null until the node has read the users from its file or
+  /// from the system bucket.
   [[nodiscard]] std::shared_ptr<const UserTable> table() const;
   /// Returns a counter that each publish() increments. It is cheap enough to read on every request.
   [[nodiscard]] std::uint64_t version() const { return version_; }

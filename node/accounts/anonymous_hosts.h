@@ -18,8 +18,8 @@ class AnonymousHosts {
   /// For each pair of a host and a door, the time of its last request.
   using List = std::map<std::pair<std::string, std::string_view>, Instant>;
 
-  /// Records an anonymous request. Returns true if this combination of host and door is new to the
-  /// list.
+  /// Records an anonymous request. Returns true if no earlier anonymous request from this host to
+  /// this door is remembered.
   bool note(const Origin& origin, Instant now) {
     const std::scoped_lock lock(mutex_);
     const bool is_new = list_.insert_or_assign({origin.from.host, origin.door}, now).second;

@@ -42,7 +42,7 @@ class Audit {
   /// Records an event that any client can trigger, such as a failed login or a forbidden request.
   /// Events above the rate limit (limits::audit_refusals) are counted but not logged.
   void record_limited(const Entry& entry);
-  /// Logs how many events record_limited() has suppressed, once per rate limit period.
+  /// Logs how many audit events the rate limit has suppressed, once per rate limit period.
   void on_time();
 
  private:

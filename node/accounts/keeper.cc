@@ -24,7 +24,8 @@ struct StoredRecord {
   Bytes value = {};
 };
 
-/// Applies a batch, and returns the record of its first step.
+/// Runs a batch of steps on the register that holds the users, and returns the result of the first
+/// step. The result is empty if the system bucket does not exist.
 Result<StoredRecord> first_record(UserStore& store, const wire::Batch& batch) {
   const auto bytes = store.apply(batch);
   if (!bytes && bytes.error().code == ErrorCode::unknown_bucket) return StoredRecord{};
@@ -98,8 +99,8 @@ void Keeper::work(std::vector<Job>& jobs) {
     return accounts_.table()->redis_buckets.contains(bucket);
   };
   if (followed && revision_ != 0 && !std::ranges::all_of(redis_buckets_, is_listed)) {
-    // Every edit adds this node's Redis buckets to the UserTable, so an empty edit is enough. If it
-    // fails, the next poll retries.
+    // The UserTable must list every bucket that this node serves as a Redis database. Any edit adds
+    // the missing ones, so an empty edit is enough. If the edit fails, the next poll retries.
     (void)carry_out({.apply = [](UserTable&) { return Result<void>(); }});
   }
 }

@@ -42,7 +42,8 @@ class Keeper {
   // Reads the users from the system bucket if they have changed. The Keeper's thread calls this and
   // carry_out(). Tests call both directly instead of start().
   [[nodiscard]] Result<void> follow();
-  /// Applies `edit` to the user accounts and stores the result. Call follow() first.
+  /// Applies `edit` to the user accounts and stores the result. Call follow() first, to load the
+  /// current accounts.
   [[nodiscard]] Result<void> carry_out(const Edit& edit);
 
  private:
@@ -62,7 +63,8 @@ class Keeper {
   UserStore& store_;
   Log& log_;
   const std::vector<std::string> redis_buckets_;
-  // The revision of the user accounts last passed to Accounts::publish(); 0 if none are stored.
+  // The revision of the user accounts that are in effect on this node, or 0 if the system bucket
+  // holds none.
   std::uint64_t revision_ = 0;
   bool is_copy_old_ = false;
   Instant followed_at_;

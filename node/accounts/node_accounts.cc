@@ -28,7 +28,8 @@ struct ShardAccounts final : NativeGuard {
              .epoch = [&shard = parts.shard]() -> const Epoch& { return *shard.view().epoch; }}),
         requests(parts) {}
 
-  // Only shard 0 sends requests, but any shard may have to encode their answers.
+  // Sends the requests that read and change the users in the system bucket. Only shard 0 sends
+  // them, but any shard may have to encode their answers.
   redis::ServiceRequests requests;
 };
 

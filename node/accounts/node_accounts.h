@@ -18,12 +18,14 @@ class NodeAccounts {
   /// Opens the audit log and the files in the data directory. Call this before the admin door
   /// opens.
   [[nodiscard]] Result<void> open(Node& node);
-  /// Call start() right before Node::run(), and stop() right after it.
+  /// Starts the threads that check passwords and that read and change the users in the system
+  /// bucket. Call start() right before Node::run(), and stop() right after it.
   void start();
   void stop();
 
   [[nodiscard]] Accounts& accounts() { return accounts_; }
-  /// The content of the file "local-password". Empty if the node has written none.
+  /// Returns the random password of the user `@local`, which the node writes to the file
+  /// "local-password" at each start. Empty if the file was not written.
   [[nodiscard]] const std::string& local_password() const { return local_password_; }
 
  private:

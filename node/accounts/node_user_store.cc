@@ -41,7 +41,8 @@ Result<Bytes> NodeUserStore::apply(const wire::Batch& batch) {
   auto reply = send(batch);
   if (!lacks_bucket(reply) || batch.only_reads()) return reply;
   const auto created = create_bucket();
-  // Send the batch even if creating the bucket failed, because another node may have created it.
+  // Send the write again even if creating the system bucket failed, because another node may have
+  // created that bucket.
   reply = send(batch);
   return lacks_bucket(reply) && !created ? created : reply;
 }

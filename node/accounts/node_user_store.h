@@ -26,7 +26,8 @@ class NodeUserStore final : public UserStore {
  public:
   NodeUserStore(Node& node, PosixFileSystem& files) : node_(node), files_(files) {}
 
-  /// Shard 0 calls this before it starts serving requests.
+  /// Sets the object through which this store sends requests to the system bucket. Shard 0 calls
+  /// this before it starts serving requests.
   void attach(redis::Requests& requests) { requests_ = &requests; }
   /// Makes the current and all future calls to apply() fail.
   void interrupt() { is_interrupted_ = true; }
@@ -47,7 +48,8 @@ class NodeUserStore final : public UserStore {
 
   Node& node_;
   PosixFileSystem& files_;
-  redis::Requests* requests_ = nullptr;  // used only by shard 0
+  // Sends requests to the system bucket. Only the thread of shard 0 uses it.
+  redis::Requests* requests_ = nullptr;
   std::atomic<std::uint32_t> replicas_ = 0;
   std::atomic<bool> has_other_members_ = false;
   std::atomic<bool> is_interrupted_ = false;

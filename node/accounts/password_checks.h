@@ -31,7 +31,8 @@ class PasswordChecks {
     std::string user;
     Bytes password;
     std::vector<std::string> hashes;  ///< the user's password hashes; empty for an unknown user
-    bool may_wait = true;             ///< if false, the attempt is refused instead of queued
+    /// Whether the attempt may be queued. If false, it is refused unless the password is cached.
+    bool may_wait = true;
   };
   /// The callback for a password check. It receives the stored hash that matched the password.
   /// Errors: unauthenticated, overloaded.
@@ -53,7 +54,7 @@ class PasswordChecks {
  private:
   struct Job {
     Attempt attempt;
-    Bytes print;  // the fingerprint of the password
+    Bytes print;  // a fast hash of the password, keyed with secret_
     std::uint64_t turn = 0;
     std::vector<Done> waiting = {};
   };
@@ -72,9 +73,10 @@ class PasswordChecks {
   const std::string secret_ = random_secret();
   std::mutex mutex_;
   std::condition_variable changed_;
-  // The queued checks, sorted by Job::turn. The first check may already be running.
+  // The queued checks, sorted so that the client hosts take turns (Job::turn). The first check may
+  // already be running.
   std::list<Job> jobs_;
-  // Caches correct passwords: maps a stored hash to the fingerprint() of its password.
+  // Caches correct passwords: maps a stored hash to a fast keyed hash of its password.
   std::map<std::string, Bytes> proven_;
   // For each user, the hosts that were refused during the current second because the queue was
   // full. These hosts may not use the cache `proven_`, which would let them test passwords without

@@ -10,13 +10,15 @@
 
 namespace coterie::accounts {
 
-/// `write` includes `read`, and `admin` includes all roles. The numeric values are stored on disk.
+/// What a user may do. `write` includes `read`, and `admin` includes all roles. The numeric values
+/// are stored on disk.
 enum class Role : std::uint8_t { monitor = 0, read = 1, write = 2, admin = 3 };
 inline constexpr std::string_view role_names[] = {"monitor", "read", "write", "admin"};
 
 /// The resources that a role applies to. The numeric values are stored on disk.
 enum class Scope : std::uint8_t {
-  cluster = 0,  ///< all buckets; for `admin`, also channels, users and the ring
+  /// The role applies to all buckets. The role `admin` also covers channels, users and the ring.
+  cluster = 0,
   bucket = 1,
   channels = 2,  ///< Redis publish/subscribe channels
 };
@@ -26,7 +28,7 @@ struct Need {
   Role role = Role::admin;
   Scope scope = Scope::cluster;
   std::string_view bucket = {};
-  BytesView key = {};  ///< empty if the request may touch any key
+  BytesView key = {};  ///< the key that the request touches; empty if it may touch any key
 };
 
 /// A role that a user has for the cluster, a bucket or channels, optionally limited to a prefix.

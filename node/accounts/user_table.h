@@ -17,7 +17,7 @@ struct UserTable {
   /// against the partition key.
   std::set<std::string, std::less<>> redis_buckets = {};
 
-  /// Returns null if there is no such user.
+  /// Returns the user with this name, or null if there is none.
   [[nodiscard]] const User* find(std::string_view name) const;
   bool operator==(const UserTable&) const = default;
 };
@@ -34,9 +34,9 @@ struct Edit {
 /// is invalid or exceeds a limit.
 [[nodiscard]] Result<UserTable> edited(const UserTable& before, const Edit& edit);
 
-/// docs/storage-formats.md describes the format.
+/// Encodes the user accounts for storage. docs/storage-formats.md describes the format.
 [[nodiscard]] Bytes encode(const UserTable& table);
-/// Errors: corrupt, unsupported_version.
+/// Decodes the stored user accounts. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<UserTable> decode_user_table(BytesView bytes);
 
 }  // namespace coterie::accounts

@@ -42,8 +42,8 @@ class Visitor {
   [[nodiscard]] bool count_early_request() { return ++early_requests_ <= limits::log_in_requests; }
   /// Returns true if the client has missed its login deadline.
   [[nodiscard]] bool is_overdue() const { return user_ == nullptr && accounts_.now() >= due_; }
-  /// Call this for each request except a log-in. It records clients that have not logged in, so
-  /// that operators can find them.
+  /// If the client has not logged in, records that in the audit log at a limited rate, so that
+  /// operators can find such clients. Call this for each request except a log-in.
   void note_request();
 
   [[nodiscard]] Accounts& accounts() const { return accounts_; }
@@ -57,7 +57,7 @@ class Visitor {
   std::string certificate_user_;
   Proof proof_;
   std::uint64_t version_ = 0;
-  std::shared_ptr<const UserTable> table_;  // keeps user_ alive
+  std::shared_ptr<const UserTable> table_;  // the table of users that user_ points into
   const User* user_ = nullptr;
   Instant due_;
   Instant next_note_ = Instant::min();

@@ -61,7 +61,8 @@ class KeyStart {
   std::array<char, limits::shown_key_bytes> bytes_{};
 };
 
-/// The record that a request uses. A scan of a whole partition has an empty `key`.
+/// Identifies the record that a request reads or writes. For a scan of a whole partition, `key` is
+/// empty.
 struct Subject {
   Token token;
   BucketId bucket;
@@ -115,7 +116,8 @@ struct Report {
   std::uint64_t coordinated = 0;
   std::uint64_t slow_total = 0;
 
-  /// Adds the report of another shard, and calls trim().
+  /// Merges another shard's report into this one. Then sorts each list and truncates it to its
+  /// maximum length.
   void add(const Report& other);
   /// Sorts each list of the report, largest or newest entry first, and truncates it to its maximum
   /// length.

@@ -17,7 +17,7 @@
 
 namespace coterie::activity {
 
-/// Says who coordinates a request that a shard has admitted.
+/// Says where a client request is coordinated, relative to the shard that admitted it.
 enum class Route : std::uint8_t { here, other_shard, other_node };
 
 /// The data that a shard keeps to time one request in flight.
@@ -33,7 +33,8 @@ struct Timing {
   bool is_from_node = false;
   Subject subject;
 
-  /// Starts timing a request. Sets every field except the subject's token and partition.
+  /// Starts timing a request. Sets every field except `subject.token` and `subject.partition`,
+  /// which locate the requested record on the ring.
   void begin(const auto& request, Route to, Instant now) {
     admitted = now;
     parked = {};
@@ -73,7 +74,7 @@ class RequestMeter {
   void add_protocol(std::string_view name);
   void set_epoch(std::shared_ptr<const Epoch> epoch);
 
-  /// Counts a request that has ended at `now`.
+  /// Adds a finished request, which took `total`, to the statistics on latencies and hot keys.
   void count(const Timing& request, std::size_t protocol, Duration total, Instant now);
   void note_siblings(const Subject& subject, std::size_t siblings, Instant now) {
     sibling_keys_.note(subject, siblings, now);
@@ -85,7 +86,7 @@ class RequestMeter {
     Duration total{0};
     /// Where the coordinator spent its time waiting; null if that was not measured.
     const coordinator::Waits* waits = nullptr;
-    NodeId forwarded_to;  ///< used only with Route::other_node
+    NodeId forwarded_to;  ///< the node that coordinated the request, if it was forwarded to one
     const Error* error = nullptr;
   };
   void note_slow(const Timing& request, const SlowEnd& end, Instant now, WallTime wall);
@@ -95,7 +96,9 @@ class RequestMeter {
  private:
   struct OfBucket {
     BucketId id;
-    std::vector<Latencies> latencies;  // for each protocol, an entry for each Operation
+    // The bucket's request latencies: one entry for each pair of client protocol and Operation,
+    // grouped by protocol.
+    std::vector<Latencies> latencies;
   };
 
   [[nodiscard]] OfBucket* find(BucketId id);
@@ -104,7 +107,7 @@ class RequestMeter {
   Duration slow_;
   std::shared_ptr<const Epoch> epoch_;
   std::vector<std::string_view> protocols_;
-  std::vector<OfBucket> buckets_;  // sorted by id
+  std::vector<OfBucket> buckets_;  // the latencies of each bucket, sorted by bucket id
   OfBucket* last_found_ = nullptr;
   std::uint64_t coordinated_ = 0;
   HotKeys hot_keys_;

@@ -38,10 +38,10 @@ class SiblingKeys {
   void update(const Subject& subject, std::size_t siblings, Instant now);
   void prune(Instant now);
 
-  // A small Bloom filter: the OR of bit_of() for all keys in keys_. A key whose bit is 0 is not in
-  // the list.
+  // A small Bloom filter for keys_. Each tracked key sets one of the 64 bits, chosen by its token.
+  // A key whose bit is 0 is not tracked.
   std::uint64_t listed_ = 0;
-  std::size_t fewest_ = 1;  // a key needs more siblings than this to enter the list
+  std::size_t fewest_ = 1;  // a key needs more siblings than this to be added to keys_
   Instant first_expiry_ = Instant::max();
   std::vector<Key> keys_;
 };

@@ -153,7 +153,8 @@ void add_top_lists(Json& out, const NodeStatus& status, const activity::Report& 
 Json embedded_documents(const NodeStatus& status, WallTime now) {
   const auto parse = [](const std::string& text) {
     Json document = Json::parse(text);
-    // Measure the compact form, because that is what gets sent; `text` is indented.
+    // The size limit applies to the compact JSON, because that is what gets sent. `text` is longer,
+    // because it is indented.
     if (document.dump().size() > limits::activity_document_bytes) return Json();
     return document;
   };

@@ -19,7 +19,8 @@ class Asker {
   Asker& operator=(const Asker&) = delete;
   ~Asker();
 
-  /// Returns callbacks bound to this object. Do not call them after this object is destroyed.
+  /// Returns the callbacks through which the admin door queries the node and gives it orders. Do
+  /// not call them after this object is destroyed.
   [[nodiscard]] Source source();
   /// Cancels all pending calls. They and all later calls return `unavailable` immediately.
   void stop();

@@ -101,7 +101,8 @@ class Holders {
   std::vector<Need> needs_;
   std::vector<NodeId> nodes_;
   Places up_ = 0;
-  Places refilling_ = 0;  // nodes that can be reached, but whose copies count towards no quorum
+  // The reachable nodes whose copies are unsure, and so count towards no quorum.
+  Places refilling_ = 0;
 };
 
 /// Finds the partitions that can tolerate the fewest additional node failures. Partitions must be

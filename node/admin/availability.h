@@ -36,8 +36,9 @@ struct ThinPartitions {
 /// needs quorums of both the old and the new owners.
 struct Availability {
   std::uint32_t partitions = 0;
-  std::uint32_t full = 0;             // partitions whose copies can all be reached
-  std::uint32_t short_of_copies = 0;  // partitions with a quorum, but not all copies
+  std::uint32_t full = 0;  // partitions whose copies can all be reached
+  // Partitions that have a quorum, but also a copy that is unreachable or unsure.
+  std::uint32_t short_of_copies = 0;
   std::uint32_t without_quorum = 0;
   std::uint32_t changing = 0;   // partitions whose owners are changing
   std::uint32_t refilling = 0;  // partitions with a copy that can be reached but may lack data

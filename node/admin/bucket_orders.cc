@@ -17,7 +17,8 @@ std::unexpected<Error> wrong(std::string words) {
   return fail(ErrorCode::invalid_argument, std::move(words));
 }
 
-/// Converts the text to the type that the value would have in a configuration file.
+/// Converts the text of a bucket setting to the type that it would have in a configuration file:
+/// boolean, integer or string.
 SettingValue value_of(std::string_view key, const std::string& text) {
   if (key == "name") return text;
   if (text == "true" || text == "false") return text == "true";

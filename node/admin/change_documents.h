@@ -10,7 +10,7 @@ namespace coterie::admin {
 /// Returns the name that the stage has in JSON: "stable", "open", "cut_over" or "aborting".
 [[nodiscard]] const char* name(Stage stage);
 
-/// Combines the streams of all shards of a node, ordered by partition.
+/// Merges the stream status of all shards of a node into one. The streams are sorted by partition.
 [[nodiscard]] transfer::StreamsStatus streams_of(const std::vector<ShardStatus>& shards);
 
 /// Returns the response to GET and POST /v1/changes. It lists the staged changes, the plan for them

@@ -10,7 +10,8 @@
 /// These functions handle the admin door requests that operators use to change the ring.
 namespace coterie::admin {
 
-/// Answers GET /v1/changes. Errors: those of Source::order.
+/// Answers GET /v1/changes with a JSON document that describes the staged and running changes.
+/// Returns the error of Source::order if the control loop cannot provide them.
 [[nodiscard]] Result<std::string> look_at_changes(const NodeStatus& status, const Source& source);
 
 /// Answers POST /v1/changes. The body is a JSON object. Its "action" is stage, unstage, clear,
@@ -26,8 +27,8 @@ namespace coterie::admin {
 [[nodiscard]] Result<std::string> drain(const NodeStatus& status, const HttpRequest& request,
                                         const Source& source);
 
-/// Call this before a shutdown that the node cannot refuse. Starts a background check that logs a
-/// warning if any partition will lose its quorum without this node. May be called from any thread.
+/// Starts a background check that logs a warning if any partition will lose its quorum without this
+/// node. Call it, from any thread, before a shutdown that the node cannot refuse.
 void warn_of_stop(Node& node, Log& log);
 
 /// Explains why `node` should not stop or leave now: partitions would lose their quorum, because

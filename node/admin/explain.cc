@@ -157,8 +157,8 @@ Json owner_of(const NodeStatus& status, const Question& question, const Inspecti
   return out;
 }
 
-/// Returns true if the function `part` gives the same result for every owner that answered. Returns
-/// nullopt if fewer than two owners answered.
+/// Returns true if all owners that answered agree on the value that `part` extracts from an answer.
+/// Returns nullopt if fewer than two owners answered.
 template <class Part>
 std::optional<bool> are_equal(std::span<const Inspection> owners, Part part) {
   const LocalCopies::Inspected* first = nullptr;

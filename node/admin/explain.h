@@ -12,7 +12,8 @@ namespace coterie::admin {
 
 /// The key that a request to `explain` asks about, and its place on the ring.
 struct Question {
-  const Bucket* bucket = nullptr;  // points into the epoch, which must outlive this object
+  // The key's bucket. Points into the epoch, which must outlive this object.
+  const Bucket* bucket = nullptr;
   Bytes partition_key;
   Bytes sort_key;
   Token token;

@@ -28,7 +28,7 @@ struct HttpRequest {
   // limits::admin_request_bytes long.
   std::string content_type;
   std::string body;
-  std::map<std::string, std::string> headers;  // the names are in lower case
+  std::map<std::string, std::string> headers;  // the HTTP headers, by their lower-case names
   Address from;
   bool is_encrypted = false;
   std::string certificate_user;  // the user that the client's verified certificate names, if any

@@ -6,8 +6,8 @@
 
 namespace coterie::admin {
 
-/// Returns a function that answers one request on a connected socket as an HttpDoor does, and then
-/// closes the socket. It needs no port and no thread, so a fuzzer can call it.
+/// Returns a function that answers one HTTP request on a connected socket as the admin door does,
+/// and then closes the socket. The function needs no port and no thread, so a fuzzer can call it.
 [[nodiscard]] std::function<void(int socket)> http_socket_server(const HttpDoor::Handler& handler,
                                                                  const HostRules& rules);
 

@@ -12,7 +12,8 @@
 
 namespace coterie::admin {
 
-/// Writes metrics with their HELP and TYPE lines.
+/// Builds the text of the /metrics page in the Prometheus format, with HELP and TYPE lines for each
+/// metric.
 class Page {
  public:
   void head(std::string_view name, std::string_view type, std::string_view help) {

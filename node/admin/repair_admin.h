@@ -15,12 +15,12 @@ namespace coterie::admin {
 /// that an operator started.
 [[nodiscard]] transfer::AntiEntropyStatus anti_entropy_of(const std::vector<ShardStatus>& shards);
 
-/// Returns the response to GET /v1/repair. `now` is this node's wall-clock time. If `may_read` is
-/// empty, the response does not reveal any record keys.
+/// Returns the response to GET /v1/repair. `now` is this node's wall-clock time. `may_read` says
+/// which record keys the user may see; without it, the response shows no keys.
 [[nodiscard]] std::string repair_document(const NodeStatus& status, WallTime now,
                                           const MayRead& may_read = {});
 
-/// Answers a POST. `status.view` must not be null. The "action" in the JSON body is one of:
+/// Answers POST /v1/repair. `status.view` must not be null. The JSON body's "action" is one of:
 /// - "verify": compares this node's copies with those of the other owners and changes nothing. It
 ///   can be limited to a "member" (a node's id), a "partition" or a "bucket".
 /// - "repair": like "verify", but also repairs the differences.

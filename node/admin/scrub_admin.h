@@ -14,7 +14,8 @@ namespace coterie::admin {
 /// as running.
 [[nodiscard]] transfer::ScrubStatus scrub_of(const std::vector<ShardStatus>& shards);
 
-/// Returns the answer to a GET. `now` is this node's wall clock.
+/// Returns the JSON answer to GET /v1/scrub: the progress of the running scrub and the results of
+/// the last one. `now` is this node's wall clock.
 [[nodiscard]] std::string scrub_document(const NodeStatus& status, WallTime now);
 
 /// Answers a POST with the body {"action": "scrub" | "cancel"}. Errors: invalid_argument,

@@ -24,9 +24,10 @@ struct Source {
   /// Runs a task on each shard of this node and returns the results in shard order. Returns an
   /// error if any shard cannot be reached; the task may still have run on the others.
   std::function<Result<std::vector<Result<std::uint64_t>>>(ShardTask)> on_all_shards;
-  /// Carries out an order with Control::order(), and returns its answer or error.
+  /// Carries out an operator's order on the ring or its buckets, such as staging a join
+  /// (Control::order()). Returns the resulting state of the ring.
   std::function<Result<topology::Answer>(const topology::Order&)> order;
-  /// Carries out an order with Control::order_keys().
+  /// Carries out an operator's order to list or rotate the gossip keys (Control::order_keys()).
   std::function<Result<KeyReport>(const KeyOrder&)> order_keys;
   /// Starts a clean shutdown of this node, like Node::stop(), and returns without waiting.
   std::function<void()> stop;

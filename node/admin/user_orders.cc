@@ -110,7 +110,9 @@ Result<void> import_part(const Order& order, UserTable& table) {
 struct Action {
   std::string_view name;
   Result<void> (*run)(const Order&, UserTable&);
-  std::string_view fields;  // the allowed field names, each with a space before and after it
+  // The names of the fields that an order for this action may have, each with a space before and
+  // after it.
+  std::string_view fields;
 };
 
 constexpr Action actions[] = {

@@ -56,8 +56,8 @@ struct ShardFacts {
 struct ClockFacts {
   std::int64_t ahead_ms = 0;  // how far this clock is ahead of the median; negative if it is behind
   bool is_clamped = false;
-  // 0 if a majority of the nodes agree on the time. Otherwise, the gap between the two middle
-  // clocks when all clocks are sorted.
+  // How much the nodes disagree on the time: the gap between the two middle clocks when all clocks
+  // are sorted. It is 0 if a majority of the nodes agree.
   std::int64_t disputed_by_ms = 0;
 };
 
@@ -101,7 +101,9 @@ struct Verdict {
   std::string text;
   /// All problems. The worst one comes first.
   std::vector<Problem> problems;
-  Availability availability;  // empty while the cluster forms
+  // How many partitions have a quorum, and how many more nodes may fail. Empty while the cluster
+  // forms.
+  Availability availability;
 };
 
 /// Returns a warning with advice if the cluster has several nodes but keeps only one copy of each

@@ -26,7 +26,8 @@ std::string moment_text(Timestamp when, WallTime now) {
 struct Lacking {
   std::set<Dot> writes;
   Timestamp latest;
-  bool has_delete = false;  // the copy lacks a delete, or a value that was deleted later
+  // True if the copy has missed a delete, or has missed a write whose value was deleted later.
+  bool has_delete = false;
 };
 
 Lacking lacking(const Record& copy, std::span<const Record> others) {

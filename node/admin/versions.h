@@ -17,7 +17,8 @@ namespace coterie::admin {
 [[nodiscard]] std::vector<std::optional<std::string>> lacking_versions(
     BytesView key, std::span<const Inspection> owners, WallTime now);
 
-/// Like lacking_versions(), but for a register. An example is "has an older version: revision 3".
+/// Returns one entry for each of `owners`, which says what that owner's copy of a register lacks,
+/// as lacking_versions() does for a record. An example is "has an older version: revision 3".
 [[nodiscard]] std::vector<std::optional<std::string>> lacking_revisions(
     BytesView key, std::span<const Inspection> owners);
 

@@ -25,8 +25,8 @@ class AddressCorrection {
   AddressCorrection(Seams seams, std::string address, Random random)
       : seams_(seams), address_(std::move(address)), random_(random) {}
 
-  /// Call this when the node starts talking to its peers. For the next few seconds, look() does
-  /// nothing, to let the node finish starting up.
+  /// Delays any correction of the address by a few seconds, to let the node finish starting up.
+  /// Call this when the node starts talking to its peers.
   void start();
   /// Proposes a new epoch if the latest one has a wrong address for this node. Call this
   /// periodically, but only while this node is a member.

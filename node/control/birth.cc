@@ -84,7 +84,7 @@ void Birth::on_info(const Address& from, const Result<wire::BirthInfoReply>& rep
   if (proposal_ != nullptr || fresh_ != nullptr) return;
   infos_.erase(from);
   if (!reply) {
-    // If a member refused, its message gives the reason.
+    // A refusal is an answer and states its own reason, so it is not reported as "does not answer".
     const bool is_refused = reply.error().code == ErrorCode::refused;
     problems_[from] = (is_refused ? "" : "does not answer: ") + reply.error().message;
   } else if (!reply->is_empty) {

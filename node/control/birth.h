@@ -45,12 +45,13 @@ class Birth {
   [[nodiscard]] bool is_proposer() const;
   /// Returns a hash of all settings that must be the same on all members.
   [[nodiscard]] std::uint64_t configuration_hash() const { return configuration_hash_; }
-  /// Returns this node's answer to a BirthInfo request. The answer points to a string in this
-  /// object, so it must not outlive this object.
+  /// Describes this node to the proposer of the first epoch. `is_empty` says that this node has no
+  /// epoch and no data. The answer points to a string in this object, so it must not outlive this
+  /// object.
   [[nodiscard]] wire::BirthInfoReply info(bool is_empty) const;
 
-  /// Call this once the proposed first epoch is durable, whether this run or an earlier one stored
-  /// it. From then on, questions() offers it to the members.
+  /// Starts offering the proposed first epoch to the members, through questions(). Call this once
+  /// the proposal is durable, whether this run or an earlier one stored it.
   void resume(std::shared_ptr<const Epoch> proposal);
   /// Returns the requests that the proposer should send now. Until a first epoch has been proposed,
   /// every call asks all members, so that the proposal is based on recent answers. Call this
@@ -86,7 +87,7 @@ class Birth {
   Options options_;
   Random random_;
   Address own_;
-  std::string own_address_;  // the address that info() returns
+  std::string own_address_;  // this node's gossip address as text; info() points into it
   std::uint64_t configuration_hash_ = 0;
   std::map<Address, Info> infos_;
   std::map<Address, std::string> problems_;

@@ -19,8 +19,8 @@ class Calls {
     BytesView body;  // valid only during the callback
     NodeId from;     // the id of the node that answered
     RunId run;       // identifies the process that answered; each start has its own id
-    std::uint64_t features =
-        0;  // the feature bits of the node that answered (base/wire/feature_bits.h)
+    // The feature bits of the node that answered (base/wire/feature_bits.h).
+    std::uint64_t features = 0;
   };
   using Done = std::move_only_function<void(Result<Reply>)>;
   /// Makes the frame of a request with the given id.
@@ -54,7 +54,7 @@ class Calls {
   };
   struct Link {
     ConnectionId connection;
-    NodeId node;  // zero until the other node's hello arrives
+    NodeId node;  // the id of the other node; zero until its hello arrives
     RunId run;
     std::uint64_t features = 0;
     std::size_t waiting = 0;

@@ -38,13 +38,14 @@ struct ChangeProgress {
 /// any node. This class does no I/O.
 class ChangeDriver {
  public:
-  /// Call this with each newer epoch.
+  /// Switches to a newer epoch: starts tracking its changes of owners, and forgets the reports for
+  /// changes that have ended. Call this with each newer epoch.
   void on_epoch(std::shared_ptr<const Epoch> epoch);
   /// Adds a report from `node` about its durable progress on one partition. Returns false if the
   /// report contains nothing new or does not belong to a running change.
   bool note(NodeId node, const wire::PartitionEvidence& evidence);
-  /// Call this when the leaving `node` holds no more writes for other nodes and accepts no new
-  /// ones, so that no data is lost when it leaves. Returns false if this was already known, or if
+  /// Records that the leaving `node` holds no more writes for other nodes and accepts no new ones,
+  /// so that no data is lost when it leaves. Returns false if this was already known, or if
   /// `change` is not running.
   ///
   /// A change waits for this report from each leaving node, except nodes that were removed as dead.
@@ -74,8 +75,9 @@ class ChangeDriver {
     std::set<NodeId> covered;
   };
   struct Moving {
-    std::optional<transition::Step> step;  // the next step; empty while the change is paused
-    std::set<PartitionId> waiting;         // partitions that are not ready for `step`
+    // The step that takes the change to its next stage. Empty while the change is paused.
+    std::optional<transition::Step> step;
+    std::set<PartitionId> waiting;  // partitions that are not ready for the next stage
     // Leaving nodes that may still have writes to hand off to other nodes.
     std::set<NodeId> bound;
   };

@@ -18,10 +18,11 @@ class ClockWatch {
   ClockWatch(const Clock& clock, const gossip::Gossip& gossip, const EpochLog& epochs)
       : clock_(clock), gossip_(gossip), epochs_(epochs) {}
 
-  /// Call this when the node starts talking to other nodes.
+  /// Starts the wait for other nodes' clock readings, which ends after limits::clock_patience. Call
+  /// this when the node starts talking to other nodes.
   void start() { started_ = clock_.now(); }
-  /// Compares the clocks again if gossip has a new clock reading. Returns true if bounds() has
-  /// changed.
+  /// Compares the clocks again if gossip has a new clock reading. Returns true if this changed the
+  /// range within which this node's clock is considered correct.
   bool judge();
 
   /// Returns the range within which this node's clock is considered correct, or nullopt if no other
@@ -37,8 +38,8 @@ class ClockWatch {
   const gossip::Gossip& gossip_;
   const EpochLog& epochs_;
   ClusterClock cluster_clock_;
-  // The value of PeerClocks::revision() when the clocks were last compared. Used to detect new
-  // clock readings.
+  // The revision of gossip's clock readings when the clocks were last compared. The revision
+  // changes whenever a reading does, so it shows whether another comparison is needed.
   std::uint64_t judged_ = 0;
   Instant started_;
 };

@@ -18,9 +18,9 @@ struct ClockStatus {
   /// This node's clock minus the time that it uses for timestamps. Positive if the clock is too far
   /// ahead of the others, negative if it is too far behind, and zero if it is right.
   Duration clamped_by{0};
-  /// The difference between the two middle clocks, when the number of clocks is even. Set only if
-  /// it exceeds limits::max_clock_skew, in which case there is no majority to tell which clock is
-  /// right.
+  /// With an even number of clocks, two of them share the median. This is the difference between
+  /// those two. It is set only if it exceeds limits::max_clock_skew; there is then no majority to
+  /// tell which clock is right.
   std::optional<Duration> disputed_by;
   /// The offset of a peer's clock from this node's clock. `peers` is sorted by node id.
   struct Peer {
@@ -45,8 +45,9 @@ struct ClockStatus {
 /// This class does no I/O.
 class ClusterClock {
  public:
-  /// Compares this node's clock with the peers' readings. If the bounds have moved by
-  /// limits::clock_step or more, updates bounds() and returns true.
+  /// Computes from this node's clock and the peers' readings the range within which the wall clock
+  /// counts as correct. If the range has moved by limits::clock_step or more, stores it as bounds()
+  /// and returns true.
   bool judge(Instant now, WallTime wall, const std::vector<gossip::ClockReading>& peers);
   /// Returns the range within which the wall clock counts as correct, or nullopt before the first
   /// successful comparison with other clocks.

@@ -48,7 +48,8 @@ std::unique_ptr<gossip::PacketSeal> seal_of(const Config& config) {
                                            sip_key_from(config.cluster.gossip_key));
 }
 
-/// Returns this node's NodeFacts, with only the fields that stay constant while the node runs.
+/// Returns this node's description of itself: its id, zone, weight and so on. Only the fields that
+/// stay constant while the node runs are set.
 NodeFacts facts_of(const Control::Options& options) {
   const auto& config = options.config;
   NodeFacts out;
@@ -63,7 +64,8 @@ NodeFacts facts_of(const Control::Options& options) {
   return out;
 }
 
-/// Returns true if no other process can listen at this node's gossip door.
+/// Returns true if this node listens for gossip on exactly the IP address and port that it
+/// announces. No other process can then listen there.
 bool is_bound_at_door(const Config& config) {
   const Address door = announced(config).gossip;
   return config.doors.gossip == door && is_numeric_host(door.host);
@@ -215,7 +217,8 @@ void Control::leave(std::function<void()> done) {
   gossip_.leave(std::move(done));
 }
 
-/// Called about once a second.
+/// Runs about once a second. Checks whether this node's disk was restored to an older state, keeps
+/// its address in the epoch up to date, and sends and saves the nodes' marks.
 void Control::on_interval() {
   if (env_.look_at_logs) env_.look_at_logs();
   restore_.look_further();

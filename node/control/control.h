@@ -64,7 +64,8 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// Asks each shard how far its log has advanced. The answers arrive shortly afterwards through
     /// note_log().
     std::function<void()> look_at_logs = {};
-    /// Called once, when this node may begin to serve: is_compared() is true from then on.
+    /// Called once, when the check that the data directory is not an old copy has ended and this
+    /// node may begin to serve.
     std::function<void()> on_compared = {};
     /// Called once if this node must stop serving immediately, because its data directory is an old
     /// copy or is in use by another process. The call may come from inside a member function of
@@ -106,23 +107,23 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// the news, or after one second.
   void leave(std::function<void()> done);
 
-  /// Proposes `next` as the epoch after the newest one that this node knows. Calls `done` once,
-  /// after this node has adopted the decided epoch, if there is one. Errors: those of
+  using Decided = std::move_only_function<void(Result<void>)>;
+  /// Proposes `next` as the epoch after the newest one that this node knows. Calls `done` once.
+  /// If an epoch was decided, this node adopts that epoch before the call. Errors: those of
   /// Proposal::Outcome::result, and these:
   /// - refused: this node is still proposing another epoch
   /// - unavailable: this node belongs to no cluster yet
   /// - invalid_argument: `next` cannot follow the newest epoch
-  using Decided = std::move_only_function<void(Result<void>)>;
   void propose(std::shared_ptr<const Epoch> next, Decided done) {
     decisions_.propose(std::move(next), std::move(done));
   }
 
+  using Answered = std::move_only_function<void(Result<topology::Answer>)>;
   /// Executes an operator's order that concerns the ring. Calls `done` once on the control loop,
   /// either during this call or later. Errors:
   /// - unavailable: there is no cluster yet, or too few nodes answer
   /// - not_found, invalid_argument, refused: the message says what is wrong and what to do
   /// - overloaded: too many orders came at once
-  using Answered = std::move_only_function<void(Result<topology::Answer>)>;
   void order(topology::Order order, Answered done);
   /// Executes an operator's order that manages the gossip keys. The errors are listed in
   /// key_orders.h.
@@ -142,7 +143,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   [[nodiscard]] std::vector<ChangeProgress> changes() const { return changes_.progress(); }
 
   /// Tells the other nodes which of this node's copies are currently unsure and so count towards no
-  /// quorum. `marks` comes from mark_partitions(). This may be called before start().
+  /// quorum. `marks` is a bitmap of their partitions, made by mark_partitions(). This may be called
+  /// before start().
   void note_unsure(BytesView marks) { gossip_.note_unsure(marks); }
 
   /// Records a shard's report of how far its log has advanced. Until is_compared() is true, the
@@ -182,7 +184,7 @@ class Control final : public TransportHandler, public DatagramHandler {
 
   /// Returns the last published view, or nullptr before the first epoch.
   [[nodiscard]] const std::shared_ptr<const RingView>& view() const { return views_.last(); }
-  /// Returns a new view of the current state. It includes updates that are not published to the
+  /// Builds an up-to-date view of the cluster. It includes updates that are not published to the
   /// shards, such as the latest epoch numbers of other members.
   [[nodiscard]] std::shared_ptr<const RingView> look() const { return views_.look(); }
   /// Returns true if the newest epoch names this node and no change is removing it as dead.

@@ -85,7 +85,7 @@ void DoorRequests::answer(const Frame& request, Result<Bytes> answer) {
     answer = wire::encode(wire::ErrorReply{.code = why.code, .message = why.message},
                           request.envelope());
   }
-  // If the answer is lost, the other node asks again.
+  // A failure to send is ignored, because the other node asks again if it gets no answer.
   (void)transport_->send(request.connection, *std::move(answer));
 }
 

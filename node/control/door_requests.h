@@ -19,8 +19,8 @@
 namespace coterie {
 
 /// Handles the frames that other nodes send to this node's gossip door. It dispatches each request
-/// to the component that serves it, and sends the answer. Any node that Control::admits() accepts
-/// may send these requests.
+/// to the component that serves it, and sends the answer. The sender need not be a member: nodes
+/// that have no cluster yet may send requests, too (see Control::admits()).
 class DoorRequests {
  public:
   struct Parts {

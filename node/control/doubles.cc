@@ -52,8 +52,9 @@ void Doubles::wait_for_end(const Address& known_at, std::function<void()> go_on)
     if (found == Found::no_other_process) return go_on();
     if (found == Found::nothing) {
       if (!silent_since_) silent_since_ = now;
-      // Stop waiting at once if `known_at` is this node's own address. Some nodes cannot reach
-      // their own advertised address, so they would otherwise be delayed at every startup.
+      // Nothing answers at `known_at`. If that is this node's own address, continue the startup at
+      // once. Some nodes cannot reach their own advertised address, so they would otherwise be
+      // delayed at every startup.
       if (is_known_here_ || now - *silent_since_ >= silence_patience) return go_on();
     } else {
       silent_since_.reset();
@@ -102,8 +103,8 @@ void Doubles::heard_of(const Address& at) {
 
 std::optional<std::string> Doubles::trouble() const {
   if (!met_ || seams_.clock.now() - met_->when > remembered) return std::nullopt;
-  // The other process may be using a copy of this node's configuration file. In that case it
-  // advertises this node's address, and its real address is unknown.
+  // The other process with this node's id may be using a copy of this node's configuration file. In
+  // that case it advertises this node's address, and its real address is unknown.
   const bool is_place_known = !met_->at.host.empty() && met_->at != self_.door;
   return "a copy of this node's data directory was started" +
          (is_place_known ? " at " + met_->at.text() : std::string()) +

@@ -52,13 +52,13 @@ class Doubles {
   /// must stop.
   void begin(const Address& known_at, std::function<void()> go_on);
 
-  /// Call this when another process with this id has contacted this one. `at` is the gossip door of
-  /// the other process.
+  /// Notes that another process with this node's id has contacted this one, and logs an error if
+  /// that is news. `at` is the gossip door of the other process.
   void met(const Address& at);
-  /// Call this when another node reports that this node is at the address `at`. If a process with
-  /// this node's id answers there, one of the two processes runs on a copied data directory. This
-  /// process considers itself the duplicate if it has just started and the epoch lists a different
-  /// address for the node.
+  /// Checks for a second process with this node's id at `at`, the address that another node has
+  /// reported for this node. If such a process answers, one of the two runs on a copied data
+  /// directory. This process stops if it has just started and the epoch lists a different address
+  /// for the node. Otherwise it logs an error.
   void heard_of(const Address& at);
 
   /// Returns advice for the operator if another process with this node's id was seen in the last

@@ -37,8 +37,8 @@ class EpochDecisions {
   EpochDecisions& operator=(const EpochDecisions&) = delete;
   ~EpochDecisions() { seams_.timers.cancel(finish_timer_); }
 
-  /// Proposes `next` to the voters as the next epoch. See Control::propose() for `done` and the
-  /// errors.
+  /// Proposes `next` to the voters as the next epoch. Calls `done` once, with success if `next` was
+  /// decided. Control::propose() lists the errors.
   void propose(std::shared_ptr<const Epoch> next, Decided done);
   /// Returns true while this node is proposing an epoch. A second proposal would be refused.
   [[nodiscard]] bool is_busy() const { return proposal_ != nullptr && !proposal_->is_over(); }

@@ -27,7 +27,7 @@ class EpochFetcher {
   };
   explicit EpochFetcher(Seams seams) : seams_(std::move(seams)) {}
 
-  /// Enables fetching. Until this is called, the other methods do nothing.
+  /// Enables fetching. Until this is called, fetch() and seek() do nothing.
   void start() { has_started_ = true; }
   /// Asks the node at this gossip door for its epoch, unless an epoch is being fetched already.
   void fetch(const Address& from);

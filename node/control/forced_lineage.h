@@ -29,8 +29,8 @@ class ForcedLineage {
 
   explicit ForcedLineage(Seams seams) : seams_(std::move(seams)) {}
 
-  /// Carries out the order. Calls `done` once this node has adopted the new lineage, or with an
-  /// error if the order is refused.
+  /// Starts a new lineage, as an operator has ordered. Calls `done` once this node has adopted the
+  /// new lineage, or with an error if the order is refused.
   void begin(const topology::ForceLineage& order, Done done) const;
 
  private:

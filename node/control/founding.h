@@ -52,7 +52,7 @@ class Founding {
   [[nodiscard]] std::vector<std::string> blockers() const { return birth_.blockers(); }
 
   /// Answers a BirthInfo request. The proposer of the first epoch sends this request to learn this
-  /// node's id, address and settings, and whether this node is empty.
+  /// node's id, address and settings, and whether this node may become a member of a new cluster.
   [[nodiscard]] Bytes answer_info(const wire::Envelope& envelope) const;
   /// Stores the first epoch that the proposing node has sent, and returns the acknowledgement.
   [[nodiscard]] Result<Bytes> accept(BytesView body, const wire::Envelope& envelope);

@@ -33,8 +33,8 @@ class GossipDriver {
     Calls& calls;
     GossipKeys& keys;
     std::function<void(const gossip::Event&)> on_event;
-    /// Called each time gossip has processed an input, after on_event has been called for each
-    /// resulting event.
+    /// Called each time gossip has processed an input, such as a packet or a timer. Any events that
+    /// the input caused have already gone to on_event.
     std::function<void(bool has_events)> on_step;
   };
   GossipDriver(Seams seams, gossip::Gossip::Options options,
@@ -43,7 +43,8 @@ class GossipDriver {
   GossipDriver& operator=(const GossipDriver&) = delete;
   ~GossipDriver();
 
-  /// Call this once, before any other function except note_unsure() and on_epoch().
+  /// Sets the socket through which gossip packets are sent. Call this once, before any other
+  /// function except note_unsure() and on_epoch().
   void attach(Datagrams& datagrams) { datagrams_ = &datagrams; }
   void join(const std::vector<Address>& seeds);
   /// Gives gossip the addresses of any members of `epoch` that gossip does not know yet. Gossip
@@ -80,13 +81,16 @@ class GossipDriver {
   Seams seams_;
   std::unique_ptr<gossip::PacketSeal> seal_;
   gossip::Gossip gossip_;
-  std::optional<gossip::Cipher> cipher_;  // set only if this node has a certificate
+  // Encrypts and decrypts gossip packets. Set only if this node has a certificate.
+  std::optional<gossip::Cipher> cipher_;
   // The earliest time at which a packet encrypted with an unknown key may trigger another key
   // exchange.
   Instant next_key_exchange_;
   gossip::Outbox outbox_;
   Datagrams* datagrams_ = nullptr;
-  std::set<NodeId> greeted_;  // members whose addresses greet() has passed to gossip
+  // Members of the epoch that gossip did not know and was therefore told to contact. This is done
+  // only once for each member.
+  std::set<NodeId> greeted_;
   TimerId timer_;
   std::function<void()> on_left_;
   TimerId leave_timer_;

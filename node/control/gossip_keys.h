@@ -31,7 +31,8 @@ class GossipKeys {
     Calls& calls;
     std::function<std::uint64_t()> secret_bits;
   };
-  /// `mode` is nullopt if this node has no certificate. It then has no keys either.
+  /// `mode` says how this node uses TLS. It is nullopt if the node has no certificate, and the node
+  /// then has no gossip keys either.
   GossipKeys(Seams seams, std::optional<TlsMode> mode);
   GossipKeys(const GossipKeys&) = delete;
   GossipKeys& operator=(const GossipKeys&) = delete;
@@ -48,14 +49,15 @@ class GossipKeys {
 
   /// Makes and stores a new key. Returns its id.
   std::uint32_t add();
-  /// Calls KeySet::advance() and stores the result.
+  /// Moves the gossip key `id` forward to `stage` of its rotation, and stores the keys. Returns
+  /// false if the id is unknown.
   bool advance(std::uint32_t id, gossip::KeyStage stage);
 
   /// Exchanges keys with the node at this gossip door, and passes that node's id to `done`.
   /// encrypts() must be true.
   void exchange(const Address& door, std::move_only_function<void(Result<NodeId>)> done);
-  /// Exchanges keys in the background. Does nothing if encrypts() is false, or if an earlier call
-  /// for this door is still waiting for its answer.
+  /// Exchanges keys with the node at `door` in the background. Does nothing if this node does not
+  /// encrypt its packets, or if an earlier call for this door is still waiting for its answer.
   void share_with(const Address& door);
   /// Answers a key exchange that another node started.
   [[nodiscard]] Result<Bytes> answer(const Remote& asker, BytesView body,
@@ -68,7 +70,7 @@ class GossipKeys {
   Seams seams_;
   std::optional<TlsMode> mode_;
   gossip::KeySet keys_;
-  // The gossip doors to which share_with() has sent keys, and which have not answered yet.
+  // The addresses of the nodes that have not yet answered a background key exchange.
   std::set<Address> asked_;
 };
 

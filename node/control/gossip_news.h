@@ -11,8 +11,8 @@
 
 namespace coterie {
 
-/// Logs what gossip finds out about other nodes, and passes it on to the classes Strangers and
-/// EpochFetcher.
+/// Logs what gossip finds out about other nodes. Also starts fetching epochs that this node has
+/// missed, and reports other processes that use this node's id.
 class GossipNews {
  public:
   struct Seams {

@@ -31,9 +31,9 @@ struct KeyReport {
     std::uint32_t id = 0;
     bool is_used = false;
   };
-  bool encrypts = false;          ///< whether this node sends encrypted packets
-  std::vector<Key> keys;          ///< this node's keys, oldest first
-  std::uint32_t key = 0;          ///< the id of the key that the order created or referred to
+  bool encrypts = false;  ///< whether this node sends encrypted packets
+  std::vector<Key> keys;  ///< this node's keys, oldest first
+  std::uint32_t key = 0;  ///< the id of the key named in the order; for `add`, of the new key
   std::vector<NodeId> confirmed;  ///< the members that have carried out the order
   std::vector<NodeId> away;       ///< unreachable members, which get the keys when they return
 };

@@ -27,7 +27,8 @@ struct NodeSizes {
   std::vector<std::uint64_t> partition_bytes;
 };
 
-/// A copy of wire::NodeFactsReply that owns its data.
+/// A node's description of itself, such as its cluster, epoch and zone. Unlike the message
+/// wire::NodeFactsReply, this struct owns its strings.
 struct NodeFacts {
   NodeId node;
   wire::NodeStanding standing = wire::NodeStanding::waiting;

@@ -43,9 +43,9 @@ class NodeSurvey {
   /// describes this node.
   void ask(const std::vector<Address>& whom, bool with_partitions,
            std::function<void(FactsByAddress)> done) const;
-  /// Calls ask() for the joining node at `door`, and for the `old` node that it replaces, if any.
-  /// If the joining node has a different gossip_key, its entry in the result is the error
-  /// `refused`.
+  /// Asks the joining node at `door` to describe itself. If it replaces a node, asks that node at
+  /// `old` too. If the joining node has a different gossip_key, its entry in the result is the
+  /// error `refused`.
   void ask_newcomer(const Address& door, std::optional<Address> old,
                     std::function<void(FactsByAddress)> done) const;
   /// Answers another node that asks for this node's NodeFacts. Calls `send` with the answer, now or

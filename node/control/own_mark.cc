@@ -15,8 +15,9 @@ Result<void> OwnMark::open() {
   return {};
 }
 
-/// A node that was started with --recover-as has forgotten its votes. It does not vote until the
-/// epochs on which it may have voted are decided.
+/// Turns this node's voting off or on, according to the state of its recovery. A node that was
+/// started with --recover-as has forgotten its votes. It does not vote until the epochs on which it
+/// may have voted are decided.
 void OwnMark::settle_votes() {
   voting_.abstain(recovery_ && recovery_->votes != Recovery::Votes::over);
 }

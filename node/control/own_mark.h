@@ -22,22 +22,27 @@ class OwnMark {
   OwnMark(const Identity& identity, RunId run, FileSystem& files, Voting& voting)
       : identity_(identity), run_(run), files_(files), voting_(voting), logs_(identity.shards) {}
 
-  /// Reads the file "recovery". Call this after Voting::open(). Errors: those of load_recovery().
+  /// Loads the progress of this node's recovery (--recover-as), if any, and keeps the node from
+  /// voting while the recovery forbids that. Call this after Voting::open(). Errors: those of
+  /// load_recovery().
   [[nodiscard]] Result<void> open();
 
   /// Returns true if a node has been started with this data directory before.
   [[nodiscard]] bool has_started_before() const { return identity_.incarnation > 1; }
 
-  /// Records how far a shard's log has advanced. Returns true if that log was not open before.
+  /// Records how far a shard's log has advanced. Returns true if this is the first report since the
+  /// shard opened its log.
   bool note_log(ShardIndex shard, const OwnLog& log);
   [[nodiscard]] bool are_logs_open() const;
 
-  /// Returns the mark for other nodes to remember. It counts only what the logs have synced.
+  /// Returns this node's mark, which other nodes remember to notice a restored disk. The mark
+  /// counts only log writes that are synced.
   [[nodiscard]] wire::LifeMark synced() const { return mark(false); }
-  /// Like synced(), but the mark also includes log writes that have not been synced yet.
+  /// Returns this node's mark, including log writes that have not been synced yet.
   [[nodiscard]] wire::LifeMark written() const;
 
-  /// Returns the progress of this node's recovery (--recover-as), or nullopt if there is none.
+  /// Returns the progress of this node's recovery (--recover-as), or nullopt if the node was never
+  /// started with that option.
   [[nodiscard]] const std::optional<Recovery>& recovery() const { return recovery_; }
   /// Returns true if this node was started with --recover-as and does not know the number of its
   /// new life yet.
@@ -54,7 +59,7 @@ class OwnMark {
   RunId run_;
   FileSystem& files_;
   Voting& voting_;
-  std::vector<OwnLog> logs_;  // one for each shard
+  std::vector<OwnLog> logs_;  // how far the log of each shard has advanced
   wire::LifeMark at_start_;
   std::optional<Recovery> recovery_;
 };

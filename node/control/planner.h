@@ -46,7 +46,8 @@ class Planner {
 
   /// Fills `out` with the plan and its effects, or with the reason why there is no plan.
   void describe(const FactsByAddress& answers, topology::Answer& out);
-  /// Returns the epoch that begins the staged changes, or an error if the order must be refused.
+  /// Handles an operator's order to commit the plan. Returns the epoch that begins the staged
+  /// changes, or an error if the order must be refused.
   [[nodiscard]] Result<std::shared_ptr<const Epoch>> commit(const topology::Commit& order,
                                                             const FactsByAddress& answers);
 

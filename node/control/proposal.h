@@ -50,7 +50,7 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
   Proposal(const Proposal&) = delete;
   Proposal& operator=(const Proposal&) = delete;
 
-  /// Begins the first round. Call this once. A shared_ptr must own the object.
+  /// Begins the first Paxos round. Call this once. A shared_ptr must own this object.
   void start();
   [[nodiscard]] bool is_over() const { return !done_; }
 
@@ -58,7 +58,8 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
   void begin_round();
   void ask_promises(const paxos::Prepare& message);
   void ask_acceptances(const paxos::Accept& message);
-  /// Records whether the voter answered, so that why_undecided() can list the voters that did not.
+  /// Records whether the voter answered. If the proposal fails, its error message lists the voters
+  /// that did not.
   void note(NodeId voter, const Result<paxos::Vote>& vote);
   void on_promise(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote);
   void on_accepted(NodeId voter, const paxos::Ballot& ballot, Result<paxos::Vote> vote);
@@ -81,7 +82,8 @@ class Proposal : public std::enable_shared_from_this<Proposal> {
   // The voters that have not answered yet, or whose last answer was an error.
   std::set<NodeId> silent_;
   std::string last_refusal_;
-  // True if `last_refusal_` comes from a voter, false if it comes from a failed call.
+  // True if `last_refusal_` holds a voter's explicit refusal. Less informative errors, such as
+  // timeouts, then do not overwrite it.
   bool has_refused_ = false;
   TimerId pause_timer_;
   TimerId deadline_;

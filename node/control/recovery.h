@@ -22,7 +22,8 @@ struct Recovery {
   enum class Votes : std::uint8_t {
     unknown = 1,  ///< the node may have voted on any epoch, so it does not vote
     through = 2,  ///< the node may have voted on epochs up to `Recovery::through`, but no later
-    over = 3,     ///< the epoch `Recovery::through` is decided, so the node may vote again
+    /// Every epoch on which the node may have voted is decided, so the node may vote again.
+    over = 3,
   };
   /// The node's new life number, higher than any that the other nodes remember for this node. It is
   /// 0 until they have reported what they remember.

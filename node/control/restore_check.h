@@ -38,11 +38,13 @@ class RestoreCheck {
     const Membership& members;
     /// Fetches the epoch of a node that has a newer one.
     std::function<void(NodeId)> seek_epoch;
-    /// Called once, when this node may begin to serve: is_compared() is true from then on.
+    /// Called once, when the check for a restored data directory has ended and this node may begin
+    /// to serve.
     std::function<void()> on_compared;
     /// Called once if this node must stop serving immediately. restored() gives the reason.
     std::function<void(const Error&)> on_restored;
-    /// Called every limits::marks_interval, starting limits::marks_patience after begin().
+    /// Does the periodic work, such as sending this node's mark to its witnesses. Called every
+    /// limits::marks_interval, starting limits::marks_patience after begin().
     std::function<void()> on_interval;
   };
   /// `witnesses` is the number of other nodes that remember how much this node has stored.
@@ -58,9 +60,12 @@ class RestoreCheck {
   /// Starts asking all members for the mark that they remember for this node. `was_here_before` is
   /// true if an earlier run stored an epoch. Call this once, when the node has an epoch.
   void begin(bool was_here_before);
-  /// Call this whenever the node learns a newer epoch. Calls begin() unless it was already called.
+  /// Starts asking the members which mark they remember for this node, unless that has already
+  /// begun, and continues a recovery (--recover-as). Call this whenever the node learns a newer
+  /// epoch.
   void on_epoch();
-  /// Checks whether this node may serve now. If so, is_compared() becomes true.
+  /// Ends the check at startup and lets this node serve, if no restore was detected and the node
+  /// need not wait for more replies, a missed epoch or a new life number.
   void look();
   /// Continues the recovery of a node that was started with --recover-as. Then checks whether this
   /// node may serve now, as look() does.
@@ -70,17 +75,19 @@ class RestoreCheck {
   /// Sends this node's mark to the members that remember it (its witnesses), unless they have the
   /// current mark already.
   void tell_witnesses();
-  /// Usually the same as tell_witnesses(). After --recover-as, however, this node may not know yet
-  /// which epochs it may vote on. It then sends its mark to all members and learns that from their
-  /// replies.
+  /// Sends this node's mark to its witnesses, the members that remember it. After --recover-as,
+  /// this node may not know yet which epochs it may vote on. It then sends its mark to all members,
+  /// and learns those epochs from their replies.
   void tell_members();
   /// Fetches a newer epoch that another node has reported. Does nothing if this node is already
   /// serving requests.
   void seek_missed_epoch();
-  /// Stops this node from serving requests. `why` is the message that restored() then returns.
+  /// Stops this node from serving requests. `why` explains the reason to the operator; restored()
+  /// returns it.
   void end(std::string why);
 
-  /// Returns true once this node may serve. See Control::is_compared().
+  /// Returns true once the check for a restored data directory has ended and this node may serve.
+  /// See Control::is_compared().
   [[nodiscard]] bool is_compared() const { return is_compared_; }
   /// Returns a message that explains why this node must not serve requests and what the operator
   /// should do, or nullopt if no problem was found.
@@ -104,13 +111,17 @@ class RestoreCheck {
   std::size_t witnesses_;
   // For each other node, the last mark that it has received from this node and stored.
   std::map<NodeId, wire::LifeMark> told_;
-  // The nodes that have not yet acknowledged this node's mark, and the address it was sent to.
+  // The nodes that were sent this node's mark and have not yet acknowledged it, each with the
+  // address that was used.
   std::map<NodeId, Address> telling_;
-  // The nodes that begin() queried and that have not answered yet.
+  // The nodes that were asked at startup which mark they remember for this node, and have not
+  // answered yet.
   std::set<NodeId> unanswered_;
-  // The latest reply of each node since this process started.
+  // Each node's latest reply, which says what mark that node remembers for this node. Holds only
+  // replies since this process started.
   std::map<NodeId, wire::LifeMarkReply> replies_;
-  bool is_comparing_ = false;  // begin() was called
+  // True once this node has begun to ask the other nodes which mark they remember for it.
+  bool is_comparing_ = false;
   bool is_compared_ = false;
   Instant compare_until_;
   std::optional<std::string> restored_;

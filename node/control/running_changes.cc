@@ -23,7 +23,7 @@ void RunningChanges::note(const ShardEvidence& evidence) {
 }
 
 /// A leaving node must first hand over the writes that it keeps for other nodes. Once this node has
-/// done so, this function tells driver_.
+/// done so, this function records that fact, so that the change of owners can advance.
 void RunningChanges::note_hints() {
   for (const Change& change : seams_.members.epoch()->changes()) {
     if (!holds_nothing_for_others(change.id)) continue;

@@ -42,7 +42,8 @@ class RunningChanges {
   RunningChanges& operator=(const RunningChanges&) = delete;
   ~RunningChanges() { seams_.timers.cancel(timer_); }
 
-  /// Call this whenever this node adopts a newer epoch.
+  /// Starts to track the changes of owners in the newest epoch, and schedules their next steps.
+  /// Call it whenever this node adopts a newer epoch.
   void on_epoch();
   /// Records a local shard's report of its durable progress on the partitions that are changing
   /// owners.
@@ -54,8 +55,9 @@ class RunningChanges {
  private:
   void note_partition(const wire::PartitionEvidence& evidence);
   void note_hints();
-  /// Returns true if this node is leaving and, as of the epoch that opened `change` or a later one,
-  /// none of its hints holds a record for another node.
+  /// Returns true if every shard has reported that it keeps no records for other nodes in its
+  /// hints. Reports from before the epoch that opened `change` do not count. Used while this node
+  /// is leaving the cluster.
   [[nodiscard]] bool holds_nothing_for_others(std::uint64_t change) const;
   void drive_in(Duration pause);
   void drive();
@@ -72,12 +74,13 @@ class RunningChanges {
   std::map<ShardIndex, ShardEvidence::Keeps> kept_hints_;
   std::set<ChangeDriver::Question> asking_;
   ChangeDriver::Question last_asked_;
-  // When a change became ready for its next stage, or when the last attempt to propose that stage
-  // failed.
+  // The start of the pause that this node waits before it proposes a change's next stage. The pause
+  // starts when the change becomes ready for that stage, and again after each failed proposal.
   std::optional<Instant> ready_since_;
   unsigned failures_ = 0;  // consecutive failed attempts to propose an epoch
   TimerId timer_;
-  std::optional<Instant> drive_at_;  // when timer_ fires; nullopt if it is not set
+  // When the timer will next try to advance the changes; nullopt if the timer is not set.
+  std::optional<Instant> drive_at_;
 };
 
 }  // namespace coterie

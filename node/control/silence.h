@@ -22,7 +22,8 @@ inline constexpr std::string_view of_another_cluster = "this node belongs to ano
 /// Explains why no gossip arrives from some nodes and what to do about it, for logs, status and
 /// command output. `doors` lists the gossip addresses of these nodes and must not be empty.
 [[nodiscard]] std::string words(Silence why, const std::vector<std::string>& doors);
-/// Like words() for a single node, but omits the leading address, which the caller prints itself.
+/// Explains why no gossip arrives from one node and what to do about it. The text is meant to
+/// follow the node's address, which the caller prints itself.
 [[nodiscard]] std::string words_after_door(Silence why);
 
 }  // namespace coterie

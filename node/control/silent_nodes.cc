@@ -46,8 +46,8 @@ void SilentNodes::ask_next() {
   if (next == silent.end()) next = silent.begin();
   last_asked_ = next->address;
   seams_.calls.call(next->address, seams_.question, patience, [this, door = *next](auto reply) {
-    // A node always answers the probe with an error, which tells whether that node would accept
-    // this node's gossip. Any other reply is ignored.
+    // This call probes over TCP a node from which no gossip arrives. The expected answer is an
+    // error, which tells whether that node would accept our gossip. Any other reply is ignored.
     if (reply) return;
     const NodeId there = seams_.calls.node_at(door.address);
     const bool is_other = !there.is_zero() && !door.node.is_zero() && there != door.node;

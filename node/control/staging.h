@@ -27,7 +27,7 @@ class Staging {
                                  plan::StagedChange change);
   /// Removes all staged changes that concern `node`. Errors: not_found if there are none; io.
   [[nodiscard]] Result<void> remove(NodeId node);
-  /// Removes all staged changes, and empties dropped(). Errors: io.
+  /// Removes all staged changes, and the messages about changes that were dropped. Errors: io.
   [[nodiscard]] Result<void> clear();
   /// Removes the staged changes that `epoch` already contains. Also removes those that are no
   /// longer possible, and lists them in dropped(). Call this for each new epoch. Errors: io (the

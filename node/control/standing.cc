@@ -62,8 +62,8 @@ std::vector<std::string> Standing::blockers() const {
           "cluster.initial_members"};
 }
 
-/// Says why a node that has an epoch is not a member of the cluster. Returns an empty list for a
-/// member.
+/// Returns a message for the operator if this node has left the cluster, was removed, or is being
+/// removed. Returns an empty list for a member. The node must have an epoch.
 std::vector<std::string> Standing::blockers_of_member() const {
   if (seams_.members.is_member()) return {};
   const auto epoch = std::to_string(seams_.members.epoch()->number().number);

@@ -40,7 +40,8 @@ class Standing {
   /// Logs why this node does not belong to a cluster, if the reasons have changed since the last
   /// call.
   void report();
-  /// Remembers the epoch of a cluster that this node does not belong to yet. Then calls report().
+  /// Remembers the epoch of a cluster that this node does not belong to yet. Then logs why this
+  /// node is not a member, if the reasons have changed.
   void note_foreign(const std::shared_ptr<const Epoch>& epoch);
 
  private:

@@ -39,7 +39,8 @@ class Strangers {
     std::string cluster_name;
     std::vector<Address> initial_members;
     RunId run;
-    /// True if no other process can listen at this node's gossip door.
+    /// True if this node listens for gossip on exactly the IP address and port that it announces.
+    /// No other process can then listen there.
     bool is_bound_at_door = false;
   };
   Strangers(const Seams& seams, const Options& options);

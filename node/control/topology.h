@@ -36,7 +36,7 @@ struct JoinAt {
 struct ReplaceBy {
   NodeId node;
   Address by;
-  bool is_dead = false;  ///< whether `node` is lost for good, as in plan::Replace
+  bool is_dead = false;  ///< true if `node` is lost for good, so the change does not wait for it
 };
 
 /// Stages a change. Use JoinAt and ReplaceBy instead of plan::Join and plan::Replace, because the
@@ -53,11 +53,12 @@ struct Unstage {
 /// Removes all staged changes.
 struct Clear {};
 
-/// Asks for the current state, and changes nothing.
+/// An order that only asks for the ring's current state, and changes nothing.
 struct Look {};
 
-/// Starts the staged changes, provided that their plan still has the hash `hash` and Answer::report
-/// lists no problems. If `is_forced` is true, such problems are ignored.
+/// An order to start the staged changes. `hash` identifies the plan that the operator has seen. The
+/// order is refused if the plan has changed since, or if the plan's report lists problems and
+/// `is_forced` is false.
 struct Commit {
   std::uint64_t hash = 0;
   bool is_forced = false;
@@ -118,7 +119,7 @@ struct Answer {
   std::optional<plan::Plan> plan;  ///< the plan for the staged changes
   /// The expected effects of `plan`, based on data from the nodes that could be reached.
   plan::PlanReport report;
-  /// why there is no plan for the staged changes; empty if there is one
+  /// Why the staged changes could not be planned. Empty if `plan` is set or nothing is staged.
   std::string why_no_plan;
   std::vector<ChangeProgress> changes;
   /// The id of the change that a `Commit` order started, or nullopt if no partitions move.

@@ -22,7 +22,8 @@ class Voting {
   /// may then have forgotten a promise, so it abstains until the other voters have decided the next
   /// epoch. Errors: io.
   [[nodiscard]] Result<void> open();
-  /// Call this when epochs.newest() has changed.
+  /// Moves the voting on to the epoch that follows the newest one. Call this when epochs.newest()
+  /// has changed.
   void on_epoch();
 
   /// Answers a proposer that asks for this node's promise. Errors: unavailable (no epoch yet);

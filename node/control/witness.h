@@ -28,16 +28,17 @@ class Witness {
   };
   explicit Witness(Seams seams) : seams_(seams) {}
 
-  /// Loads the marks file. A damaged file is treated as empty. Errors: unsupported_version, io.
+  /// Loads the marks of other nodes from disk. A damaged file is treated as empty. Errors:
+  /// unsupported_version, io.
   [[nodiscard]] Result<void> open();
-  /// Records the mark that another node has reported, unless `told.is_recovering` is set or a
-  /// higher mark is already known for that node. Returns the mark now recorded for the node, or
-  /// nullopt if there is none.
+  /// Records the mark that another node has reported, unless that node only asks which mark is
+  /// remembered (`told.is_recovering`) or a higher mark is already known. Returns the mark now
+  /// recorded for the node, or nullopt if there is none.
   [[nodiscard]] std::optional<wire::LifeMark> take(const wire::LifeMark& told);
   void forget_others(const std::set<NodeId>& members) { marks_.forget_others(members); }
 
-  /// Call this every limits::marks_interval. Once every limits::marks_kept_every calls, it saves
-  /// the marks file if any mark has changed.
+  /// Saves changed marks to disk, but only on one in limits::marks_kept_every calls. Call this
+  /// every limits::marks_interval.
   void on_interval();
   /// Saves the marks file if any mark has changed. If `at_once` is true, the file is durable when
   /// the function returns.

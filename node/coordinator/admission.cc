@@ -10,8 +10,8 @@ namespace coterie::coordinator {
 Result<void> Admission::start(Connection& connection, std::size_t bytes, const Arrival& arrived,
                               Instant now) {
   const Duration delay = std::max(now - arrived.latest, Duration(0));
-  // The delays of refused requests count, too. Otherwise, the measured delay would depend on which
-  // requests are refused.
+  // Measure the queueing delay before deciding whether to refuse the request. Otherwise, the
+  // measured delay would depend on which requests are refused.
   look_at_queue(std::max(now - arrived.earliest, delay), now);
   if (connection.requests >= limits_.requests_a_connection) {
     return refuse("this connection has too many unanswered requests", limits_.delay_target);

@@ -139,8 +139,8 @@ void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
       {.only_reads = true, .repairs = true}, now);
 }
 
-/// Returns the register's id in actives_, and adds the register if necessary. Returns 0 if too many
-/// registers are in use.
+/// Finds or creates the state that this coordinator keeps while it works on the register `key`.
+/// Returns the id of that state, or 0 if too many registers are in use.
 std::uint64_t Applies::activate(PartitionId partition, BytesView key) {
   const auto known = by_key_.find(Bytes(key));
   if (known != by_key_.end()) return known->second;
@@ -357,9 +357,10 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
     parts_.outbox.seek_epoch(from, error.epoch);
   }
-  // An owner refuses a request whose generation is older than its last purge, and reports that
-  // purge's generation in the error. Remember it for the retry, which reads the register again. If
-  // this node cannot read its own copy, it has no other way to learn the generation.
+  // An owner refuses a request whose generation is older than the owner's last purge, and reports
+  // that purge's generation in the error. Remember this generation for the retry, which reads the
+  // register again. If this node cannot read its own copy, it has no other way to learn the
+  // generation.
   if (error.code == ErrorCode::stale_configuration) {
     active->heard = std::max(active->heard, Generation{error.generation});
   }

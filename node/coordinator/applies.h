@@ -42,14 +42,17 @@ class Applies {
   void on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
-  /// Call this when a Paxos round times out, or when the pause after a failed round has ended.
+  /// Handles a register's timer. Gives up a Paxos round that has timed out, or begins the next
+  /// round if the pause after a failed round has ended.
   void on_late(std::uint64_t id, const Now& now);
   void on_ring(const Now& now);
 
-  /// Call this when this node's copy of a register has changed. It is safe to call from inside a
-  /// LocalReplica method.
+  /// Schedules the requests that wait for a change of this register to run again. Call this when
+  /// this node's copy of the register has changed. It is safe to call from inside a LocalReplica
+  /// method.
   void on_changed(BytesView key) { watches_.on_changed(key); }
-  /// Returns the time at which look_at_watches() should be called next.
+  /// Returns the next time at which a request that waits for a change of its register must run
+  /// again. Call look_at_watches() then.
   [[nodiscard]] Instant next_watch() const { return watches_.next(); }
   void look_at_watches(const Now& now);
 
@@ -60,12 +63,12 @@ class Applies {
 
   struct Waiting {
     registers::RequestNumber request = 0;
-    std::optional<ClientHandle> client;  // a repair has no client
+    std::optional<ClientHandle> client;  // the client to answer; nullopt for a repair
     Instant deadline;
     // The client waits until the register reaches this revision. 0 means that it does not wait.
     std::uint64_t until_revision = 0;
-    // The function to run again when the register has changed. Used only if `until_revision` is
-    // set.
+    // The function that the client called. It runs again when the register has changed. Used only
+    // if the client waits for a revision (`until_revision`).
     const registers::Function* function = nullptr;
     Bytes arguments;
     Waits waits;
@@ -84,7 +87,8 @@ class Applies {
     std::vector<std::uint64_t> orders;
     Orders::Ask asked = Orders::Ask::nothing;
     transition::Places awaited = 0;  // the owners that have not answered the last request
-    // This node's own answer to a prepare or a read. It is held here until its data is durable.
+    // This node's own answer as an owner: the register for a Paxos prepare, or the digest for a
+    // read. The answer is held here until the register is durable.
     Bytes own_record;
     std::uint64_t own_digest = 0;
     // The deadline of the running Paxos round. Between rounds, the earliest start of the next one.
@@ -111,7 +115,8 @@ class Applies {
   };
   struct Order {
     std::uint64_t active = 0;
-    std::size_t page = 0;  // the index in Orders::pages
+    // The page that this message fetches or stores, as an index into Orders::pages.
+    std::size_t page = 0;
     void reset() { *this = {}; }
   };
 

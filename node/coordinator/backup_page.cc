@@ -59,7 +59,8 @@ ItemValue item_of(const wire::BackupScan& scan, BytesView key, std::span<const B
   if (!is_register(records.front())) {
     return siblings_item(key, records, bucket->is_lww ? Resolver::lww : Resolver::siblings, now);
   }
-  if (!parts->sort_key.empty()) return std::nullopt;  // a page of a register's tree
+  // A key with a sort key holds a page of a register's B-tree, which is not a backup item.
+  if (!parts->sort_key.empty()) return std::nullopt;
   return register_item(key, records, owners);
 }
 

@@ -16,7 +16,8 @@ struct OwnerPage {
   Generation generation;
 };
 
-/// Returns a hash of all keys and records. It is never 0.
+/// Returns a hash of all keys and records in one page of a scan. An owner whose page has the same
+/// hash as the coordinator's need not send its records. The hash is never 0.
 [[nodiscard]] std::uint64_t page_hash(std::span<const LocalScan::Entry> entries);
 
 /// Merges the pages of a read quorum into an encoded wire::BackupPage. Errors: corrupt,

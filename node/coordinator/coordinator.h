@@ -54,7 +54,7 @@ class Coordinator {
   /// N), expired, unavailable, overloaded (too many operations), unknown_outcome (puts only).
   void put(const Request& request, BytesView key, const wire::Put& put, const Now& now);
   void get(const Request& request, BytesView key, const wire::Get& get, const Now& now);
-  /// `range` holds the stored keys that the scan covers (scan_range.h).
+  /// Serves a scan. `range` holds the stored keys that the scan covers (scan_range.h).
   void scan(const Request& request, const KeyRange& range, const wire::Scan& scan, const Now& now);
 
   /// Runs a function on the records of one partition key in a linearizable bucket. `key` is the
@@ -65,15 +65,16 @@ class Coordinator {
     applies_.repair(partition, key, now);
   }
 
-  /// Call this when this node's copy of a register has changed. It is safe to call this from inside
-  /// a LocalReplica function.
+  /// Wakes the requests that wait for a change of this register. Call this when this node's copy of
+  /// the register has changed. It is safe to call this from inside a LocalReplica function.
   void on_register_changed(BytesView key) { applies_.on_changed(key); }
 
   /// Returns true if this shard has created the dot for a put with this request id. Such a put must
   /// not be passed on to another owner, which does not know the id and would execute the put again.
   [[nodiscard]] bool remembers(RequestId id, const Now& now);
 
-  /// Call this when data that LocalReplica reported as not yet durable has become durable.
+  /// Resumes the operation that `tag` identifies, which was waiting for this node's disk. Call this
+  /// when data that LocalReplica reported as not yet durable has become durable.
   void on_local_durable(Tag tag, const Now& now);
   /// These functions handle replies from peers. `tag` is the request id in the reply's frame. A
   /// reply is ignored if the operation has ended, if it is a duplicate, or if it does not come from
@@ -83,8 +84,8 @@ class Coordinator {
   void on_reply(Tag tag, NodeId from, const wire::ReplicaScanReply& reply, const Now& now);
   void on_reply(Tag tag, NodeId from, const wire::RegisterPrepareReply& reply, const Now& now);
   void on_error(Tag tag, NodeId from, const Error& error, const Now& now);
-  /// Call this when the connection to `peer` has ended. Requests that were sent over it will not be
-  /// answered.
+  /// Treats the unanswered requests on a lost connection to `peer` as failed. `carried` says which
+  /// partitions used that connection.
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
 
   /// Call this when the ring has changed. Requests that were refused because their configuration
@@ -92,8 +93,8 @@ class Coordinator {
   /// because acknowledgements under the old configuration no longer count.
   void on_ring(const Now& now);
 
-  /// Returns when on_time() should be called next, or nullopt if there is no need. The time may be
-  /// up to a millisecond late.
+  /// Returns when on_time() should next be called to handle timeouts, or nullopt if there is no
+  /// need. The time may be up to a millisecond late.
   [[nodiscard]] std::optional<Instant> next_wakeup() const;
   void on_time(const Now& now);
 

@@ -139,9 +139,9 @@ void Gets::fetch_unsettled(std::uint64_t id, Operation& operation, const Now& no
     return std::any_of(operation.answers.begin(),
                        operation.answers.begin() + operation.owners.total, [&](const Answer& a) {
                          if (a.read != Read::full) return false;
-                         // An owner that was asked for the full record first has not reported a
-                         // digest yet. Assume that it will send this version, unless its reply is
-                         // overdue.
+                         // The digest is 0 if the owner was asked for the full record right away
+                         // and has not replied yet. Assume that this owner will send the wanted
+                         // version, unless its reply is overdue.
                          return a.digest == digest || (a.digest == 0 && !operation.is_hedged);
                        });
   };
@@ -201,8 +201,8 @@ void Gets::read_local(std::uint64_t id, Operation& operation) {
   if (!local) return drop(operation, operation.owners.self, local.error());
   note_generations(operation, answer, local->generation, local->purged);
   if (operation.result.record.empty() && !local->record.empty()) {
-    // The store has already validated this record. It stays in memory for the rest of the get, so a
-    // small record is copied to avoid tying up a large buffer.
+    // The store has already validated this record. The get holds the record until it finishes, so a
+    // small record is copied out of its buffer, which can then be reused at once.
     const bool is_large = local->record.size() > limits::spare_buffer_bytes;
     if (is_large) {
       operation.result.record = std::move(local->record);
@@ -361,8 +361,8 @@ void Gets::on_deadline(std::uint64_t id, const Now& now) {
   fail(id, *operation, ErrorCode::expired, "the deadline passed before enough owners answered");
 }
 
-/// Call this when a read has waited longer than usual for its owners. Sends an extra request (a
-/// hedge) to one more owner, if the hedge budget allows it.
+/// Sends an extra request (a hedge) to one more owner, unless too many hedges have been sent.
+/// Called when a read has waited longer than usual for its owners.
 void Gets::on_hedge(std::uint64_t id, const Now& now) {
   Operation* operation = operations_.find(id);
   if (operation == nullptr || parts_.under_pressure) return;

@@ -66,13 +66,18 @@ class Gets {
   struct Answer {
     Read read = Read::idle;
     Repair repair = Repair::none;
-    bool is_counted = false;  // true while PeerLoad counts the read or repair as in flight
-    bool is_settled = false;  // the record with `digest` has been merged, or there is no record
+    // True while the read or repair is included in the count of unanswered requests to this node
+    // (PeerLoad).
+    bool is_counted = false;
+    // True if the owner's version of the record has been merged into the read's result, or if the
+    // owner has no record.
+    bool is_settled = false;
     // True if the owner's copy is damaged or may lack data. Such a copy is repaired after the
     // client has been answered.
     bool may_be_bare = false;
-    std::uint64_t digest = 0;  // 0 if the digest is not known yet or the owner has no record
-    Generation generation;     // the generation of the owner's copy when it was read
+    // The digest of the owner's record. 0 if it is not known yet or the owner has no record.
+    std::uint64_t digest = 0;
+    Generation generation;  // the generation of the owner's copy when it was read
     Instant asked;
   };
 
@@ -88,9 +93,11 @@ class Gets {
 
   struct Operation : Asked, ReadPlan {
     MergedRecord result;
-    std::size_t held_bytes = 0;  // how many bytes `result` adds to Parts::held_bytes
-    Generation generation;       // the lowest generation in all answers
-    Generation purged;           // the generation of the latest purge that an owner has reported
+    // The bytes that this read's result adds to the total held by all reads (Parts::held_bytes).
+    std::size_t held_bytes = 0;
+    // The lowest purge generation in the owners' answers. Repairs of this key are stamped with it.
+    Generation generation;
+    Generation purged;  // the generation of the latest purge that an owner has reported
     std::array<Answer, places_most> answers{};
     std::uint8_t restarts = 0;
     bool is_stale = false;  // an owner has refused the read, because it knows a later configuration
@@ -106,8 +113,8 @@ class Gets {
     /// Returns the part of `answers` that is in use: one entry per node that the read may ask.
     [[nodiscard]] std::span<Answer> asked() { return std::span(answers).first(owners.total); }
     [[nodiscard]] bool holds_result(std::size_t owner) const;
-    /// Returns the nodes whose record has been merged into `result` or that reported having no
-    /// record.
+    /// Returns the nodes whose answer is already part of the read's result: their record has been
+    /// merged, or they reported having no record.
     [[nodiscard]] transition::Places settled() const;
     /// Returns the nodes that have answered or may still answer.
     [[nodiscard]] transition::Places hoped_for() const;

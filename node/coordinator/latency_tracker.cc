@@ -7,7 +7,7 @@ namespace coterie::coordinator {
 
 namespace {
 
-constexpr std::uint32_t octave_bits = 3;  // the base-2 logarithm of steps_an_octave
+constexpr std::uint32_t octave_bits = 3;  // each doubling of the latency has 2^3 histogram bins
 
 /// Returns the index of the histogram bin ("step") for a latency. Below 8 us, there is one bin per
 /// microsecond. Above that, there are eight bins per doubling of the latency (an octave).

@@ -13,7 +13,8 @@ namespace coterie::coordinator {
 class LatencyTracker {
  public:
   void add(Duration latency);
-  /// Returns the estimate. Until there are enough samples, returns the constant `unknown`.
+  /// Returns the estimated 95th percentile of recent latencies. Until there are enough samples,
+  /// returns the fixed guess `unknown`.
   [[nodiscard]] Duration p95() const { return p95_; }
 
   static constexpr Duration unknown = std::chrono::milliseconds(20);

@@ -39,7 +39,8 @@ class Leases {
     Ballot ballot;
   };
 
-  // Allocated by the first note(), because most shards have no registers.
+  // The last ballots of registers, indexed by the hash of the key. Allocated on first use, because
+  // most shards have no registers.
   std::vector<Place> places_;
 };
 

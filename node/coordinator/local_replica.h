@@ -43,7 +43,7 @@ struct LocalMerged {
 };
 
 struct LocalRead {
-  std::uint64_t digest = 0;  ///< 0 if there is no record
+  std::uint64_t digest = 0;  ///< the digest of the record, or 0 if there is no record
   Bytes record;
   Generation generation;
   Generation purged;
@@ -76,7 +76,7 @@ struct LocalPut {
   /// The number of owners that must hold the write before its hint may be erased. Used only if this
   /// node is a fallback.
   std::uint8_t owners = 0;
-  bool is_restore = false;  ///< the bucket is a staging bucket
+  bool is_restore = false;  ///< true if the put restores a backup's value into a staging bucket
 };
 
 /// The coordinator's interface to the copies on this node. Its implementations are in node/. They
@@ -91,7 +91,8 @@ class LocalReplica {
   /// certainly not executed.
   [[nodiscard]] virtual Result<LocalMinted> mint(const wire::ReplicaScope& scope,
                                                  const LocalPut& put, Tag tag) = 0;
-  /// Merges a record for read repair. May replace a damaged local record (MergeOptions).
+  /// Merges `record` into this node's copy for read repair. If the local record is damaged,
+  /// `record` may replace it (see MergeOptions).
   [[nodiscard]] virtual Result<LocalMerged> merge(const wire::ReplicaScope& scope, BytesView key,
                                                   BytesView record, Resolver resolver, Tag tag) = 0;
   /// Reads a key from this node's copy. `durability` determines when the record counts as durable;
@@ -102,8 +103,8 @@ class LocalReplica {
   /// `limit_records` records and limits::scan_page_bytes bytes, but always at least one record if
   /// any match.
   [[nodiscard]] virtual Result<LocalScan> scan(const wire::ReplicaScan& message, Tag tag) = 0;
-  /// The result of promise(). Both promise() and accept() cast this node's own vote on a change to
-  /// a register (node/replica/register_votes.h).
+  /// This node's own vote in the Paxos prepare phase of a change to a register. promise() casts
+  /// this vote, and accept() casts the vote of the second phase (node/replica/register_votes.h).
   struct Promised {
     bool is_granted = false;
     std::uint64_t promised = 0;
@@ -119,8 +120,9 @@ class LocalReplica {
                                                    Tag /*tag*/) {
     return fail(ErrorCode::refused, "this node keeps no registers");
   }
-  /// Returns the stored bytes of a page of a register, or empty bytes. The caller checks the page's
-  /// version, so even a filling or unsure copy may answer.
+  /// Returns the stored bytes of a page of a register. The result is empty if the page is missing
+  /// or cannot be read. The caller checks the page's version, so even a filling or unsure copy may
+  /// answer.
   [[nodiscard]] virtual Bytes stored_page(BytesView /*key*/) { return {}; }
   /// Reads a key from a partition that this node no longer owns but has not erased yet. This serves
   /// puts that began while the node was still an owner. The result carries the generation of this
@@ -130,9 +132,9 @@ class LocalReplica {
     return fail(ErrorCode::not_owner,
                 "this node has left partition " + std::to_string(partition.value));
   }
-  /// Call this on learning that an owner has applied a purge of generation `purged`. All owners
-  /// reach that generation before any of them purges, so a local copy with a lower one must have
-  /// been restored to an older state.
+  /// Checks this node's copy against the news that an owner has applied a purge of generation
+  /// `purged`. All owners reach that generation before any of them purges, so a complete copy with
+  /// a lower generation must have been restored to an older state. Such a copy becomes unsure.
   virtual void heard_of_purge(PartitionId partition, Generation purged) = 0;
 };
 

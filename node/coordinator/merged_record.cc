@@ -31,7 +31,8 @@ Result<std::uint64_t> MergedRecord::add(BytesView key, BytesView theirs, Resolve
     return std::unexpected(admitted.error());
   }
   const Record both = sync(*ours, *other, resolver);
-  // `both` points into `record`, so it is encoded before that buffer is replaced.
+  // The merged record `both` points into the buffer `record`, so encode it before that buffer is
+  // replaced.
   Bytes bytes = encode_record(key, both);
   digest = digest_of_encoded(bytes);
   record = std::move(bytes);

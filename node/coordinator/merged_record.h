@@ -10,11 +10,12 @@ namespace coterie::coordinator {
 
 /// The result of a get: the merged records of all owners that have answered.
 struct MergedRecord {
-  Bytes record;              ///< empty if no owner has a record
+  Bytes record;              ///< the merged record, encoded; empty if no owner has a record
   std::uint64_t digest = 0;  ///< the digest of `record`
 
-  /// Merges the record of one more owner into the result. Returns the digest of that record.
-  /// Errors: those of decode_record() and admits_sync().
+  /// Merges `theirs`, the record of one more owner, into the result. Returns the digest of
+  /// `theirs`. Errors: corrupt, unsupported_version, too_large (the merged context has too many
+  /// actors).
   [[nodiscard]] Result<std::uint64_t> add(BytesView key, BytesView theirs, Resolver resolver);
 };
 

@@ -7,13 +7,13 @@
 
 namespace coterie::coordinator {
 
-/// Retries an operation that an owner refused because its configuration was outdated. Returns false
-/// if this node does not know a newer configuration yet.
+/// Retries an operation that an owner refused because the operation used an outdated configuration.
+/// Returns false if this node does not know a newer configuration yet.
 ///
-/// The retry is a new operation, so that answers from the old configuration do not count. It gets a
-/// copy of the client's request and is passed to `go_on(id, again, later)` as `again`. If the limit
-/// on operations has been reached, `give_up()` is called instead. Either callback must end the old
-/// operation.
+/// The retry is a new operation with a copy of the client's request, so that answers from the old
+/// configuration do not count. `go_on` is called with the new operation's id, the new operation and
+/// the newer configuration. If the limit on operations has been reached, `give_up` is called
+/// instead. Either callback must end the old operation.
 template <class Operation, class GoOn, class GiveUp>
 [[nodiscard]] bool move_on(Parts& parts, Slab<Operation>& operations, const Operation& operation,
                            Kind kind, const GoOn& go_on, const GiveUp& give_up) {

@@ -44,7 +44,8 @@ class Outbox {
                                            const wire::RegisterPrepare& message,
                                            Instant deadline) = 0;
 
-  /// Each client request gets exactly one call of reply() or fail().
+  /// These functions send a client its answer or error. Each client request gets exactly one call
+  /// of reply() or fail().
   virtual void reply(ClientHandle client, const wire::PutReply& reply) = 0;
   virtual void reply(ClientHandle client, const wire::GetReply& reply) = 0;
   virtual void reply(ClientHandle client, const wire::ScanReply& reply) = 0;

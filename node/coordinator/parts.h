@@ -82,9 +82,9 @@ struct Parts {
   const Waits* answered_waits = nullptr;
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
-  /// Sets a timer that makes the operation identified by `tag` check its deadline. The timer may
-  /// fire before the deadline; the operation then calls watch() again. Most operations finish long
-  /// before their deadline, so long timers would only pile up in the timer wheel.
+  /// Sets a timer that makes the operation identified by `tag` check its deadline. If the deadline
+  /// is far away, the timer fires earlier, and the operation calls watch() again. Most operations
+  /// finish long before their deadline, so long timers would only pile up in the timer wheel.
   void watch(Tag tag, Instant deadline, Instant now);
   /// Returns the partition's owners in a later configuration than `known`, for a request that an
   /// owner refused. Returns nullopt if this node does not know a later one yet.
@@ -108,8 +108,9 @@ class Answering {
 /// Empties a buffer for its next use. Frees its memory if it has grown large.
 void recycle(Bytes& buffer);
 
-/// The kind of operation that a tag belongs to. A tag consists, from the lowest bits up, of the
-/// kind, the purpose, the owner's index and the operation's id.
+/// The kind of operation that a tag belongs to. A tag is a number that identifies an awaited reply.
+/// It consists, from the lowest bits up, of the kind, the purpose, the owner's index and the
+/// operation's id.
 enum class Kind : std::uint8_t { put = 0, get = 1, scan = 2, apply = 3 };
 enum class Purpose : std::uint8_t { request = 0, full = 1, repair = 2, deadline = 3, hedge = 4 };
 
@@ -148,7 +149,8 @@ struct Owners {
   std::uint8_t self = 0;   ///< this node's index in `nodes`, or `total` if it is not there
   /// The number of copies (N); during a change, the number of old owners.
   std::uint8_t replicas = 0;
-  /// The number of copies after a change. It differs from `replicas` only in a resize.
+  /// The number of copies (N) after the current change of owners. It differs from `replicas` only
+  /// in a resize.
   std::uint8_t new_replicas = 0;
   std::uint8_t readable = 0;  ///< the number of nodes that a read may ask
   transition::Groups groups;

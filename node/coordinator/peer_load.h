@@ -18,7 +18,8 @@ class PeerLoad {
  private:
   [[nodiscard]] std::uint32_t& count(NodeId peer);
 
-  // Sorted by node id; a search is fast, because a cluster has few nodes.
+  // The number of unanswered requests to each peer, sorted by node id. A search is fast, because a
+  // cluster has few nodes.
   std::vector<std::pair<NodeId, std::uint32_t>> peers_;
 };
 

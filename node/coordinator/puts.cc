@@ -114,8 +114,8 @@ void Puts::start(const Start& start, const Now& now) {
       return try_again(start, owners, w, *known, now);
     }
   }
-  // A retried put skips this check, because its first attempt may have run before a resize lowered
-  // N.
+  // Refuse a W that exceeds N. A retried put skips this check, because its first attempt may have
+  // run before a resize lowered N.
   if (asks_too_many(start.put.w, owners)) {
     return refuse(start.client, too_many_asked(start.put.w, owners));
   }
@@ -194,8 +194,8 @@ bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
   Operation* running = known.operation == 0 ? nullptr : operations_.find(known.operation);
   if (running == nullptr) return false;
   if (!satisfies(running->durability, durability_of(start.put, start.bucket))) return false;
-  // If a resize has changed N since the first attempt began, that attempt's votes do not count
-  // towards `w`.
+  // If a resize has changed N since the put's first attempt began, the acknowledgements of that
+  // attempt do not count towards this retry's write quorum `w`.
   if (running->owners.replicas != owners.replicas ||
       running->owners.new_replicas != owners.new_replicas) {
     return false;
@@ -323,9 +323,9 @@ void Puts::replicate(std::uint64_t id, const Message& message, const Now& now) {
   settle(id, operation);
 }
 
-/// Call this if an owner refused the record because the record was read before that owner's last
-/// purge. Sends the owner the currently stored record, without minting a new dot. Returns false if
-/// it cannot be sent or the retry limit is reached.
+/// Sends an owner the put's record again, as it is stored now, without minting a new dot. Call this
+/// if the owner refused the record because the record was read before that owner's last purge.
+/// Returns false if the record cannot be sent or the retry limit is reached.
 bool Puts::send_current(const TagParts& tag, Operation& operation, Generation purged) {
   if (operation.sent_again[tag.owner] >= limits::resends_a_put) return false;
   ++operation.sent_again[tag.owner];
@@ -333,14 +333,16 @@ bool Puts::send_current(const TagParts& tag, Operation& operation, Generation pu
   return send_record(tag, operation, purged);
 }
 
-/// Sends the record as it is stored now. Returns false if the generation of the copy is below
-/// `least`, if the copy has lost the write, or if the record cannot be sent.
+/// Sends the put's record, as this node stores it now, to the node that `tag` names. Returns false
+/// if the local copy's generation is below `least`, if that copy has lost the write, or if the
+/// record cannot be sent.
 bool Puts::send_record(const TagParts& tag, Operation& operation, Generation least) {
   const Owners& owners = operation.owners;
   wire::ReplicaScope scope{.partition = operation.partition,
                            .configuration = operation.configuration};
-  // Purpose::full keeps this read from counting towards W. This node counts towards W only when the
-  // record that it minted is durable.
+  // Tag this local read with Purpose::full, so that its completion is not taken for this node's
+  // acknowledgement of the put. This node counts towards W only when the record that it minted is
+  // durable.
   const Result<LocalRead> local = parts_.local.read(
       scope, operation.key, operation.durability,
       make_tag({.operation = tag.operation, .kind = Kind::put, .purpose = Purpose::full}));

@@ -37,12 +37,12 @@ class Puts {
   /// Counts a refusal: a replica rejected the write, or its answer will never arrive.
   void on_refusal(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
-  /// Call this when the ring has changed. Puts that were refused for an outdated configuration
-  /// continue under the new one. Defined in puts_moves.cc.
+  /// Resumes the puts that owners refused for an outdated configuration, using the new
+  /// configuration. Call it when the ring has changed. Defined in puts_moves.cc.
   void on_ring(const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
-  /// Call this when limits::stand_in_patience has passed since the put was sent to the owners.
-  /// Fallbacks then take the place of owners that have not answered. Defined in puts_stand_ins.cc.
+  /// Lets fallbacks stand in for the owners that have not answered a put. Call it
+  /// limits::stand_in_patience after the put was sent to the owners. Defined in puts_stand_ins.cc.
   void on_late(std::uint64_t id, const Now& now);
 
   [[nodiscard]] std::size_t size() const { return operations_.size(); }
@@ -88,7 +88,8 @@ class Puts {
     std::string last_error;
 
     void reset();
-    /// Records the time up to `now` as spent waiting for a node that has not answered.
+    /// For the put's latency statistics, counts the time up to `now` as spent waiting for a node
+    /// that has not answered.
     void note_silence(Instant now);
   };
 
@@ -111,7 +112,8 @@ class Puts {
   void replicate(std::uint64_t id, const Message& message, const Now& now);
   [[nodiscard]] bool send_current(const TagParts& tag, Operation& operation, Generation purged);
   [[nodiscard]] bool send_record(const TagParts& tag, Operation& operation, Generation least);
-  // The functions from here to drop() are defined in puts_moves.cc.
+  // The functions from here to drop() continue a put under a later configuration. They are defined
+  // in puts_moves.cc.
   [[nodiscard]] bool wait_for_ring(const TagParts& tag, Operation& operation, const Error& error,
                                    const Now& now);
   [[nodiscard]] bool has_left(const Operation& operation) const;
@@ -119,7 +121,8 @@ class Puts {
   void renew_w(Operation& operation, const Owners& owners) const;
   void send_moved(std::uint64_t id, Operation& operation, bool has_left, const Now& now);
   void drop(std::uint64_t id, Operation& operation);
-  // The functions from here to add_late_timer() are defined in puts_stand_ins.cc.
+  // The next three functions let fallbacks stand in for owners. They are defined in
+  // puts_stand_ins.cc.
   [[nodiscard]] bool can_reach_w(std::uint64_t id, Operation& operation);
   [[nodiscard]] bool stand_in(std::uint64_t id, Operation& operation);
   void add_late_timer(std::uint64_t id, const Operation& operation, const Now& now);

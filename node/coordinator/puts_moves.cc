@@ -94,8 +94,8 @@ void Puts::renew_w(Operation& operation, const Owners& owners) const {
   operation.w.of_new = std::max(operation.w.of_new, of_bucket.of_new);
 }
 
-/// Sends the stored record under a later configuration. `has_left` says that this node does not own
-/// the partition any more.
+/// Resends a put's stored record to the owners of a later configuration. `has_left` says that this
+/// node does not own the partition any more.
 void Puts::send_moved(std::uint64_t id, Operation& operation, bool has_left, const Now& now) {
   const Result<LocalRead> local =
       has_left

@@ -21,7 +21,8 @@ struct AskedRead {
   bool is_sloppy = false;
   bool is_weak = false;
 
-  /// Initializes `asked_r`, `r` and `is_weak` at the start of a read.
+  /// Computes at the start of a read how many owners must answer, from the quorum that the client
+  /// asked for. Marks the read as weak if that is fewer than the bucket's R.
   void set_r(wire::Quorum asked, const Bucket& of, const Owners& among);
   /// Sets `r` for a read that continues under a newer configuration. The bucket's R and the number
   /// of copies may have changed, so the old `r` could miss writes. Unless the read was weak from

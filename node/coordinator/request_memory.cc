@@ -11,7 +11,8 @@ namespace coterie::coordinator {
 namespace {
 
 constexpr std::size_t least_entries = 64;
-// This limit ensures that an entry's index fits into a 32-bit hash table slot.
+// The maximum number of remembered requests. It ensures that a request's index fits into a 32-bit
+// hash table slot.
 constexpr std::size_t most_entries = std::size_t{1} << 30;
 
 /// Hashes the id with the MurmurHash3 finalizer. Clients choose the ids, so the raw values may be

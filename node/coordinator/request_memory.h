@@ -24,7 +24,8 @@ class RequestMemory {
     std::uint64_t key_hash = 0;
     Dot dot;
     Timestamp timestamp;
-    std::uint64_t operation = 0;  ///< the id of the running operation, or 0 once it has ended
+    /// The id of the coordinator's operation that executes this put, or 0 once it has ended.
+    std::uint64_t operation = 0;
     Instant until;
     std::uint16_t siblings = 0;
     /// The largest write quorum (W) that any attempt of this put is known to have reached.
@@ -39,7 +40,8 @@ class RequestMemory {
 
   explicit RequestMemory(std::size_t most = limits::request_ids_a_shard);
 
-  /// Returns null if the id is unknown or forgotten. The result is valid until the next add().
+  /// Returns what is remembered about the put with this request id, or null if the id is unknown or
+  /// forgotten. The result is valid until the next add().
   [[nodiscard]] Entry* find(RequestId id, Instant now);
   /// Adds an entry, whose id must not be present yet. Evicts the oldest entry if there is no room.
   void add(const Entry& entry);
@@ -55,7 +57,7 @@ class RequestMemory {
   struct Place {
     std::size_t bucket = 0;
     std::size_t slot = 0;
-    std::size_t entry = 0;  // index into ring_
+    std::size_t entry = 0;  // the index of the request's entry in ring_
   };
 
   [[nodiscard]] std::size_t home(RequestId id) const;
@@ -76,7 +78,9 @@ class RequestMemory {
   /// A hash table from request id to entry, with linear probing: if an id's home bucket is full,
   /// the id goes into the next bucket with room. Invariant: all buckets in between are full.
   std::vector<Bucket> index_;
-  unsigned place_bits_ = 0;  // how many low bits of a slot hold the index into ring_
+  // How many low bits of each hash table slot hold the entry's position in ring_. The other bits
+  // hold a part of the request id's hash.
+  unsigned place_bits_ = 0;
 };
 
 }  // namespace coterie::coordinator

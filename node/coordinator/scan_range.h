@@ -27,7 +27,7 @@ namespace coterie::coordinator {
 
 /// Returns a cursor that starts the scan of a partition at `token`.
 [[nodiscard]] Bytes cursor_at(const KeyRange& range, Token token);
-/// Returns the token of the last key before a cursor.
+/// Returns how far along the ring a scan has come: the token of the key stored in `cursor`.
 [[nodiscard]] Token token_at(BytesView cursor);
 
 }  // namespace coterie::coordinator

@@ -26,8 +26,9 @@ bool is_a_page(const std::vector<LocalScan::Entry>& entries, bool is_truncated, 
   return ascends && entries.front().key >= from && (to.empty() || entries.back().key < to);
 }
 
-/// If the stored key is not in the bucket `own`, hides everything after its token and bucket id.
-/// The result sorts after all keys with the same token and bucket id.
+/// Keeps a scan cursor from revealing a key of another bucket. If `key` is not in the bucket `own`,
+/// cuts off everything after its token and bucket id. The result sorts after all keys with the same
+/// token and bucket id.
 void hide_foreign_key(Bytes& key, BucketId own) {
   ByteReader reader(key);
   (void)reader.u64_sorted();
@@ -108,8 +109,8 @@ void Scans::start(const Start& start, const Now& now) {
   Operation& operation = *operations_.find(*id);
   operation.range = start.range;
   operation.from = *from;
-  // Mask a cursor that points into another bucket. Otherwise a client could forge cursors and
-  // discover that bucket's keys by binary search.
+  // If the client's cursor points into another bucket, cut off the key in it. Otherwise a client
+  // could forge cursors and discover that bucket's keys by binary search.
   if (start.hides_other_buckets && start.scan.backup.empty() && !start.scan.cursor.empty()) {
     hide_foreign_key(operation.from, start.bucket.id);
   }
@@ -176,11 +177,12 @@ void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
 }
 
 /// If some owners read their pages before a purge and others after it, requests the earlier pages
-/// again and returns true. Merging the two kinds could bring back deleted values.
+/// again and returns true. Merging pages from before and after a purge could bring back deleted
+/// values.
 ///
-/// The scan ignores an owner whose second answer is still below the purge's generation. All owners
-/// reach that generation before any of them purges, so this one must have been restored from old
-/// data.
+/// The scan ignores an owner whose second answer still has a generation below the purge's. All
+/// owners reach that generation before any of them purges, so such an owner must have been restored
+/// from old data.
 bool Scans::ask_again(std::uint64_t id, Operation& operation) {
   Generation purged;
   for (const Page& page : operation.pages) {
@@ -318,8 +320,8 @@ void Scans::on_error(const TagParts& tag, NodeId from, const Error& error, const
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   if (error.code == ErrorCode::stale_configuration) {
     if (!operation->backup.empty()) {
-      // A backup scan uses the highest R of any bucket. That may be a different bucket's R in the
-      // new configuration, so the client must retry.
+      // A backup scan reads with the highest R of all buckets. In the new configuration, another
+      // bucket may have the highest R. So the scan fails, and the client must retry.
       parts_.outbox.seek_epoch(from, error.epoch);
       return fail(tag.operation, *operation, ErrorCode::unavailable, "the owners are changing");
     }
@@ -429,7 +431,8 @@ void Scans::drop(Operation& operation, std::uint8_t owner, const Error& error) {
   operation.last_error = error.message;
 }
 
-/// Returns true if `tag` identifies the pending request for this page.
+/// Returns true if the scan is still waiting for the answer that carries `tag`: the owner's page is
+/// in the state `read`, and `tag` belongs to the latest request for that page.
 bool Scans::awaits(const Page& page, Read read, const TagParts& tag) {
   return page.read == read && tag.purpose == (page.is_second ? Purpose::full : Purpose::request);
 }

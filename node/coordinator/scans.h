@@ -56,9 +56,12 @@ class Scans {
   /// The page that one owner has sent.
   struct Page {
     Read read = Read::idle;
-    bool is_counted = false;  // true while the scan request is included in PeerLoad's counts
+    // True while the request for this page counts as one of the owner's unanswered requests
+    // (PeerLoad).
+    bool is_counted = false;
     bool is_truncated = false;
-    // True if the page was requested again because the first answer was older than a purge.
+    // True if the owner was asked for its page a second time, because it had read the first page
+    // before a purge that another owner has applied.
     bool is_second = false;
     Generation generation;
     Generation purged;
@@ -66,7 +69,7 @@ class Scans {
     // has the same hash, the owner need not send its records.
     std::uint64_t known_hash = 0;
     std::size_t next = 0;                   // the next entry to merge
-    std::vector<LocalScan::Entry> entries;  // sorted by key
+    std::vector<LocalScan::Entry> entries;  // the records of this owner's page, sorted by key
   };
 
   /// The parameters of the client's request. They are copied as a whole when the scan restarts.
@@ -83,7 +86,9 @@ class Scans {
     std::array<Page, places_most> pages;
     // An owner has refused the scan, because it knows a later configuration.
     bool is_stale = false;
-    std::size_t held_bytes = 0;  // how many bytes the pages add to Parts::held_bytes
+    // The size of the records in `pages`. It counts towards the shard's memory limit for reads in
+    // progress (Parts::held_bytes).
+    std::size_t held_bytes = 0;
     std::string last_error;
 
     void reset();

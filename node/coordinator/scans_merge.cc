@@ -73,7 +73,9 @@ bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merg
   return true;
 }
 
-/// Like add_record(), for a register.
+/// Adds the records of the register at the key `merged.last` to the client's page. Adds only the
+/// partition key if the register is undecided, is too large or has expired records. Returns false
+/// if an owner's record was damaged.
 bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& merged,
                          const Now& now) {
   std::optional<Register> shown;

@@ -66,7 +66,8 @@ class Slab {
 
  private:
   struct Slot {
-    // `serial` comes first, so that it usually shares a cache line with the start of `value`.
+    // How often this slot has been used. This field comes first, so that it usually shares a cache
+    // line with the start of `value`.
     std::uint32_t serial = 0;
     bool is_used = false;
     T value;

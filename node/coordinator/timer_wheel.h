@@ -15,13 +15,14 @@ namespace coterie::coordinator {
 /// tags of finished operations. Times must not be negative.
 class TimerWheel {
  public:
-  /// Makes `tag` due at `when` or up to a millisecond later, but never earlier. A time in the past
-  /// is due at once.
+  /// Adds a timer, identified by `tag`, that expires at `when` or up to a millisecond later, but
+  /// never earlier. A time in the past is due at once.
   void add(Instant when, Tag tag);
-  /// Returns when advance() should be called next, or nullopt if the wheel is empty.
+  /// Returns the next time at which a timer may expire, so that advance() must be called. Returns
+  /// nullopt if there are no timers.
   [[nodiscard]] std::optional<Instant> next() const;
-  /// Moves the wheel to `now` and appends the tags that are due to `due`. They are ordered by tick,
-  /// and within a tick by when they were added.
+  /// Advances the time to `now`, and appends the tags of all expired timers to `due`. The tags are
+  /// ordered by expiry millisecond, and then by when their timers were added.
   void advance(Instant now, std::vector<Tag>& due);
 
  private:
@@ -41,9 +42,11 @@ class TimerWheel {
 
   std::array<std::vector<Entry>, slots> slots_;
   std::array<std::uint64_t, slots / 64> occupied_{};
-  std::vector<Entry> moved_;  // scratch space for advance(); a member to avoid reallocation
-  std::int64_t current_ = 0;  // the last tick whose timers advance() has returned
-  // Caches next_tick(), because its result is needed after each event.
+  // The timers of the slot that advance() is emptying. A member only so that its memory is reused.
+  std::vector<Entry> moved_;
+  std::int64_t current_ = 0;  // the millisecond up to which due timers have been returned
+  // The next millisecond whose slot has timers, or nullopt if the wheel is empty. Cached because it
+  // is needed after each event.
   std::optional<std::int64_t> next_;
 };
 

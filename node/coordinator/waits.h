@@ -51,8 +51,8 @@ class OwnerTimes {
     Sum writes;
   };
 
-  /// Call this with the response time of each answer; only a sample is recorded. `kind` is
-  /// &Owner::reads or &Owner::writes.
+  /// Adds an owner's response time to its statistics. Call this for each answer; only a sample is
+  /// recorded. `kind` is &Owner::reads or &Owner::writes.
   void note(Sum Owner::*kind, NodeId node, Duration time) {
     if (--until_sample_ != 0) return;
     until_sample_ = sample_distance;
@@ -92,8 +92,9 @@ class OwnerTimes {
 
   unsigned until_sample_ = 1;
   std::vector<Owner> owners_;
-  std::array<Proposal, 59>
-      proposals_;  // the size is prime, so every bit of an id affects its array index
+  // The send times of the sampled register proposals. The size is prime, so that every bit of a
+  // proposal's id affects its array index.
+  std::array<Proposal, 59> proposals_;
 };
 
 }  // namespace coterie::coordinator

@@ -32,8 +32,8 @@ class Watches {
   [[nodiscard]] bool is_full() const { return size_ >= limits::register_watches; }
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  /// Adds a watch on `key`. Even if the key does not change, take() returns the watch after
-  /// limits::register_watch_pause or shortly before its deadline, whichever comes first.
+  /// Adds a request that waits for `key` to change. Even without a change, the request is due again
+  /// after limits::register_watch_pause or shortly before its deadline, whichever comes first.
   void add(BytesView key, Watch watch, Instant now) {
     const Instant soon = now + limits::register_watch_pause;
     const Instant last = std::max(now, watch.deadline - limits::register_watch_margin);
@@ -41,7 +41,8 @@ class Watches {
     by_key_[Bytes(key)].push_back(std::move(watch));
     ++size_;
   }
-  /// Call this when this node's copy of the key has changed.
+  /// Makes all watches on `key` due at once. Call this when this node's copy of the key has
+  /// changed.
   void on_changed(BytesView key) {
     if (size_ != 0 && by_key_.contains(Bytes(key))) due_.insert({Instant::min(), Bytes(key)});
   }
@@ -51,7 +52,7 @@ class Watches {
     Bytes key;
     std::vector<Watch> watches;
   };
-  /// Removes the watches that are due, and returns them.
+  /// Removes and returns the waiting requests that must now be executed again.
   [[nodiscard]] std::vector<Due> take(Instant now) {
     std::vector<Due> out;
     while (!due_.empty() && due_.begin()->first <= now) {

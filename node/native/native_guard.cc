@@ -29,7 +29,8 @@ RecordUse use_of(const wire::Put& put) {
 }
 
 RecordUse use_of(const wire::Scan& scan) {
-  // A backup scan reads several buckets, so it requires the `admin` role.
+  // A backup scan reads several buckets, so it requires the role `admin`, which is the default of a
+  // RecordUse.
   if (!scan.backup.empty()) return {};
   return {accounts::Role::read, scan.bucket, scan.partition_key};
 }
@@ -119,7 +120,8 @@ void NativeGuard::log_in(ConnectionId id, std::uint64_t request_id, BytesView bo
   parts_.accounts.log_in({request->user, request->password}, client->visitor.origin(),
                          [this, id, request_id, mailbox = parts_.mailbox,
                           alive = std::weak_ptr(client)](const Result<accounts::Proof>& proof) {
-                           // If the mailbox is full, the client gets no reply and reconnects.
+                           // Pass the result of the password check to this shard's thread. If the
+                           // thread's mailbox is full, the client gets no reply and reconnects.
                            (void)mailbox->post([this, id, request_id, alive, proof] {
                              if (!alive.expired()) on_checked(id, request_id, proof);
                            });

@@ -50,7 +50,7 @@ class NativeProtocol final : public service::ClientProtocol {
   Parts parts_;
   service::ProtocolId id_;
   std::shared_ptr<const RingView> view_;
-  BucketId system_bucket_;  // 0 if the epoch has no system bucket
+  BucketId system_bucket_;  // the id of the system bucket, or 0 if the epoch has none
   Bytes epoch_bytes_;       // the epoch of view_, encoded for clients
   // The epoch without its linearizable buckets, for clients that cannot read such buckets. Empty if
   // the epoch has no linearizable bucket.

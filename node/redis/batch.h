@@ -14,8 +14,8 @@ namespace coterie::redis {
 /// concurrently. The answers are returned in the order of the commands.
 class Batch : public std::enable_shared_from_this<Batch> {
  public:
-  /// `on_progress` is called whenever advance() has work to do. It is always called asynchronously,
-  /// from the event loop.
+  /// `on_progress` tells the caller to call advance() again, because there are answers to output or
+  /// requests to send. It is always called asynchronously, from the event loop.
   Batch(Context& context, const Database& database, Version version,
         std::move_only_function<void()> on_progress)
       : context_(context),
@@ -39,20 +39,20 @@ class Batch : public std::enable_shared_from_this<Batch> {
 
   /// A whole command or, if the command was split by key, the piece for one key.
   struct Part {
-    std::size_t at = 0;  // the offset of this Part in commands_
+    std::size_t at = 0;  // where this Part's encoded command starts in commands_
     std::size_t size = 0;
     std::size_t next = none;  // the index of the next Part with the same partition key
     std::size_t shares = 1;   // how many parts the command was split into
     Split split = Split::never;
     bool only_reads = true;
-    Bytes reply = {};  // empty until the part is answered
+    Bytes reply = {};  // the reply in RESP; empty until it has arrived
   };
   struct Lane {
     BytesView partition_key;
     std::size_t first = none;  // the index of this Lane's first unanswered Part
     std::size_t last = none;
-    std::size_t sent = 0;     // the number of parts in the current request
-    std::size_t most = none;  // the maximum number of parts in the next request
+    std::size_t sent = 0;     // the number of this Lane's Parts in the request in flight
+    std::size_t most = none;  // the maximum number of Parts in this Lane's next request
   };
 
   void add_part(BytesView key, Words words, Part part);
@@ -68,13 +68,13 @@ class Batch : public std::enable_shared_from_this<Batch> {
   Database database_;
   Version version_;
   std::move_only_function<void()> on_progress_;
-  Bytes commands_;  // all parts, written by append_command()
+  Bytes commands_;  // the encoded commands of all Parts, one after the other
   std::vector<Part> parts_;
   std::map<Bytes, Lane> lanes_;
   // The Lanes that can send a request, as a heap. The top one has the oldest unanswered command.
   std::vector<Lane*> ready_;
   std::size_t in_flight_ = 0;
-  std::size_t answered_ = 0;  // all parts before this index have been answered
+  std::size_t answered_ = 0;  // the number of Parts at the start of parts_ that have their reply
   std::size_t written_ = 0;   // the first part whose answer advance() has not output yet
   std::size_t reply_bytes_ = 0;
   bool has_given_up_ = false;  // true once the retries of any request have timed out

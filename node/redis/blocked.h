@@ -35,7 +35,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   struct Attempt {
     Waits::Register where;
     Bytes command = {};
-    std::uint64_t seen = 0;  // the revision at which the command found no data
+    std::uint64_t seen = 0;  // the register's revision when the command found no data
   };
   /// The reasons to stop waiting. If several apply, the one listed last takes precedence.
   enum class End : std::uint8_t { none, interrupted, timed_out, abandoned };

@@ -114,7 +114,8 @@ std::size_t Broadcasts::ask_shards(std::uint64_t id,
     if (shard == context_.shard) continue;
     const bool is_posted = other.mailbox->post([id, message, own, weak = other.object] {
       const auto there = weak.lock();
-      // A failed post can be ignored, because the asking shard stops waiting after a timeout.
+      // Send the result back to the shard that started the broadcast. A failure can be ignored,
+      // because that shard stops waiting after a timeout.
       (void)own.mailbox->post(
           [id, asker = own.object, counts = there ? there->hear(*message) : Counts()] {
             if (const auto self = asker.lock()) self->take(id, counts);

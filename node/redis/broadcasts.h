@@ -82,7 +82,8 @@ class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
   };
 
   void spread(Message message, bool reaches_nodes, Then then);
-  // These functions send the message, and return the number of answers to expect.
+  // These two functions send a broadcast to the other nodes and to this node's other shards,
+  // respectively. Each returns the number of answers to expect.
   std::size_t ask_nodes(std::uint64_t id, const Message& message);
   std::size_t ask_shards(std::uint64_t id, const std::shared_ptr<const Message>& message);
   [[nodiscard]] Counts hear(const Message& message);

@@ -28,7 +28,8 @@ class ChangeNumbers {
     }
     return group.open.emplace_back(group.next++ * group_count + index);
   }
-  /// Returns the value of wire::Apply::answered_through to send with the pending change `number`.
+  /// Returns the number up to which all changes in the group of the pending change `number` have
+  /// been answered. The change carries this value, so that its register can forget those answers.
   [[nodiscard]] std::uint64_t answered_through(std::uint64_t number) const {
     return groups_[number % group_count].open.front() - 1;
   }

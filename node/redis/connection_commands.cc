@@ -24,7 +24,8 @@ Bytes shown(BytesView word) {
   return Bytes(word.substr(0, 128));
 }
 
-/// Stores a name for CLIENT INFO. Writes an error and returns false if the name is not allowed.
+/// Stores `text` in `label`: the client's name, or the name or version of its library. If the text
+/// is too long or has forbidden characters, replies with an error and returns false.
 bool set_label(Call& call, Bytes& label, BytesView text, const Bytes& what) {
   if (text.size() > limits::redis_name_bytes) {
     call.reply.error("ERR " + what + " may have " + std::to_string(limits::redis_name_bytes) +

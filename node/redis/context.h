@@ -35,8 +35,8 @@ using Refusable = std::expected<T, Bytes>;
 
 /// The per-connection state that commands can read and modify.
 struct Caller {
-  ConnectionId connection;  ///< this id is never reused on this shard
-  std::uint64_t id = 0;     ///< unique on this node (CLIENT ID)
+  ConnectionId connection;  ///< the client's connection; a shard never reuses this id
+  std::uint64_t id = 0;     ///< the number that CLIENT ID returns; unique on this node
   Address from;
   Address to;  ///< the local address that the client connected to
   Instant since;
@@ -57,7 +57,9 @@ struct Database {
   BucketId bucket;
   bool is_linearizable = true;
   bool is_atomic = false;
-  std::shared_ptr<const Bytes> permits = {};  ///< see Request::permits
+  /// The user's encoded grants for this database, which limit the commands that scripts may call.
+  /// Null if the user may do everything.
+  std::shared_ptr<const Bytes> permits = {};
 
   /// Returns the partition key for a Redis key. In an eventually consistent bucket, this is the
   /// whole Redis key, and the sort key is empty.
@@ -71,7 +73,8 @@ struct alignas(64) Counters {
   std::atomic<std::uint64_t> connected = 0;
   std::atomic<std::uint64_t> blocked = 0;
   std::atomic<std::uint64_t> accepted = 0;
-  /// The number of connections that were closed because they exceeded a limit.
+  /// The number of connections that were closed because they exceeded a limit, such as on memory or
+  /// on the time to finish sending a command.
   std::atomic<std::uint64_t> cut_off = 0;
   std::atomic<std::uint64_t> commands = 0;
   std::atomic<std::uint64_t> bytes_in = 0;
@@ -86,7 +89,7 @@ struct Context {
   const Config& config;
   NodeId self;
   ShardIndex shard;
-  std::span<Counters> counters;  ///< one for each shard of the node
+  std::span<Counters> counters;  ///< the Redis statistics of every shard of the node
   Random random;
   /// Returns this shard's view of the ring. It is valid until the current event has been handled.
   std::function<const RingView&()> view;
@@ -94,7 +97,7 @@ struct Context {
   std::function<void(ConnectionId, BytesView)> push = {};
   /// Delivers the messages that a command published (Answer::published) to their subscribers.
   std::function<void(BytesView)> publish = [](BytesView) {};
-  accounts::Accounts* accounts = nullptr;  ///< null if accounts are off
+  accounts::Accounts* accounts = nullptr;  ///< the user accounts; null if they are turned off
   std::shared_ptr<Mailbox> mailbox = {};   ///< lets other threads post tasks to this shard
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }

@@ -19,17 +19,18 @@ class Extension {
  public:
   virtual ~Extension() = default;
 
-  /// Executes a command that has no Command::run. The argument count has already been checked.
-  /// Returns false if this extension does not handle the command. Otherwise calls `done` exactly
-  /// once, during or after this call; until then, no other command runs on the connection. `words`
-  /// is valid only during the call, and `caller` until forget(). `done` may outlive the connection.
+  /// Executes a command that has no handler of its own in the command table. The argument count has
+  /// already been checked. Returns false if this extension does not handle the command. Otherwise
+  /// calls `done` exactly once, during or after this call; until then, no other command runs on the
+  /// connection. `words` is valid only during the call, and `caller` until forget(). `done` may
+  /// outlive the connection.
   virtual bool execute(const Command& command, Words words, Caller& caller, Done& done) = 0;
 
-  /// Called before a command whose name starts with "eval" is executed. May replace the command's
-  /// words; the new words must stay valid until the next call.
+  /// Lets the extension change a command whose name starts with "eval" before it is executed, for
+  /// example to turn EVALSHA into EVAL. The new `words` must stay valid until the next call.
   virtual Refusable<void> rewrite(std::vector<BytesView>& /*words*/) { return {}; }
 
-  /// Called when a connection ends or sends RESET.
+  /// Drops the extension's state for a connection. Called when the connection ends or sends RESET.
   virtual void forget(Caller& /*caller*/) {}
 };
 

@@ -87,8 +87,8 @@ void Facts::info(Words sections, const Caller& caller, Reply& reply) const {
            {"evicted_clients", total(&Counters::cut_off)},
            {"evicted_keys", "0"}});
   section("replication", "Replication", {{"role", "master"}, {"connected_slaves", "0"}});
-  // Cluster clients check cluster_enabled, and other clients check redis_mode. Each field has the
-  // value that its readers expect, so both kinds of client can connect.
+  // INFO reports both cluster_enabled:1, which cluster clients require, and redis_mode:standalone,
+  // which other clients check. So both kinds of client can connect.
   section("cluster", "Cluster", {{"cluster_enabled", "1"}});
   reply.bulk(text);
 }

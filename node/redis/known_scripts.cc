@@ -40,7 +40,7 @@ Refusable<void> KnownScripts::rewrite(std::vector<BytesView>& words) {
 }
 
 void KnownScripts::serve(std::string_view subcommand, Words words, Done& done) {
-  Reply reply(Version::resp2);  // these answers are the same in RESP2 and RESP3
+  Reply reply(Version::resp2);  // the replies to SCRIPT are the same in RESP2 and RESP3
   if (subcommand == "load") {
     if (const auto error = lua::compile_error(words[2])) return done(error_reply(*error));
     reply.bulk(lua::sha1_hex(words[2]));

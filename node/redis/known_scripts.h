@@ -28,7 +28,8 @@ class KnownScripts final : public Extension {
   void serve(std::string_view subcommand, Words words, Done& done);
   void tell_all(Broadcasts::Message message, Bytes reply, Done& done);
   void hear(const Broadcasts::Message& message);
-  /// Returns the script's text, or null if it is unknown.
+  /// Returns the text of the script with this hash, and marks the script as recently used. Returns
+  /// null if the hash is unknown.
   const Bytes* use(BytesView hash);
 
   std::shared_ptr<Broadcasts> broadcasts_;

@@ -136,7 +136,7 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
   go_on();
 }
 
-/// Sends the request for the current partition key.
+/// Sends the request that erases, counts or lists the Redis keys under the current partition key.
 void PartitionWalk::visit() {
   if (!task_.database.is_linearizable) {
     return context_.requests.put(

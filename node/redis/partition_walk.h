@@ -11,9 +11,10 @@
 
 namespace coterie::redis {
 
-/// A cursor of SCAN names a place on the ring, so it works at any node. It has two parts: the upper
-/// half of a token (a *stretch*), and a position within that stretch's registers. Together they
-/// take 53 bits, so a cursor fits into a JavaScript number.
+/// A cursor of SCAN names a place on the ring, so it works at any node. Its first part is the upper
+/// 32 bits of a token; all tokens with these bits form a *stretch*. Its second part is a position
+/// within the registers of that stretch. Both take 53 bits together, so a cursor fits into a
+/// JavaScript number.
 inline constexpr unsigned stretch_bits = 32;
 inline constexpr unsigned cursor_bits = stretch_bits + register_cursor_bits;
 
@@ -21,12 +22,13 @@ inline constexpr unsigned cursor_bits = stretch_bits + register_cursor_bits;
   return Token{cursor >> register_cursor_bits << (64 - stretch_bits)};
 }
 
-/// Visits the keys of a Redis database in one partition, or all keys if the database is atomic. The
-/// walk has one request in flight at a time. Destroying the object stops it.
+/// Visits the keys of a Redis database in one partition. A database named in the setting
+/// `redis.atomic` has all its keys in one partition, so one walk visits them all. The walk has one
+/// request in flight at a time. Destroying the object stops it.
 class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
  public:
   enum class Purpose : std::uint8_t {
-    page,  ///< lists keys until it has seen about `search.count`
+    page,  ///< for SCAN: lists keys until about `search.count` keys have been visited
     list,
     count,
     erase
@@ -39,17 +41,17 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   struct Outcome {
     std::vector<Bytes> keys;
     std::size_t bytes = 0;  ///< the total size of `keys`
-    /// The number of keys visited, whether or not they match the search. With Purpose::page it is
-    /// only an estimate.
+    /// The number of keys visited, whether or not they match the search. For SCAN (Purpose::page),
+    /// it is only an estimate of the work done.
     std::size_t seen = 0;
     std::uint64_t next = 0;  ///< the cursor at which SCAN continues; 0 at the partition's end
-    Bytes failure;           ///< an error, encoded in RESP
+    Bytes failure;           ///< the error that ended the walk, in RESP; empty on success
 
     [[nodiscard]] bool is_too_large() const;
   };
 
-  /// `task` must outlive this object. The callback `ended` is called once, and never from within
-  /// start().
+  /// Prepares a walk over the keys of `partition`. `ended` is called once when the walk is over,
+  /// never from within start(). `task` must outlive this object.
   PartitionWalk(Context& context, const Task& task, PartitionId partition,
                 std::function<void()> ended)
       : context_(context), task_(task), partition_(partition), ended_(std::move(ended)) {}
@@ -58,7 +60,8 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   [[nodiscard]] Outcome& outcome() { return outcome_; }
 
  private:
-  /// One item of a scan's result: a key, a register that is still unread, or the end of the page.
+  /// One item of a scan's result: a key, a register whose keys must be fetched by a separate
+  /// request, or the end of the scan's page.
   struct Sight {
     enum class Kind : std::uint8_t { key, unread_register, end_of_page };
     Kind kind{};

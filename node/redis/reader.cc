@@ -21,8 +21,8 @@ std::unexpected<Bytes> protocol_error(const Bytes& what) {
 
 /// A parsed RESP length line, such as "$5\r\n".
 struct LengthLine {
-  std::size_t bytes = 0;               // 0 if the line is incomplete
-  std::optional<std::int64_t> length;  // nullopt if the line is malformed
+  std::size_t bytes = 0;               // the line's size, including "\r\n"; 0 if incomplete
+  std::optional<std::int64_t> length;  // the number in the line; nullopt if malformed
 };
 
 LengthLine length_line(BytesView text) {

@@ -16,19 +16,22 @@ class Requests {
   template <class Answer>
   using Then = std::move_only_function<void(const Result<Answer>&)>;
 
-  /// A call of a register function; see wire::Apply.
+  /// A request to run a function atomically on the records of one partition key; see wire::Apply.
   struct Call {
     BucketId bucket;
     Bytes partition_key;
     Bytes arguments;
     bool only_reads = false;
     std::uint64_t until_revision = 0;
-    BytesView function = "redis";  ///< not copied, so it must point to a string constant
+    /// The name of the function to run on the register. The name is not copied, so it must be a
+    /// string constant.
+    BytesView function = "redis";
   };
 
   virtual ~Requests() = default;
   virtual void apply(Call call, Then<wire::ApplyReply> then) = 0;
-  // These functions copy their request argument. put() also assigns a request id.
+  // get(), put() and scan() copy the request, so the caller need not keep it alive. put() also
+  // assigns a request id.
   virtual void get(const wire::Get& get, Then<wire::GetReply> then) = 0;
   virtual void put(const wire::Put& put, Then<wire::PutReply> then) = 0;
   virtual void scan(const wire::Scan& scan, Then<wire::ScanReply> then) = 0;

@@ -75,8 +75,8 @@ bool Server::count_early_bytes(ConnectionId id, Session& session, std::size_t by
   if (!session.must_log_in()) return true;
   const std::size_t before = without_user_[id];
   without_user_[id] += bytes;
-  // Bytes that are not parsed yet do not count towards the pre-login limit, because a client may
-  // pipeline commands right after AUTH.
+  // A client may send only a limited number of bytes before it logs in. Bytes that are not parsed
+  // yet do not count, because a client may pipeline commands right after AUTH.
   return before <= limits::log_in_requests * limits::log_in_bytes + session.input().waiting_bytes();
 }
 
@@ -174,8 +174,8 @@ void Server::push(ConnectionId id, BytesView bytes) {
   if (connection == nullptr || connection->session == nullptr || connection->has_lost_message)
     return;
   serve_later(id);
-  // Check the memory limit here too, because one message may be queued for thousands of clients
-  // before the next check in serve().
+  // Drop the message if the shard's connections would hold more than twice their memory limit. The
+  // usual check comes too late, because one message may first be queued for thousands of clients.
   connection->has_lost_message = held_bytes_ + bytes.size() > 2 * limits::redis_shard_bytes;
   if (connection->has_lost_message) return;
   connection->session->output() += bytes;

@@ -31,11 +31,13 @@ class Server final : public PortServer {
 
  private:
   struct Connection {
-    std::shared_ptr<Session> session;  // null once the connection is being closed
+    // Executes the connection's commands. Null once the connection is being closed.
+    std::shared_ptr<Session> session;
     std::size_t held_bytes = 0;
     Duration silence = {};  // how long the server has waited for the rest of a command
     bool is_within_command = false;
-    bool is_due = false;  // true if the connection is in due_
+    // True if the connection is queued in due_, so that a later event continues its commands.
+    bool is_due = false;
     bool has_lost_message = false;
   };
 

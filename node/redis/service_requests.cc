@@ -96,7 +96,7 @@ void ServiceRequests::serve(std::uint64_t id, const Pending& pending) {
           : std::max<Duration>(limits::redis_try_time,
                                std::min<Duration>(age, limits::redis_retry_time - age));
   // Each request gets its own connection id, so that the service's limits for one connection do not
-  // apply. Sessions have their own limits.
+  // apply. Redis sessions have their own limits.
   const service::Service::Call from{
       .protocol = protocol_,
       .connection = ConnectionId{id},

@@ -39,10 +39,14 @@ class ServiceRequests final : public Requests, public service::ClientProtocol {
  private:
   struct Pending {
     wire::Kind kind = wire::Kind::apply;
-    Call call;             // unless `kind` is apply, `call.arguments` holds the request frame
+    // For an apply, the function call to send. For a get, put or scan, `call.arguments` holds the
+    // request frame instead.
+    Call call;
     Then<BytesView> then;  // called with the body of the reply frame
     Instant began;
-    std::uint64_t number = 0;  // from numbers_; 0 if the request has none
+    // The number by which owners recognise a retry of this change of a register. It is 0 for other
+    // requests, and until numbers_ has assigned one.
+    std::uint64_t number = 0;
     unsigned tries = 0;
     bool may_have_run = false;
     TimerId pause;

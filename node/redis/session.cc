@@ -10,7 +10,8 @@
 namespace coterie::redis {
 namespace {
 
-/// Returns null if the command is unknown or has the wrong number of arguments.
+/// Looks up the Redis command that `words` names. Returns null if the command is unknown or has the
+/// wrong number of arguments.
 const Command* accepted_command(Words words) {
   return refusal(words) ? nullptr : find_command(words[0]);
 }

@@ -23,8 +23,8 @@ class Session : public std::enable_shared_from_this<Session> {
     Context& context;
     Waits& waits;
     Extensions& extensions;
-    /// Callbacks that make `Server` call step(): `resume` does so immediately, and `resume_later`
-    /// defers the call to the event loop.
+    /// Callbacks that make `Server` continue a connection's session. `resume` calls step()
+    /// immediately, and `resume_later` defers the call to the event loop.
     std::function<void(ConnectionId)> resume;
     std::function<void(ConnectionId)> resume_later;
   };
@@ -40,12 +40,13 @@ class Session : public std::enable_shared_from_this<Session> {
 
   /// Does the next piece of work, or returns the reason why the session cannot make progress.
   [[nodiscard]] Step step();
-  /// Call this at the end of the client's input. Commands that were received in full still run, up
-  /// to the first blocking one.
+  /// Tells the session that the client will send no more input. Commands that were received in full
+  /// still run, up to the first blocking one.
   void end_input();
   /// Ends the session once the commands that are already running have finished.
   void stop();
-  /// Call this when the connection has ended.
+  /// Ends the session's input and drops the client's state, such as its subscriptions. Call this
+  /// when the connection has ended.
   void close();
 
   [[nodiscard]] bool must_log_in() const {
@@ -59,8 +60,8 @@ class Session : public std::enable_shared_from_this<Session> {
  private:
   [[nodiscard]] Step begin_next();
   void dispatch(Words words);
-  /// Like may_go_on(), but also enforces the limit on how many commands a client may send before it
-  /// logs in.
+  /// Returns true if the client may send another command. Checks that its login is still valid
+  /// (may_go_on()), and limits how many commands it may send before it logs in.
   [[nodiscard]] bool may_take_command();
   /// Answers with an error. If the client is between MULTI and EXEC, its EXEC will fail too.
   void refuse(BytesView error);
@@ -76,8 +77,9 @@ class Session : public std::enable_shared_from_this<Session> {
   void extend_transaction(const Command& command, Words words);
   void continue_exec();
   void reset();
-  /// Lets the extensions rewrite EVALSHA and related commands. Also drops the DB option of COPY if
-  /// it names the currently selected database, because some clients always send that option.
+  /// Returns the command in the form in which it is executed. Extensions may rewrite script
+  /// commands, for example EVALSHA to EVAL. COPY loses its DB option if that names the selected
+  /// database, because some clients always send the option.
   [[nodiscard]] Refusable<std::vector<BytesView>> rewritten(Words words);
   [[nodiscard]] bool is_in(Transaction::Phase phase) const {
     return transaction_ != nullptr && transaction_->phase() == phase;
@@ -89,7 +91,8 @@ class Session : public std::enable_shared_from_this<Session> {
 
   const Parts& parts_;
   Caller caller_;
-  std::shared_ptr<Access> access_;  // null if accounts are off
+  // The connection's login and permissions. Null if accounts are off.
+  std::shared_ptr<Access> access_;
   Reader input_;
   Bytes output_;
   std::shared_ptr<Batch> batch_;

@@ -8,8 +8,10 @@
 namespace coterie::redis {
 
 struct Subcommand {
-  std::string_view name;  ///< in lower case
-  int arity = 0;          ///< like Command::arity; includes the command and subcommand names
+  std::string_view name;  ///< the subcommand's name, in lower case
+  /// The number of arguments, counting the names of the command and the subcommand. A negative
+  /// value -n means at least n.
+  int arity = 0;
 };
 
 /// Returns the name of the subcommand, which is the command's second word. If there is nothing to

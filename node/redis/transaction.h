@@ -32,7 +32,8 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   /// Executes the queued commands that access data. Then calls `done` with an empty reply, possibly
   /// before returning.
   void execute(const Database& database, Version version, Done done);
-  /// Returns the next command that the connection must execute, or an empty vector if none is left.
+  /// Returns the next queued command that does not access data, such as PUBLISH. The connection
+  /// must execute that command itself. Returns an empty vector if none is left.
   [[nodiscard]] std::vector<BytesView> next_command();
   /// Stores the answer to the command that next_command() has returned.
   void add_answer(Bytes answer);
@@ -42,7 +43,7 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
  private:
   struct Queued {
     bool is_on_data = false;
-    Bytes command = {};  // written by append_command()
+    Bytes command = {};  // the command's name and arguments, encoded by append_command()
     Bytes reply = {};
   };
 
@@ -55,12 +56,14 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   Context& context_;
   Phase phase_ = Phase::watching;
   std::optional<std::pair<BucketId, Bytes>> first_key_;
-  std::vector<std::pair<Bytes, std::uint64_t>> watched_;  // keys and their revisions
+  // The keys named by WATCH, each with the revision that it had at that time.
+  std::vector<std::pair<Bytes, std::uint64_t>> watched_;
   std::vector<Queued> queued_;
   std::size_t next_ = 0;  // all commands before this index have a reply
   std::size_t bytes_ = 0;
   bool only_reads_ = true;
-  Bytes failure_;  // if this is not empty, it is the answer to EXEC
+  // The reply that EXEC returns if the transaction has failed as a whole. Empty otherwise.
+  Bytes failure_;
 };
 
 }  // namespace coterie::redis

@@ -17,7 +17,8 @@ class Waits {
 
   explicit Waits(Requests& requests) : requests_(requests) {}
 
-  /// Returns a new ticket number for add(). Clients with lower numbers are woken first.
+  /// Returns a new ticket: a number that identifies a waiting client in add() and remove(). Clients
+  /// with lower tickets are woken first.
   [[nodiscard]] std::uint64_t next_ticket() { return ++last_number_; }
   /// Calls `wake` once, from a later event, when the register's revision may differ from `seen`.
   void add(const Register& where, std::uint64_t ticket, std::uint64_t seen,
@@ -30,9 +31,11 @@ class Waits {
     std::function<void()> wake;
   };
   struct Watch {
-    // The number of the latest request. Replies to earlier requests are ignored.
+    // Identifies the latest request that asked the owner to watch the register. Replies to earlier
+    // requests are ignored.
     std::uint64_t request = 0;
-    std::uint64_t seen = 0;  // the latest request waits for a revision above this one
+    // The owner was last asked to reply when the register's revision rises above this number.
+    std::uint64_t seen = 0;
     std::map<std::uint64_t, Waiter> waiters;
   };
 

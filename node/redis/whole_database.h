@@ -24,7 +24,7 @@ class WholeDatabase final : public Extension {
   /// One command in progress.
   struct Tour {
     const Caller* caller = nullptr;
-    bool draws_key = false;  // true for RANDOMKEY
+    bool draws_key = false;  // true if the command is RANDOMKEY, which returns one random key
     Done done = {};
     std::vector<Task> tasks = {};  // the command's remaining scans; tasks.back() is running
     std::uint32_t partition = 0;   // the first partition whose result is not yet added to `sum`

@@ -41,8 +41,8 @@ class ChangedPages {
       append_record(patch_, entry);
     }
     for (const PageLink& link : page.links) {
-      // Do not stop at the first missing page. Collect several, so that they can be fetched in one
-      // round trip.
+      // Do not stop at the first page that is not loaded. Collect several such pages, so that they
+      // can be fetched in one round trip.
       if (!next_.empty() || draft_.pages().missing().size() >= limits::register_step) return;
       if (index + link.records > first_) follow(page, link, index);
       index += link.records;
@@ -51,7 +51,8 @@ class ChangedPages {
 
   void follow(const Page& page, const PageLink& link, std::size_t index) {
     if (index >= first_ && link.page.version <= known_version_) {
-      // A page stores no lower bound for its first child, so read that child's first key.
+      // The patch needs the key at which this child page begins. A page stores that key for every
+      // child but the first, so for the first child use the key of its first record.
       const BytesView from = &link == page.links.data() ? draft_.at(index).sort_key : link.from;
       return wire::append_step(patch_, {.kept = link.records, .key = from});
     }
@@ -62,7 +63,8 @@ class ChangedPages {
   Draft& draft_;
   std::uint64_t known_version_;
   std::uint64_t bytes_;
-  std::size_t first_;  // the index of the first record that was asked for
+  // The position within the register of the first record that the backup asks for.
+  std::size_t first_;
   Bytes patch_;
   BytesView next_;
 };

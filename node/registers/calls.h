@@ -19,10 +19,11 @@ struct Call {
   /// Identifies a call that may write, and stays the same across retries. `high` identifies the
   /// client, and `low` is the client's sequence number for the call.
   RequestId id;
-  /// The client has the answers to all its calls up to and including this number.
+  /// The client has received the answers to all its calls up to and including this sequence number,
+  /// so the register need not store those answers any longer.
   std::uint64_t answered_through = 0;
   std::uint64_t default_time_to_live_ms = 0;
-  std::uint64_t revision_base = 0;  ///< see Bucket::revision_base
+  std::uint64_t revision_base = 0;  ///< all revisions in the bucket are above this number
   bool only_reads = false;
   /// True if an earlier attempt may have been executed. The answer is then stored even if this
   /// attempt modifies no record, so that the earlier attempt cannot take effect later.
@@ -49,13 +50,15 @@ class Calls {
   /// Returns the bucket's default time to live, taken from the newest call that may write.
   [[nodiscard]] std::uint64_t default_time_to_live_ms() const;
 
-  /// Selects all waiting calls to be decided together.
+  /// Starts a round: selects all calls that are waiting now, so that run() executes them together
+  /// as one change of the register.
   void begin_round() { in_round_ = calls_.size(); }
   /// Runs the calls that begin_round() selected, and keeps their answers. If a size limit is
   /// reached, the remaining calls wait for the next round. Returns true if the owners must accept
   /// `draft` before any call is answered.
   [[nodiscard]] bool run(Draft& draft);
-  /// Call this when the result of the last run() is sent to the owners.
+  /// Marks the writing calls of the current round as possibly executed. Call it when the result of
+  /// the last run() is sent to the owners.
   void on_proposed();
   /// Removes the calls that the last run() executed, and returns their answers.
   [[nodiscard]] std::vector<Answer> end_round();

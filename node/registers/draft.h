@@ -23,9 +23,11 @@ class Draft {
     WallTime now;
     /// Writes to a new register get revisions above this number (replica::register_floor()).
     std::uint64_t floor = 0;
-    std::uint64_t default_time_to_live_ms = 0;  ///< the bucket's default; 0 if values do not expire
+    /// The bucket's default time to live; 0 if values do not expire by default.
+    std::uint64_t default_time_to_live_ms = 0;
     std::size_t page_bytes = limits::register_page_bytes;
-    // See Pages::Options for the next three fields.
+    // The next three fields give the register's stored key, the version up to which its pages are
+    // stored as separate records, and the source of these pages (see Pages::Options).
     BytesView key;
     std::uint64_t stored_through = 0;
     PageSource source;
@@ -51,7 +53,7 @@ class Draft {
   /// Stores a record. `owns` is an optional prefix of sort keys: all records with that prefix
   /// expire together with this one.
   void put(BytesView sort_key, BytesView value, std::uint64_t expires_ms, BytesView owns = {});
-  /// Returns false if there was no such record.
+  /// Removes a record. Returns false if there was no such record.
   bool remove(BytesView sort_key);
   /// Removes the records from `from` up to but not including `to`. This takes logarithmic time.
   void remove_range(BytesView from, BytesView to);
@@ -63,8 +65,9 @@ class Draft {
   /// Returns a counter that grows with every write. Record indexes stay valid until it changes.
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
 
-  /// Returns true if a page is missing or a limit has been reached. Reads then return nothing,
-  /// writes are ignored, and the result of the running `Function` is discarded.
+  /// Returns true if the current change cannot continue, because a B-tree page is missing or a
+  /// limit has been reached. Reads then return nothing, writes are ignored, and the result of the
+  /// running `Function` is discarded.
   [[nodiscard]] bool is_stuck() const { return pages_.is_stuck(); }
 
   [[nodiscard]] WallTime now() const { return now_; }
@@ -77,11 +80,14 @@ class Draft {
   /// Any page modified by this draft or a later one gets a version greater than this counter.
   [[nodiscard]] std::uint64_t page_counter() const { return register_.page_counter; }
 
-  // The methods below are for the caller of a `Function`, not for the function itself.
+  // The methods below are for the code that runs a register function (`Function`) on this draft.
+  // The function itself does not call them.
 
-  /// Sets Bucket::revision_base, which is added to Options::floor when a revision is computed.
+  /// Sets the number above which all revisions in this bucket lie (Bucket::revision_base). New
+  /// revisions are greater than `base` plus Options::floor.
   void set_revision_base(std::uint64_t base) { revision_base_ = base; }
-  /// Returns true if a record was written or removed, or if outcomes() has a new answer to store.
+  /// Returns true if a record was written or removed, or if the register must remember a new answer
+  /// so that a retried change is not executed twice.
   [[nodiscard]] bool is_changed() const;
   /// Returns true if the current change has written anything.
   [[nodiscard]] bool has_written() const { return has_written_; }
@@ -91,7 +97,7 @@ class Draft {
   [[nodiscard]] Result<void> check_change(std::size_t reply_bytes) const;
   /// Ends the current change. All its writes get one revision.
   void finish();
-  /// Drops the writes since the last finish().
+  /// Drops the writes of the current change. Finished changes are kept.
   void undo();
 
   [[nodiscard]] Outcomes& outcomes() { return outcomes_; }
@@ -115,7 +121,7 @@ class Draft {
   std::uint64_t reads_ = 0;
   std::uint64_t writes_ = 0;
   bool is_changed_ = false;
-  bool has_written_ = false;  // whether anything was written since the last finish()
+  bool has_written_ = false;  // whether the current change has written anything
 };
 
 }  // namespace coterie::registers

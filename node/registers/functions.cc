@@ -61,8 +61,8 @@ std::uint64_t expiry(const Draft& draft, std::uint64_t time_to_live_ms) {
   return draft.now_ms() + std::min(time_to_live_ms, ~draft.now_ms());
 }
 
-/// Returns the record that a step refers to. An unconditional `clear` skips the read, so that it
-/// works even if all owners have lost a page of the register.
+/// Returns the record that a step refers to. For an unconditional `clear`, returns nullopt without
+/// reading. A register can thus be cleared even if all owners have lost one of its pages.
 std::optional<RegisterEntry> record_of(Draft& draft, const wire::Step& step) {
   const bool is_blind =
       step.action == wire::Action::clear && step.condition == wire::Condition::none;
@@ -109,8 +109,8 @@ Result<void> act(Draft& draft, const wire::Step& step) {
   return {};
 }
 
-/// Encodes the reply, or fails if it would be too large. Even a small batch can have a huge reply,
-/// by reading one large record many times.
+/// Encodes the reply to a batch of steps on a register, or fails if the reply would be too large.
+/// Even a small batch can have a huge reply, by reading one large record many times.
 Result<Bytes> encode_bounded(const wire::BatchReply& reply) {
   std::size_t bytes = 0;
   for (const auto& result : reply.results) bytes += result.value.size();

@@ -8,10 +8,10 @@
 
 namespace coterie::registers {
 
-/// A function that atomically reads and updates the records of one partition key. It must depend
-/// only on the Draft and its arguments, because it may run several times for one request. It must
-/// also terminate safely if the Draft stops returning records partway through (see
-/// Draft::is_stuck()).
+/// A function that atomically reads and updates the records of one partition key, through a Draft.
+/// It must depend only on the Draft and its arguments, because it may run several times for one
+/// request. If a page of the register is missing or a limit is reached, the Draft's reads return
+/// nothing from then on (Draft::is_stuck()). The function must still terminate safely.
 struct Function {
   std::string_view name;
   /// Runs the function and returns the reply for the client. On an error, the caller discards the

@@ -22,13 +22,14 @@ class Outcomes {
     Result<Bytes> result;
   };
 
-  /// Works on `clients`, which must outlive this object.
+  /// `clients` is the register's list of clients and their stored answers. This object reads and
+  /// updates the list, which must outlive it.
   Outcomes(std::vector<RegisterClient>& clients, std::uint64_t now_ms);
 
   /// Returns the stored answer if this change was executed before.
   [[nodiscard]] std::optional<Outcome> find(RequestId id) const;
-  /// Discards the answers stored for `client` up to and including `answered_through`, because the
-  /// client has received them.
+  /// Discards the stored answers to the changes of `client` with sequence numbers up to and
+  /// including `answered_through`. The client has already received these answers.
   void forget(std::uint64_t client, std::uint64_t answered_through);
   void forget_silent_clients();
   /// Returns true if the client already has the answer to this change. The request is then a
@@ -38,7 +39,7 @@ class Outcomes {
   /// of answers per client and the total size are all limited.
   [[nodiscard]] bool has_room(RequestId id) const;
   void remember(RequestId id, std::uint64_t revision, const Result<Bytes>& result);
-  /// Returns true if remember() was called.
+  /// Returns true if a new answer has been stored through this object.
   [[nodiscard]] bool has_news() const { return !replies_.empty(); }
 
  private:

@@ -52,8 +52,9 @@ class PageFetch {
   std::set<PageName> gone_;
 };
 
-/// Makes the owners store the pages in Register::held as separate records. Each page overwrites its
-/// earlier version, so a majority must already have accepted the register's new contents.
+/// Makes the owners store a register's changed pages as separate records. Until then, these pages
+/// are kept inside the register's own record (Register::held). Each page overwrites its earlier
+/// version, so a majority must already have accepted the register's new contents.
 class PageStoring {
  public:
   PageStoring() = default;

@@ -79,8 +79,8 @@ RegisterEntry PageTree::at(std::size_t index) {
     }
     const Page* next = below(*page, link);
     if (next == nullptr) {
-      // The page is missing. The caller will probably need the following pages too, so ask for them
-      // in the same round trip.
+      // The child page has not been loaded. The caller will probably need the following pages too,
+      // so ask for them in the same round trip.
       while (++link < page->links.size()) {
         (void)pages_.read(page->links[link].page, height_below(*page));
       }

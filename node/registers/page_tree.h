@@ -18,27 +18,29 @@ class PageTree {
 
   [[nodiscard]] std::size_t size() const;
   [[nodiscard]] std::optional<RegisterEntry> find(BytesView sort_key);
-  /// Returns an empty record if the index is too large.
+  /// Returns the record at `index` in sort key order, or an empty record if the index is too large.
   [[nodiscard]] RegisterEntry at(std::size_t index);
-  /// Returns the index of the first record whose sort key is not less than this one.
+  /// Returns the index of the first record whose sort key is not less than `sort_key`.
   [[nodiscard]] std::size_t position(BytesView sort_key);
-  /// Returns one of the records that have expired, if there are any.
+  /// Returns any one record that has expired by `now_ms`, or nullopt if no record has expired.
   [[nodiscard]] std::optional<RegisterEntry> expired(std::uint64_t now_ms);
 
-  /// The bytes that `entry` points to must outlive this tree's Pages object.
+  /// Inserts a record, or replaces the record with the same sort key. The bytes that `entry` points
+  /// to must outlive this tree's Pages object.
   void put(const RegisterEntry& entry);
   /// Removes the records from `from` up to but not including `to`. Only the pages at the two ends
   /// of the range are read.
   void remove(BytesView from, BytesView to);
   void clear();
-  /// Rolls back the current change.
+  /// Undoes all modifications that the register's current, unfinished change has made to this tree.
   void undo();
 
  private:
   [[nodiscard]] const Page* top() const { return pages_.is_stuck() ? nullptr : &pages_.root(); }
   [[nodiscard]] const Page* below(const Page& page, std::size_t link);
   void put(Page& page, const RegisterEntry& entry);
-  /// One end of a range. nullopt means that the range reaches the edge of the page.
+  /// The sort key at one end of a range to remove. nullopt means that the range reaches the edge of
+  /// the page.
   using Bound = std::optional<BytesView>;
   void remove(Page& page, Bound from, Bound to);
   void mend_link(Page& page, std::size_t link);

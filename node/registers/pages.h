@@ -34,7 +34,7 @@ class Pages {
     BytesView key;            ///< the register's stored key
     std::uint64_t floor = 0;  ///< new pages get numbers and versions above this
     /// Pages up to this version are already stored as separate records on a majority of the owners,
-    /// so they are removed from Register::held.
+    /// so they are removed from the register's own record (Register::held).
     std::uint64_t stored_through = 0;
     PageSource source;
   };
@@ -67,7 +67,7 @@ class Pages {
   /// memory limit of the current change.
   [[nodiscard]] BytesView keep(BytesView bytes);
 
-  /// Ends the current change.
+  /// Ends the current change and keeps its modifications, so that undo() no longer reverts them.
   void finish();
   /// Undoes all modifications since the last finish(), and clears error().
   void undo();
@@ -82,7 +82,8 @@ class Pages {
 
   /// Returns the size of the pages that the current change has touched.
   [[nodiscard]] std::size_t change_bytes() const;
-  /// Returns the size that Register::held would have with all changes up to the last finish().
+  /// Returns the total size of the changed pages that must stay inside the register's own record
+  /// (Register::held). Only finished changes count.
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
   /// Returns how many bytes the finished changes have loaded and written.
   [[nodiscard]] std::size_t work_bytes() const { return earlier_work_; }
@@ -100,14 +101,17 @@ class Pages {
 
   Options options_;
   Slot root_;
-  std::map<std::uint64_t, Slot> slots_;  // by page number
+  // The B-tree's pages in memory, except the root, by page number.
+  std::map<std::uint64_t, Slot> slots_;
   std::vector<HeldPage> held_;
   std::vector<DroppedPage> dropped_;
   std::uint64_t version_;
   std::uint64_t last_number_;
   std::forward_list<Bytes> kept_;
   std::vector<std::pair<Slot*, Slot>> saved_;
-  std::size_t finished_drops_;  // the size of dropped_ before the current change
+  // The number of pages in dropped_ before the current change. undo() shortens the list to this
+  // size.
+  std::size_t finished_drops_;
   std::size_t held_bytes_ = 0;
   std::size_t work_ = 0;
   std::size_t earlier_work_ = 0;

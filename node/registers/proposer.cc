@@ -111,8 +111,8 @@ Orders Proposer::on_refused(std::size_t place, const Ballot& promised) {
   return phase_ == Phase::reading ? prepare() : give_up();
 }
 
-/// Runs the pending client calls on the register contents in base_, and decides what must happen
-/// before the calls can be answered.
+/// Runs the pending client calls on the newest known contents of the register (base_), and decides
+/// what must happen before the calls can be answered.
 Orders Proposer::decide(Basis basis) {
   basis_ = basis;
   Draft draft(*contents_of(key_, base_),
@@ -147,7 +147,8 @@ Result<Bytes> Proposer::page(const PageName& name) const {
   return situation_.stored_page(page_key(key_, name.number));
 }
 
-/// Asks the owners whether this node's copy is the newest.
+/// Asks the owners for their digests, to learn whether this node's copy of the register is the
+/// newest.
 Orders Proposer::read(bool has_answers) {
   has_answers_ = has_answers;
   await(Phase::reading);
@@ -166,9 +167,10 @@ Orders Proposer::propose(const Register& contents, std::uint64_t now_ms) {
   std::size_t held_bytes = 0;
   for (const HeldPage& held : contents.held) held_bytes += held.record.size();
   storing_.reset();
-  // Store the pages in `contents.held` as separate records if their total size is too large, or if
-  // cleanup is due (needs_tidying()). If `contents.held` is empty, the cleanup stops, because this
-  // proposal cleaned up nothing and the next one would do no better.
+  // `contents.held` has the changed pages that are still inside the register's record. Store them
+  // as separate records if they are too large in total, or if expired records or unused pages must
+  // be removed. If there are no such pages, the removal stops here: this proposal removed nothing,
+  // and the next one would do no better.
   if (held_bytes > (needs_tidying(contents, now_ms) ? 0 : situation_.held_bytes)) {
     storing_.emplace(key_, contents);
   }

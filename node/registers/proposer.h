@@ -21,9 +21,12 @@ namespace coterie::registers {
 struct Situation {
   ConfigurationNumber configuration;
   transition::Groups groups;
-  std::uint64_t floor = 0;  ///< replica::register_floor() of this node's copy
+  /// New ballot counters and revisions must be above this number, so that a re-created register
+  /// never reuses those of a purged one. See replica::register_floor().
+  std::uint64_t floor = 0;
   WallTime now;
-  Bytes local;  ///< empty if this node has no such register, or cannot read it
+  /// This node's copy of the register, encoded. Empty if it is missing or cannot be read.
+  Bytes local;
   /// The ballot of this coordinator's last change of the register. None if it is unknown whether a
   /// majority accepted that change.
   Ballot last;
@@ -40,7 +43,7 @@ struct Orders {
     read,     ///< ask all owners, this node included, for the digest of their register
     prepare,  ///< ask all owners, this node included, to promise `ballot`
     accept,   ///< ask all owners, this node included, to accept `record`
-    fetch,    ///< ask all owners, this node included, for each of `pages`
+    fetch,    ///< ask all owners, this node included, to send each of `pages`
     store,    ///< ask all owners, this node included, to store each of `pages`
     rest,     ///< call begin() again after a short random pause
   };
@@ -74,20 +77,20 @@ class Proposer {
 
   /// Begins an attempt to serve all pending client calls. Requires is_idle().
   [[nodiscard]] Orders begin(Situation situation);
-  /// Call this when an owner has sent the digest of its register. `place` is the index of the
-  /// owner's bit in Situation::groups. Pass only replies to the latest `Orders` to the on_
-  /// functions; the caller must drop older replies.
+  /// Handles the digest that an owner has sent of its register, and returns what the caller must do
+  /// next. `place` is the index of the owner's bit in Situation::groups. Pass only replies to the
+  /// latest `Orders` to the on_ functions; the caller must drop older replies.
   [[nodiscard]] Orders on_read(std::size_t place, std::uint64_t digest);
-  /// Call this when an owner has promised the ballot. `record` is the owner's register, or empty if
-  /// it has none.
+  /// Counts an owner's promise for the current ballot. `record` is the owner's register, or empty
+  /// if the owner has none.
   [[nodiscard]] Orders on_promise(std::size_t place, BytesView record);
-  /// Call this when an owner has accepted the new contents.
+  /// Counts an owner's vote: the owner has accepted the register's proposed contents.
   [[nodiscard]] Orders on_accepted(std::size_t place);
-  /// Call this when an owner returns the requested page Orders::pages[index].
+  /// Handles an owner's answer to a fetch. `record` is its copy of the page Orders::pages[index].
   [[nodiscard]] Orders on_page(std::size_t place, std::size_t index, BytesView record);
-  /// Call this when an owner has stored the page Orders::pages[index].
+  /// Counts an owner's acknowledgement that it has stored the page Orders::pages[index].
   [[nodiscard]] Orders on_stored(std::size_t place, std::size_t index);
-  /// Call this when an owner refuses a request or does not reply. If the owner reported having
+  /// Handles an owner that refused a request or did not reply. If the owner reported having
   /// promised a higher ballot, pass that ballot as `promised`.
   [[nodiscard]] Orders on_refused(std::size_t place, const Ballot& promised = {});
 
@@ -114,7 +117,7 @@ class Proposer {
   /// How certain the proposer is that it executes client calls against the register's newest
   /// contents.
   enum class Basis : std::uint8_t {
-    guessed,  ///< this node's copy; others may have a newer one
+    guessed,  ///< the contents come from this node's copy; other owners may have newer ones
     /// The contents come from this node's copy, which holds this coordinator's last change. The
     /// coordinator may therefore use the next ballot without asking for promises. Owners with newer
     /// contents will refuse that ballot.
@@ -139,7 +142,7 @@ class Proposer {
   RunId self_;
   Calls calls_;
   Phase phase_ = Phase::idle;
-  Situation situation_;  // the argument of the last begin()
+  Situation situation_;  // The inputs of the current attempt, as passed to begin().
   transition::PlaceQuorum quorum_;
   Ballot ballot_;
   std::uint64_t highest_ = 0;  // the highest ballot counter that this proposer has heard of
@@ -150,11 +153,12 @@ class Proposer {
   Bytes base_;
   Ballot base_ballot_;
   Basis basis_ = Basis::guessed;
-  // True if the client calls have already been executed against base_. Their replies can be sent
-  // once the owners confirm that base_ is the newest version.
+  // True if the client calls have already been executed against the register contents in base_.
+  // Their replies can be sent once the owners confirm that these contents are the newest.
   bool has_answers_ = false;
   PageFetch fetch_;
-  // Set if pages of the proposed contents must be stored as separate records afterwards.
+  // Tracks the storing of changed pages as separate records, which follows once the proposed
+  // contents are accepted. Empty if no pages must be stored.
   std::optional<PageStoring> storing_;
   // A majority of the owners has stored the pages up to this version as separate records.
   std::uint64_t stored_through_ = 0;

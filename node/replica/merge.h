@@ -16,7 +16,7 @@ enum class MergeOutcome : std::uint8_t {
   /// still wait until the local record is durable.
   unchanged,
   take_incoming,  ///< store the incoming record as it is
-  take_merged,    ///< store `Merged::record`
+  take_merged,    ///< store the result of merging both records (`Merged::record`)
 };
 
 struct Merged {

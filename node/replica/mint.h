@@ -24,18 +24,20 @@ struct MintRequest {
   std::uint64_t expires_ms = 0;
   Resolver resolver = Resolver::siblings;
   WallTime now;
-  /// The last sequence number that the copy's actor is known to have used for this key. mint()
-  /// checks that the local record's context includes that dot.
+  /// The sequence number of the last dot that the copy's actor is known to have minted for this
+  /// key. mint() stops the process if the stored record's context does not include that dot.
   std::uint64_t minted_before = 0;
   /// True if the value comes from a backup. `context` is then a wire::RestoredSibling.
   bool is_restore = false;
 };
 
 struct Minted {
-  /// The record to store, and to send to the other owners unchanged. It is empty if `is_known` is
-  /// true, because the local record stays as it is.
+  /// The record to store, and to send to the other owners unchanged. Empty for a retry of a write
+  /// that already has a dot (`is_known`), because the local record then stays as it is.
   Bytes record;
-  /// The context for the client's reply. See context_after() in storage/versions.h.
+  /// The context that the client gets back, for its next put of this key. If the record has other
+  /// siblings, this is only the context that the client sent (context_after() in
+  /// storage/versions.h).
   Bytes context;
   Dot dot;
   Timestamp timestamp;

@@ -21,8 +21,8 @@ class MintedKeys {
   /// or 0 if none is known.
   [[nodiscard]] std::uint64_t sequence(BytesView key, ActorId actor) const;
   void note(BytesView key, const Dot& dot);
-  /// Forgets a key. Call this after the key is purged, because its next record need not cover
-  /// earlier dots.
+  /// Forgets the last dot minted for a key. Call this after the key is purged, because the key's
+  /// next record need not cover earlier dots.
   void forget(BytesView key);
 
  private:

@@ -48,7 +48,8 @@ Result<void> check_but_state(const PartitionCopy* copy, const wire::ReplicaScope
                                           "; fetch the ring again");
   }
   check(copy->partition() == scope.partition, "the copy is of the scope's partition");
-// Defining this macro enables a deliberate bug that the tests must catch.
+// Defining this macro plants a bug that a test must catch: the copy accepts requests of an older
+// configuration.
 #ifndef COTERIE_PLANT_UNFENCED_REPLICA
   if (!transition::passes_fence(copy->configuration(), scope.configuration)) {
     return fail(ErrorCode::stale_configuration,
@@ -61,7 +62,8 @@ Result<void> check_but_state(const PartitionCopy* copy, const wire::ReplicaScope
     return fail(ErrorCode::unsure, "this node does not know the partition's configuration " +
                                        std::to_string(scope.configuration.value) + " yet");
   }
-// Defining this macro enables a deliberate bug that the tests must catch.
+// Defining this macro plants a bug that a test must catch: the copy accepts records that were read
+// before its last purge.
 #ifndef COTERIE_PLANT_PURGE_UNGENERATED
   if (use == Use::write && scope.generation < copy->purged()) {
     return std::unexpected(
@@ -95,7 +97,8 @@ Result<void> check_scope(const PartitionCopy* copy, const wire::ReplicaScope& sc
 
 Result<void> check_listed([[maybe_unused]] const PartitionCopy& copy,
                           [[maybe_unused]] ActorId listed) {
-// Defining this macro enables a deliberate bug that the tests must catch.
+// Defining this macro plants a bug that a test must catch: a purge goes ahead even though the copy
+// was emptied after its records were listed.
 #ifndef COTERIE_PLANT_PURGE_UNLISTED
   if (copy.actor() != listed) {
     return fail(ErrorCode::unsure, "this copy was emptied after its records were listed");

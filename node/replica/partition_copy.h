@@ -59,9 +59,9 @@ class PartitionCopy {
   /// Returns true if other owners may hold data that is missing from this copy.
   [[nodiscard]] bool may_lack_data() const { return state_ != CopyState::full || is_in_doubt_; }
 
-  /// The configuration and the generations must never decrease, even after a crash. So append the
-  /// new value to the store first, and call these functions once it is durable. raise_purged() also
-  /// raises generation().
+  /// These functions raise the copy's configuration number and purge generations in memory only.
+  /// The numbers must never decrease, even after a crash, so make the new value durable in the
+  /// store first. raise_purged() also raises generation().
   void raise_configuration(ConfigurationNumber configuration);
   void raise_generation(Generation generation);
   void raise_purged(Generation generation);
@@ -82,7 +82,7 @@ class PartitionCopy {
 /// Says what a request needs from the copy.
 enum class Use : std::uint8_t {
   mint,   ///< this node coordinates a put and creates its dot
-  write,  ///< a record is merged into the copy; the record's generation is checked
+  write,  ///< A record is merged into the copy, unless it was read before the copy's last purge.
   read,   ///< a record is read, and the answer counts towards R
 };
 
@@ -93,7 +93,8 @@ enum class Use : std::uint8_t {
 ///   write has a record that was read before the last purge here; the error names the generation of
 ///   that purge. The sender must fetch the ring, read the record again and send that.
 /// - unsure: the copy may lack data. Or the copy does not know the sender's newer configuration
-///   yet; the caller then fetches the epoch. If `of` is `interval`, is_in_doubt() also causes this.
+///   yet; the caller then fetches the epoch. If `of` is `interval`, a copy that may have lost
+///   unsynced writes in a power loss also refuses reads with this error.
 /// If a write was refused only because the copy is unsure, the copy may still store the record: see
 /// may_keep().
 [[nodiscard]] Result<void> check_scope(const PartitionCopy* copy, const wire::ReplicaScope& scope,

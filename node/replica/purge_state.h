@@ -9,10 +9,10 @@ namespace coterie::replica {
 /// The state of a copy's purges (docs/architecture.md, Deletes and expiry). It is stored durably in
 /// Space::meta; docs/storage-formats.md describes the format.
 struct PurgeState {
-  Generation generation;  ///< the value of PartitionCopy::generation()
-  Generation purged;      ///< the value of PartitionCopy::purged()
+  Generation generation;  ///< the copy's purge counter, which is raised before each purge
+  Generation purged;      ///< the generation of the last purge that the copy has applied
   /// True if this copy missed a purge that all other copies have finished. The copy answers
-  /// `unsure` until it has been refilled.
+  /// `unsure` until it has received the partition's records again.
   bool is_destroyed = false;
   /// True while the old records of this copy are being erased, so that it can be filled again.
   bool is_emptying = false;

@@ -49,7 +49,8 @@ Ballot promised_by(const Register& ours) {
   return std::max(ours.promised, ours.accepted.successor());
 }
 
-/// Returns true if a purge may have erased a promise above `ballot`.
+/// Returns true if this owner may have promised a ballot above `ballot`, and then lost that promise
+/// when a purge erased the register.
 bool is_forgotten(const PartitionCopy& copy, std::optional<BytesView> local, const Ballot& ballot) {
 #ifdef COTERIE_PLANT_NO_FLOOR  // a bug planted on purpose, which a test must find
   return false;

@@ -26,8 +26,8 @@ struct Promise {
   /// The highest ballot that this owner has promised. If `is_granted` is true, this is the ballot
   /// that the coordinator asked for.
   Ballot promised;
-  /// The register to store before the answer is sent. The promise does not change the register's
-  /// leaf hash. Empty if the promise was not granted.
+  /// The register with the new promise, which must be stored before the answer is sent. A promise
+  /// does not change the register's hash in the Merkle tree. Empty if the promise was not granted.
   Bytes record;
 };
 

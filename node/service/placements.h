@@ -46,8 +46,8 @@ class Placements {
   /// Returns the nodes to forward a request to if this node does not own the request's partition,
   /// in order of preference.
   [[nodiscard]] std::vector<PeerLinks::Target> others(const Asked& asked);
-  /// Call this when a fallback has refused a write because it cannot keep more hints. The fallback
-  /// then gets no writes for a while.
+  /// Stops sending writes to `fallback` for a while. Call this when the fallback has refused a
+  /// write because it cannot keep more hints.
   void note_hints_full(NodeId fallback);
 
  private:
@@ -60,9 +60,11 @@ class Placements {
   PeerLinks& links_;
   const transfer::RecordHints& hints_;
   std::shared_ptr<const RingView> view_;
-  std::vector<coordinator::Owner> owners_;  // the owners that of() returned last
-  std::vector<NodeId> fallbacks_;           // the fallbacks that of() returned last
-  // True if of() skipped a fallback that has no room for more hints.
+  // The owners in the placement that was returned last.
+  std::vector<coordinator::Owner> owners_;
+  std::vector<NodeId> fallbacks_;  // the fallbacks in the placement that was returned last
+  // True if the last placement left out a fallback because that fallback has no room for more
+  // hints.
   bool are_hints_full_ = false;
   /// A cache of each partition's fallbacks: the nodes after the owners in its preference list.
   std::map<PartitionId, std::vector<NodeId>> lists_;

@@ -152,7 +152,8 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
 }
 
 void Service::execute(const Incoming& in, const wire::Scan& scan) {
-  // A whole partition can be scanned in a bucket of any kind.
+  // A scan without a partition key reads a whole partition, and works in a bucket of any kind. A
+  // scan with a partition key needs an eventual bucket.
   const Bucket* bucket = scan.partition_key.empty() ? view_->epoch->bucket(scan.bucket) : nullptr;
   auto place = find({.bucket = scan.bucket, .partition_key = scan.partition_key, .sort_key = {}},
                     scan.sloppy, bucket != nullptr ? bucket->kind : BucketKind::eventual);
@@ -436,7 +437,8 @@ void Service::refuse(const Incoming& in, const Error& error) {
 }
 
 void Service::send(ClientHandle handle, const Client& client, Bytes answer, Ending ending) {
-  // `client` stays valid after this: a released slot is overwritten only by the next request.
+  // The reference `client` stays valid after its slot is released, because only the next request
+  // overwrites the slot.
   clients_.release(handle.value);
   if (client.patience.value != 0) parts_.timers.cancel(client.patience);
   auto& protocol = protocol_of(client);

@@ -44,8 +44,9 @@ class Service {
     Placements& placements;
     coordinator::Coordinator& coordinator;
     Log& log;
-    /// Calls Shard::settle(), which must run at the end of each event. The service calls this after
-    /// it has handled a request that had to wait or came from another shard.
+    /// Lets the shard report lost links and set its wake-up timer, as it must after each event
+    /// (Shard::settle()). The service calls this after it has handled a request that had to wait or
+    /// came from another shard.
     std::function<void()> settle;
   };
   struct Options {
@@ -72,8 +73,10 @@ class Service {
     ProtocolId protocol;
     ConnectionId connection;
     std::uint64_t request_id = 0;
-    std::uint32_t deadline_ms = 0;  // 0 stands for limits::request_deadline_default
-    std::size_t bytes = 0;          // the size of the request, for the limits of admission control
+    // The time allowed for the request, counted from its arrival. 0 stands for
+    // limits::request_deadline_default.
+    std::uint32_t deadline_ms = 0;
+    std::size_t bytes = 0;  // the size of the request, for the limits of admission control
     coordinator::Arrival arrived;
   };
 
@@ -144,12 +147,16 @@ class Service {
     Histogram* latency = nullptr;
     TimerId patience;  // the timer that ends the request if another shard does not answer in time
     activity::Timing timing;
-    void reset() {}  // nothing to do, because admit() overwrites all members
+    // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
+    // next request overwrites all members.
+    void reset() {}
   };
-  /// The details of an answer that activity::RequestMeter records.
+  /// The outcome of a client request, for the shard's request statistics.
   struct Ending {
     const Error* error = nullptr;
-    std::size_t siblings = 0;  // at least 1 for a successful get or put, otherwise 0
+    // The number of siblings of the key after a successful get or put; a missing key counts as 1. 0
+    // for all other answers.
+    std::size_t siblings = 0;
   };
   struct Incoming {
     Call call;
@@ -170,7 +177,8 @@ class Service {
   void execute(const Incoming& in, const wire::Put& put);
   void execute(const Incoming& in, const wire::Scan& scan);
   void execute(const Incoming& in, const wire::Apply& apply);
-  /// Executes a request that was encoded as a frame, because it had to wait or was passed on.
+  /// Decodes a request frame and executes the request. Used for requests that had to wait for their
+  /// records, or that another shard passed to this one.
   void execute_frame(Incoming in, BytesView frame);
 
   [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy,
@@ -207,7 +215,8 @@ class Service {
 
   Parts parts_;
   Options options_;
-  std::vector<ClientProtocol*> protocols_;  // indexed by ProtocolId
+  // the protocols in which clients are answered, indexed by ProtocolId
+  std::vector<ClientProtocol*> protocols_;
   std::shared_ptr<const RingView> view_;
   coordinator::Admission admission_;
   Forwards forwards_;

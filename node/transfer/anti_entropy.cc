@@ -42,8 +42,8 @@ AntiEntropy::AntiEntropy(const Environment& environment, const Options& options,
                 .owners = [this](PartitionId partition) { return other_owners(partition); },
                 .quorum = [this](PartitionId partition) { return quorum(partition); }}),
       verified_(env_.store) {
-  // Ignore an error. The stored times only say when the copies were last known to be equal, and the
-  // next comparisons set them again.
+  // Load the times at which each partition's copies were last known to be equal. An error can be
+  // ignored, because the next comparisons set these times again.
   (void)verified_.load();
 }
 
@@ -85,8 +85,8 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
   pump();
 }
 
-/// Erases the stored verification time of each partition for which this node is no longer
-/// responsible. Of several owners, the one with the lowest node id is responsible.
+/// Only a partition's owner with the lowest node id stores when all copies were last known to be
+/// equal. Erases that time for each partition of which this node is no longer that owner.
 void AntiEntropy::forget_verified() {
   std::vector<PartitionId> stale;
   for (const auto& [partition, through] : verified_.all()) {
@@ -208,7 +208,8 @@ bool AntiEntropy::step(Instant now) {
   return true;
 }
 
-/// Returns the time at which the next task is due, ignoring tasks that are waiting for an answer.
+/// Returns the time at which anti-entropy next has work to do. Work that is waiting for another
+/// node's answer does not count.
 Instant AntiEntropy::next_due() const {
   Instant due = Instant::max();
   if (damaged_.size() > 0) due = std::min(due, damaged_.due());
@@ -283,7 +284,7 @@ void AntiEntropy::add_marked(Instant now) {
   std::map<NodeId, std::vector<PartitionId>> lacking;
   for (const auto& mark : env_.marks(now)) {
     const auto peer = peers_.find(mark.target);
-    // Skip an owner that is away. When it comes back, on_view() reads the marks again.
+    // Skip an owner that is away. The marks are read again when that owner comes back.
     if (peer == peers_.end() || !peer->second.is_alive) continue;
     const auto owners = other_owners(mark.partition);
     if (std::ranges::find(owners, mark.target) == owners.end()) continue;

@@ -51,8 +51,9 @@ class AntiEntropy {
     /// Returns the owners that are known to lack writes at the time `now`. May be left unset, which
     /// is the same as returning an empty list.
     std::function<std::vector<NeedsRepair>(Instant now)> marks;
-    /// Reports that the owner `other` may lack writes. If this node receives new writes while
-    /// comparing with a marked copy, this callback runs for each of the remaining owners.
+    /// Notes that the owner `other` may lack writes, so that its copy is compared soon. If this
+    /// node receives new writes while it compares with a marked copy, the remaining owners may lack
+    /// those writes too, so this callback runs for each of them.
     std::function<void(PartitionId, NodeId other)> may_lack;
   };
   struct Options {
@@ -65,17 +66,18 @@ class AntiEntropy {
   AntiEntropy& operator=(const AntiEntropy&) = delete;
   ~AntiEntropy();
 
-  /// Call this when the ring has changed, or when nodes have died or come back. `alive` lists the
-  /// live nodes. The shard's copies must already have been given the new epoch.
+  /// Updates the peers with which this shard compares its copies. Call this when the ring has
+  /// changed, or when nodes have died or come back. `alive` lists the live nodes. The shard's
+  /// copies must already have been given the new epoch.
   void on_view(std::shared_ptr<const Epoch> epoch, const std::vector<NodeId>& alive);
   /// Call this after handling a reply from another owner, to continue the comparison. `began` is
   /// when that handling started; the time since then counts against the CPU limit.
   void on_answer(Instant began);
-  /// Call this when a record with a bad checksum was found. If `key` is empty, the whole copy may
-  /// lack data.
+  /// Schedules the repair of a record with a bad checksum. An empty `key` means that the whole copy
+  /// may lack data.
   void on_damaged(PartitionId partition, BytesView key);
-  /// Call this when copies may have been newly marked for repair. Each marked copy is compared
-  /// soon, and repeatedly until no differences remain.
+  /// Schedules a check for copies that are marked for repair. Call this when there may be new
+  /// marks. Each marked copy is compared soon, and repeatedly until no differences remain.
   void look_at_marks();
 
   /// Starts an operator's command, which repairs copies or only reports differences. Returns how
@@ -83,7 +85,7 @@ class AntiEntropy {
   /// scope with another owner), refused (another command is running), unknown_bucket, unavailable
   /// (the node is starting).
   Result<std::size_t> start(const RepairScope& scope, RepairAction action);
-  /// Cancels the repair command that start() began. Returns false if none is running.
+  /// Cancels the repair that an operator has requested. Returns false if no such repair is running.
   bool cancel();
   /// Accepts the loss of data in one partition or in all of them. Copies that may lack data count
   /// as complete from now on, and records with a bad checksum are deleted. Only an operator may
@@ -125,8 +127,8 @@ class AntiEntropy {
     Instant marks_rest;
   };
   struct Refill {
-    // The number of completed comparisons with each owner. A refill needs two, but one that finds
-    // the copies equal counts as both.
+    // The number of completed comparisons with each other owner. A copy that has lost data needs
+    // two comparisons with an owner to refill from it. One is enough if it finds the copies equal.
     std::map<NodeId, unsigned> passes;
     std::set<NodeId> unsure;
   };
@@ -171,7 +173,8 @@ class AntiEntropy {
   Options options_;
   Random random_;
   Throttle bytes_;
-  Throttle cpu_;  // limits CPU time: it counts nanoseconds of work instead of bytes
+  // Limits the CPU time of anti-entropy. This throttle counts nanoseconds of work instead of bytes.
+  Throttle cpu_;
   std::uint64_t bytes_seen_ = 0;
   std::optional<Instant> yielding_since_;
   std::shared_ptr<const Epoch> epoch_;
@@ -188,7 +191,9 @@ class AntiEntropy {
   Instant command_began_;
   bool is_paused_ = false;
   bool is_pumping_ = false;
-  bool was_marked_ = false;  // whether the last comparison was of marked copies
+  // True if the last comparison was of a marked copy. A periodic comparison that is due then runs
+  // before the next marked copy, so that marks cannot delay it forever.
+  bool was_marked_ = false;
   AntiEntropyStatus counts_;
   TimerId timer_;
   std::optional<Instant> wake_at_;

@@ -34,18 +34,19 @@ class RepairedCopies {
                                           bool replaces_damaged) = 0;
   /// Removes a damaged local record that no owner can replace.
   [[nodiscard]] virtual Result<void> drop_damaged(PartitionId partition, BytesView key) = 0;
-  /// Call this when a copy that may have lacked data has been repaired from the other owners. From
-  /// then on it counts as complete, even after a restart.
+  /// Declares a copy complete again, which lasts across restarts. Call this when a copy that may
+  /// have lacked data has been repaired from the other owners.
   [[nodiscard]] virtual Result<void> refilled(PartitionId partition) = 0;
-  /// Call this when another owner has applied the purge of generation `purged`. A purge starts only
-  /// after all owners have reached its generation. So if the local copy has a lower generation and
-  /// is not filling, it has lost data.
+  /// Checks the local copy against the news that another owner has applied the purge of generation
+  /// `purged`. A purge starts only after all owners have reached its generation. So if the local
+  /// copy has a lower generation and is not filling, it has lost data and becomes unsure.
   virtual void heard_of_purge(PartitionId partition, Generation purged) = 0;
   /// Call this when another owner has refused a record of a linearizable bucket because that owner
   /// has promised a higher ballot. The coordinator of that ballot may never finish its change, so
   /// this function starts a new vote that brings all owners up to date.
   virtual void settle(PartitionId /*partition*/, BytesView /*key*/) {}
-  /// Call this when a record with a bad checksum was found.
+  /// Reports that a record has a bad checksum, so that the shard counts the damage and has the
+  /// record repaired.
   virtual void note_damaged(PartitionId partition, BytesView key) = 0;
 };
 

@@ -79,7 +79,8 @@ bool Comparison::step() {
 }
 
 /// Sends the other owner one request about a partition. If the request succeeds, calls `take` with
-/// the reply. Then calls finish(), even after an error.
+/// the reply. Then counts the request as finished, even after an error. The partition's comparison
+/// ends with its last request.
 template <class Reply, class Message, class Take>
 void Comparison::ask(PartitionId partition, const Message& message, Take take) {
   const std::weak_ptr<bool> alive = alive_;

@@ -50,8 +50,9 @@ class Comparison {
     OtherOwners& others;
   };
 
-  /// This node must hold all of `partitions`, and the node `other` must hold them all on one shard.
-  /// Pass at most limits::tree_roots_a_frame partitions. The environment must outlive this object.
+  /// Prepares to compare this node's copies of `partitions` with those of the node `other`, which
+  /// must hold them all on one shard. Pass at most limits::tree_roots_a_frame partitions. `salt`
+  /// selects how hashes are shortened. The environment must outlive this object.
   Comparison(const Environment& environment, NodeId other, std::vector<PartitionId> partitions,
              std::uint64_t salt, Events events);
   Comparison(const Comparison&) = delete;
@@ -107,8 +108,8 @@ class Comparison {
   [[nodiscard]] unsigned common_depth(PartitionId partition, unsigned theirs) const;
   void add(PartitionId partition, std::variant<Cells, Range> what);
   void add_leaf(PartitionId partition, unsigned level, std::size_t cell);
-  /// Call this when a request for `partition` completes, even with an error. The partition's
-  /// comparison ends when its last request completes.
+  /// Counts one request for `partition` as completed, and keeps the first error. If it was the
+  /// partition's last request, reports the result of the partition's comparison.
   void finish(PartitionId partition, Result<void> outcome = {});
   void end(PartitionId partition, const Compared& compared);
 
@@ -118,7 +119,8 @@ class Comparison {
   std::uint64_t salt_;
   Events events_;
   bool has_asked_roots_ = false;
-  // True once short hashes were inconclusive for some range. Later requests use longer hashes.
+  // True once 16-bit record hashes gave no clear result for some key range. Later requests then use
+  // 32-bit hashes.
   bool is_wide_ = false;
   std::size_t in_flight_ = 0;
   std::map<PartitionId, Open> open_;

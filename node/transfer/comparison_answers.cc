@@ -150,9 +150,9 @@ Result<Bytes> ComparisonAnswers::answer(const wire::RangeDigests& message,
   };
   std::vector<std::uint32_t> sent = message.hashes;
   if (is_short) sent.assign(message.short_hashes.begin(), message.short_hashes.end());
-  // For each shortened hash: the number of times the other owner sent it, minus the number of times
-  // it occurs in this copy. If several records have the same shortened hash, any of them may be the
-  // one that differs, so all their keys are returned.
+  // The other owner sent a shortened hash of each of its records in the range. For each hash, count
+  // how often it was sent, minus how often it occurs in this copy. If several records have the same
+  // shortened hash, any of them may be the one that differs, so all their keys are returned.
   std::map<std::uint32_t, std::int64_t> surplus;
   for (const auto hash : sent) ++surplus[hash];
   for (const auto& entry : contents->entries) --surplus[fold(entry)];

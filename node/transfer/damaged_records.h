@@ -20,11 +20,12 @@ namespace coterie::transfer {
 /// It is also enough if all other owners have answered, because there is no one left to ask.
 struct RefillQuorum {
   std::size_t others = 0;
-  /// The number of complete copies that must answer: N - W + 1, with the smallest W of all buckets.
+  /// The number of complete copies that must answer before damaged data is replaced: N - W + 1,
+  /// with the smallest W of all buckets.
   std::size_t needed = 0;
 
-  /// `definite` is the number of owners that have answered. `full` is the number of those whose
-  /// copies are complete.
+  /// Returns true if enough owners have answered to replace the damaged data. `definite` is the
+  /// number of owners that have answered, and `full` is how many of them have complete copies.
   [[nodiscard]] bool is_reached(std::size_t full, std::size_t definite) const {
     return others > 0 && (full >= needed || definite >= others);
   }

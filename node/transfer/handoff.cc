@@ -137,8 +137,9 @@ bool Handoff::are_owners(NodeId target, PartitionId partition) const {
   return epoch_->holds(target, partition) && epoch_->holds(options_.self, partition);
 }
 
-/// Returns an owner that did not own the partition in the epoch `before`. If there is none, or if
-/// `before` is null, returns any owner except this node.
+/// Chooses the owner that gets the hints which were meant for a former owner. Prefers a node that
+/// did not own the partition in the epoch `before`. If there is no such node, or if `before` is
+/// null, returns any owner except this node.
 std::optional<NodeId> Handoff::successor(PartitionId partition, const Epoch* before) const {
   std::optional<NodeId> out;
   for (const auto owner : epoch_->owners(partition)) {

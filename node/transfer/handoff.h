@@ -58,11 +58,12 @@ struct HandoffStatus {
   /// Number of hints that were dropped because there was no record to send, or because the
   /// partition's owners had changed.
   std::uint64_t forgotten = 0;
-  /// Number of marks; each names a partition and an owner that lacks writes.
+  /// The number of marks. A mark asks anti-entropy to repair one owner's copy of a partition,
+  /// because no hints cover the writes that the owner missed.
   std::size_t needs_repair = 0;
-  /// The number of partitions that have marks.
+  /// The number of partitions that are marked for anti-entropy because an owner lacks writes.
   std::size_t marked_partitions = 0;
-  /// When the oldest mark was created.
+  /// When the oldest of the marks for anti-entropy was created.
   WallTime marked_since = WallTime::max();
 
   /// Returns the number of hints for all targets together.
@@ -91,7 +92,8 @@ class Handoff {
     RecordHints& records;
     HandoffPort& port;
     Log& log;
-    /// Called when marks have been added or renewed; see needs_repair().
+    /// Called when a copy is marked for anti-entropy, or marked again, because no hints cover the
+    /// writes that it missed.
     std::function<void()> on_marks = {};
   };
   struct Options {
@@ -106,7 +108,9 @@ class Handoff {
   Handoff& operator=(const Handoff&) = delete;
   ~Handoff();
 
-  /// Call this when the ring has changed, or when nodes have died or come back.
+  /// Drops the key-only hints that a change of owners has made obsolete, and checks again which
+  /// hints can be delivered. Call this when the ring has changed, or when nodes have died or come
+  /// back.
   void on_view(std::shared_ptr<const Epoch> epoch);
   /// Stores a hint: `target` may lack the current record of this key.
   void leave(PartitionId partition, BytesView key, NodeId target);
@@ -133,8 +137,8 @@ class Handoff {
   /// Returns the marks. Each names a partition and an owner whose missed writes are no longer
   /// covered by hints. Anti-entropy compares the copies and then calls repaired().
   [[nodiscard]] std::vector<NeedsRepair> needs_repair() const { return book_.marks().list(); }
-  /// Removes a mark that needs_repair() returned. The mark stays if the owner that it names has
-  /// missed more writes since that call.
+  /// Removes a mark after anti-entropy has repaired the copy. The mark stays if the copy has missed
+  /// more writes since needs_repair() returned the mark.
   void repaired(const NeedsRepair& mark) { book_.marks().clear(mark); }
 
   [[nodiscard]] HandoffStatus status() const;

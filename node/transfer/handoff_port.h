@@ -24,10 +24,11 @@ class HandoffPort {
 
   /// The result of current(): this node's record for a key. `scope` holds the copy's configuration
   /// and generation at the time of the read. current() fails with the same errors as a replica
-  /// read. `unsure` means that this copy may lack data, so none of its records may be sent.
+  /// read. The error `unsure` means that this copy may lack data, so none of its records may be
+  /// sent.
   struct Current {
     wire::ReplicaScope scope;
-    Bytes record;  // empty if there is no record
+    Bytes record;  // the encoded record; empty if the key has none
   };
   [[nodiscard]] virtual Result<Current> current(PartitionId partition, BytesView key) = 0;
 

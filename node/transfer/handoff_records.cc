@@ -76,8 +76,8 @@ bool Handoff::send_to(NodeId owner, NodeId target, const Bytes& hint,
   return was_sent;
 }
 
-/// Returns the old and new owners of the partition that can be reached, except the target and this
-/// node.
+/// Returns the partition's old and new owners that are reachable, except this node and `target`,
+/// the owner that the hint is for.
 std::vector<NodeId> Handoff::owners_ready(NodeId target, PartitionId partition) const {
   auto owners = epoch_->holders(partition);
   std::erase_if(owners, [&](NodeId owner) {
@@ -112,7 +112,8 @@ std::size_t Handoff::lacking(const Bytes& hint, std::uint32_t w,
                   lacking_of(configuration.new_owners, least.of_new));
 }
 
-/// Sends the record to the next owner that can be reached. Returns false if there is none.
+/// Sends a hint's record to the next reachable owner that has not been asked yet. Returns false if
+/// no such owner is left.
 bool Handoff::send_on(NodeId target, const Bytes& hint, HandoffStream::InFlight& sent) {
   for (const auto owner : epoch_->holders(decode_hint_key(hint)->partition)) {
     if (std::ranges::find(sent.asked, owner) != sent.asked.end()) continue;
@@ -180,9 +181,9 @@ void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
   replay(target, stream, now);
 }
 
-/// Call this when no more answers are expected for a hint's record. If enough owners hold the
-/// record (`is_held`), drops the hint, unless another write was merged into it after the record was
-/// sent.
+/// Ends the attempt to deliver a hint's record, once no more answers are expected. If enough owners
+/// hold the record (`is_held`), erases the hint, unless another write was merged into the hint
+/// after the record was sent.
 void Handoff::settle_record(Stream& stream, const Bytes& hint, bool is_held) {
   const auto sent = stream.in_flight.extract(hint);
   stream.bytes_in_flight -= sent.mapped().bytes;

@@ -52,8 +52,8 @@ bool Handoff::is_blocked(NodeId target, Stream& stream, Instant now) {
     if (reach == HandoffPort::Reach::unreachable) wake_at(now + reach_wait);
     return true;
   }
-  // The target's reachability has changed, but records sent earlier are still in flight. Wait for
-  // their answers; the last one triggers replay() again.
+  // The target's reachability has changed, but records sent earlier are still in flight. Handoff
+  // continues when the last of them has been answered.
   if (is_ready == stream.is_detour) return true;
   if (now >= stream.retry_at) return false;
   wake_at(stream.retry_at);
@@ -96,7 +96,7 @@ bool Handoff::fill(NodeId target, Stream& stream) {
 }
 
 void Handoff::end_pass(NodeId target, Stream& stream, Instant now) {
-  // Some records are still in flight. The last answer triggers replay() again.
+  // Some records are still in flight. Handoff continues when the target has answered the last one.
   if (!stream.in_flight.empty()) return;
   begin_pass(stream);
   const bool has_failed = std::exchange(stream.has_failed, false);

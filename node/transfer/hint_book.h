@@ -38,7 +38,8 @@ class HintBook {
   /// Returns true once the hints stored before the last restart have been counted. Handoff must not
   /// send any records until then.
   [[nodiscard]] bool is_counted() const { return counts_.is_complete(); }
-  /// Returns true as long as work() has hints to count or to drop.
+  /// Returns true while hints from before the last restart remain to be counted, or dropped hints
+  /// remain to be erased.
   [[nodiscard]] bool has_work() const { return !is_counted() || !dropping_.empty(); }
   /// Does one batch of background work: counts hints stored before the last restart, or erases
   /// hints that are being dropped. If the store returns an error, call this again later.
@@ -46,7 +47,8 @@ class HintBook {
 
   /// Stores a hint: `target` lacks the current record of `key`.
   void leave(NodeId target, PartitionId partition, BytesView key, WallTime now);
-  /// Erases a hint, because the target has the record or there is nothing to send.
+  /// Erases the hint that `target` lacks `key`. Call this once the target has the record, or if
+  /// there is no record to send.
   void erase(NodeId target, PartitionId partition, BytesView key);
   /// Drops the hints for this target and partition, and marks the partition so that anti-entropy
   /// finds the missed writes.
@@ -54,7 +56,8 @@ class HintBook {
   /// Drops the hints for this target and partition after a change of owners has made them obsolete.
   /// Unlike give_up(), this does not mark the partition for anti-entropy.
   void forget(NodeId target, PartitionId partition);
-  /// Finds partitions whose oldest hint for a target is too old, and calls give_up() for them.
+  /// Drops a target's hints for a partition if the oldest of them is too old. Marks such
+  /// partitions, so that anti-entropy finds the missed writes.
   void check_age(WallTime now);
   [[nodiscard]] bool is_dropping(NodeId target, PartitionId partition) const;
 

@@ -53,8 +53,8 @@ class HintCounts {
   /// Counts the next batch of hints stored before the last restart. If the store returns an error,
   /// retry later.
   [[nodiscard]] Result<void> count_page();
-  /// Returns true if count_page() has yet to reach and count this hint. In that case, calling add()
-  /// would count the hint twice.
+  /// Returns true if the count of stored hints that runs after a restart has not reached this hint
+  /// yet. In that case, calling add() would count the hint twice.
   [[nodiscard]] bool will_count(BytesView hint_key) const {
     return !is_complete_ && hint_key >= counted_to_;
   }
@@ -80,7 +80,7 @@ class HintCounts {
   std::map<NodeId, Groups> targets_;
   Tally all_;
   bool is_complete_ = false;
-  Bytes counted_to_;  // count_page() has counted all hints with keys below this one
+  Bytes counted_to_;  // all hints with keys below this one have been counted
 };
 
 }  // namespace coterie::transfer

@@ -19,7 +19,9 @@ namespace coterie::transfer {
 ///   Space::meta   'h'                                         ->  format u8 | paused since u64
 enum class HintKind : std::uint8_t {
   strict = 1,  ///< holds only a key; handoff sends the key's current record
-  record = 2,  ///< holds the record itself, at a fallback whose vote counted towards W
+  /// Holds the record itself. A fallback keeps such a hint when it accepts a write in an owner's
+  /// place and counts towards W.
+  record = 2,
 };
 
 struct HintKey {
@@ -61,8 +63,8 @@ struct MarkKey {
 /// sorts before the keys of all marks.
 [[nodiscard]] Bytes pause_key();
 
-/// Encodes a time. It is the stored value of a strict hint, of a mark and of pause_key(), and says
-/// when that entry was written.
+/// Encodes the time at which a strict hint or a mark was written, or at which handoff was paused.
+/// The store keeps this time as the value of the hint, mark or pause key.
 [[nodiscard]] Bytes encode_since(WallTime since);
 /// Decodes a time that encode_since() has encoded. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<WallTime> decode_since(BytesView bytes);

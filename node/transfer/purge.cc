@@ -21,8 +21,8 @@ PurgeStatus Purge::status() const {
   return out;
 }
 
-/// Starts the timer for the next purge pass over all partitions. During a pass, later() uses the
-/// same timer to schedule the individual steps.
+/// Starts the timer for the next purge pass over all partitions. During a pass, the same timer
+/// schedules the individual steps.
 void Purge::arm(Duration after) {
   timers_.cancel(timer_);
   timer_ = timers_.start(after, [this] { begin_pass(); });

@@ -26,8 +26,10 @@ class PurgePort {
   using Done = std::move_only_function<void(Result<T>)>;
   virtual void list(NodeId owner, PartitionId partition, BytesView from,
                     Done<PurgeListing> done) = 0;
-  /// The values that a node needs to raise its generation. Each comes from the `PurgeRound` method
-  /// with the same name.
+  /// Asks a node to raise its generation to `generation`. An owner must refuse if its generation is
+  /// below `purged`, the last purge that any owner has applied: its disk was then restored. An
+  /// owner must also refuse if its copy's actor is no longer `actor`, which it had when it listed
+  /// its records.
   struct Raise {
     Generation generation;
     Generation purged;
@@ -38,7 +40,8 @@ class PurgePort {
   virtual void apply(NodeId owner, PartitionId partition, Generation generation,
                      std::span<const PurgeEntry> entries, Done<void> done) = 0;
   [[nodiscard]] virtual bool is_alive(NodeId node) const = 0;
-  /// Returns the wall clock's time, for PurgeStatus.
+  /// Returns the wall-clock time. The purge uses it to report since when an absent node has blocked
+  /// purges.
   [[nodiscard]] virtual WallTime wall_now() const = 0;
 };
 
@@ -84,8 +87,8 @@ class Purge {
   Purge& operator=(const Purge&) = delete;
   ~Purge();
 
-  /// Call this with each new epoch. If the partition that is being purged has a new configuration,
-  /// its purge ends.
+  /// Tells the purge about a new epoch. If the epoch changes the configuration of the partition
+  /// that is being purged, the purge of that partition ends.
   void set_epoch(std::shared_ptr<const Epoch> epoch);
   /// Starts purging the shard's partitions now, even if periodic purges are disabled. Does nothing
   /// if a purge is already running or purging is paused.
@@ -114,7 +117,8 @@ class Purge {
   // Partitions that the running purge has yet to visit. The next one is at the end.
   std::vector<PartitionId> left_;
   PartitionId partition_;
-  // The nodes that the current partition's purge asks: first its owners, then `bystanders_`.
+  // The nodes that the current partition's purge asks: first its owners, then the other members
+  // that may hold hints for the partition.
   std::vector<NodeId> owners_;
   // Members that do not own the current partition, but may hold hints for it.
   std::vector<NodeId> bystanders_;

@@ -72,8 +72,8 @@ void PurgeRound::on_failed(std::uint64_t id, const Error& error) {
   answers_[*owner] = Answer::left_out;
   return advance();
 #endif
-  // One owner has failed in the last step. The others may still purge the current batch of records,
-  // because all owners have raised their generation. No further batch follows.
+  // An owner has failed while the purge was being applied. The other owners may still purge the
+  // records already selected, because all owners have raised their generation. Then the round ends.
   if (step_ == Step::apply) {
     reach_.clear();
     return advance();

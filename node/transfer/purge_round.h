@@ -28,7 +28,7 @@ struct PurgeListing {
   Bytes reach;
   Generation generation;  // the generation of the copy when it made the list
   Generation purged;      // the generation of the last purge that the copy has applied
-  ActorId actor;          // the actor of the copy
+  ActorId actor;          // the actor that the owner's copy had when it made the list
 };
 
 /// The purge of one partition (docs/architecture.md, Deletes and expiry). It handles the records
@@ -62,8 +62,9 @@ class PurgeRound {
   enum class Step : std::uint8_t { list, raise, clear, apply, done, abandoned };
   struct Question {
     std::uint64_t id = 0;
-    /// The index of the node to ask. The owners come first. The other members, which may keep
-    /// hints, follow them and are asked in the step `clear`.
+    /// The index of the node to ask. The owners come first, then the other members. Those members
+    /// are asked only in the step `clear`, which makes sure that they hold no hints for the
+    /// partition.
     std::size_t owner = 0;
   };
 
@@ -118,7 +119,8 @@ class PurgeRound {
   std::vector<Answer> answers_;
   std::vector<PurgeListing> listings_;
   Bytes from_;
-  Bytes reach_;  // where the next batch of records begins; empty if there is none
+  // The key at which the next batch of records begins. Empty if the current batch is the last.
+  Bytes reach_;
   Generation generation_;
   Generation purged_;
   bool is_one_behind_ = false;

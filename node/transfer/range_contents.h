@@ -18,7 +18,7 @@ struct RangeContents {
     std::uint64_t digest = 0;
     std::uint64_t leaf_hash = 0;
   };
-  std::vector<Entry> entries;  // sorted by key
+  std::vector<Entry> entries;  // the keys and hashes of the records, sorted by key
   std::vector<Bytes> damaged;  // keys of records with a bad checksum
   /// If the range has too many records, this is the key at which reading stopped. Empty if the
   /// whole range was read.
@@ -30,8 +30,9 @@ struct RangeBounds {
   std::size_t bytes = limits::range_scan_bytes;
 };
 
-/// Reads the records in a key range. Stops when one of the `bounds` is reached, but not before the
-/// first record. An empty `range.to` means no upper bound. Errors from the store are passed on.
+/// Returns the keys and hashes of the records in a key range. Stops at the record or byte limit in
+/// `bounds`, but not before the first record. An empty `range.to` means that the range has no end.
+/// Errors from the store are passed on.
 [[nodiscard]] Result<RangeContents> read_range(const Store& store, const KeyRange& range,
                                                const RangeBounds& bounds);
 

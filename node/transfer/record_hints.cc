@@ -142,8 +142,8 @@ Result<RecordHints::Keys> RecordHints::keys(PartitionId partition, BytesView fro
                                             std::size_t most) const {
   check(is_counted(), "hints are read once all are counted");
   std::set<Bytes> found;
-  // The key up to which `found` is complete. Set only if there are more than `most` hints for a
-  // single node.
+  // The scan of each target node's hints stops after `most` keys. If any scan stopped early,
+  // `found` is complete only up to this key.
   std::optional<Bytes> reach;
   for (const auto& [target, groups] : counts_.targets()) {
     if (!groups.contains(partition)) continue;

@@ -40,8 +40,9 @@ class RecordHints {
   /// unknown which targets have hints, so hints are neither read nor sent.
   [[nodiscard]] bool is_counted() const { return counts_.is_complete(); }
   [[nodiscard]] bool has_work() const { return !is_counted() || !moves_.empty(); }
-  /// Does one batch of background work: counts hints stored before the last restart, or moves hints
-  /// that move() queued. If the store returns an error, call this again later.
+  /// Does one batch of background work: counts hints stored before the last restart, or readdresses
+  /// hints whose target is no longer an owner (see move()). If the store returns an error, call
+  /// this again later.
   [[nodiscard]] Result<void> work(WallTime now);
 
   struct Hint {
@@ -58,21 +59,21 @@ class RecordHints {
   /// the returned position. Errors: hints_full, corrupt or unsupported_version (the record cannot
   /// be read), those of the store.
   [[nodiscard]] Result<LogPosition> keep(const Hint& hint, WallTime now);
-  /// The result of find(): the records in all hints for a key, merged into one. Call find() only
-  /// when is_counted() is true. Errors: those of the store.
   struct Found {
-    Bytes record;  // empty if there are no hints for the key
+    Bytes record;  // the merged record; empty if there are no hints for the key
     Generation generation;
     LogPosition rests_on;
     bool is_damaged = false;  // whether a hint for this key is damaged
   };
+  /// Returns the records in all hints for a key, merged into one. Call this only after the hints
+  /// from before the last restart have been counted (is_counted()). Errors: those of the store.
   [[nodiscard]] Result<Found> find(PartitionId partition, BytesView key) const;
-  /// The result of keys(): up to `most` keys of a partition that have hints, in ascending order,
-  /// from the range [from, to). Call keys() only when is_counted() is true.
   struct Keys {
     std::vector<Bytes> keys;
     bool is_truncated = false;
   };
+  /// Returns up to `most` keys in [from, to) that have hints, in ascending order. Call this only
+  /// after the hints from before the last restart have been counted (is_counted()).
   [[nodiscard]] Result<Keys> keys(PartitionId partition, BytesView from, BytesView to,
                                   std::size_t most) const;
   [[nodiscard]] std::uint64_t hints_of_partition(PartitionId partition) const;
@@ -97,8 +98,8 @@ class RecordHints {
   /// Returns the hint counts per target and partition. To list the hints, call page() on the
   /// result.
   [[nodiscard]] const HintCounts& counts() const { return counts_; }
-  /// Returns the number of hints for all targets together. Call this only when is_counted() is
-  /// true.
+  /// Returns the number of hints for all targets together. Call this only after the hints from
+  /// before the last restart have been counted (is_counted()).
   [[nodiscard]] std::uint64_t hints() const { return counts_.all().hints; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
   [[nodiscard]] bool is_full() const { return counts_.reach(limits_); }

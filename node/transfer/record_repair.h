@@ -100,7 +100,7 @@ class RecordRepair {
   Done done_;
   std::deque<Suspect> waiting_;
   std::deque<Push> pushes_;
-  std::size_t open_ = 0;       // keys that are being repaired
+  std::size_t open_ = 0;       // the number of keys that are being repaired
   std::size_t questions_ = 0;  // comparison requests in flight
   std::size_t pushing_ = 0;    // records sent but not yet acknowledged
   /// Lets callbacks detect that this object was destroyed, so that they ignore late answers.

@@ -36,8 +36,8 @@ class RepairMarks {
   /// Removes a mark after anti-entropy has repaired the copy. `mark` must have been read before
   /// that repair began. If add() has renewed the mark since then, the mark stays.
   void clear(const NeedsRepair& mark);
-  /// Retries writing the marks that failed to reach the store. Until that succeeds, they exist only
-  /// in memory.
+  /// Tries again to store the repair marks that could not be written earlier. Until that succeeds,
+  /// they exist only in memory.
   void save();
 
   /// Returns all marks, sorted by partition, then by target.

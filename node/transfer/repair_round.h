@@ -21,7 +21,7 @@ struct RoundResult {
   bool is_equal = false;   ///< the roots of both hash trees were equal
   bool is_unsure = false;  ///< the other copy may lack data
   std::uint64_t repaired = 0;
-  std::uint64_t pulled = 0;  ///< keys for which this node has received a write that it lacked
+  std::uint64_t pulled = 0;  ///< the number of keys for which this node got a missing write
 };
 
 /// Compares this node's copies of some partitions with those of one other owner, and repairs what
@@ -46,8 +46,8 @@ class RepairRound {
   RepairRound(const RepairRound&) = delete;
   RepairRound& operator=(const RepairRound&) = delete;
 
-  /// Does one small piece of work. Returns false if there is nothing to do until an answer arrives
-  /// or due() is reached.
+  /// Does one small piece of comparing or repairing. Returns false if there is nothing to do until
+  /// the other owner answers or the time due() is reached.
   bool step(Instant now);
   [[nodiscard]] bool is_done() const;
   [[nodiscard]] Instant due() const { return repair_.due(); }

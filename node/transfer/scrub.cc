@@ -216,8 +216,8 @@ bool Scrub::fetch_turn() {
                                             .records = std::numeric_limits<std::size_t>::max(),
                                             .bytes = turn_bytes()}},
                                           until, [this, until, alive = alive_] {
-                                            // A different wake_at_ means that this fetch timed out
-                                            // and the scrub has already continued without it.
+                                            // If the wake-up time has changed, this disk read timed
+                                            // out and the scrub has already continued without it.
                                             const bool is_next = *alive && wake_at_ == until;
                                             if (is_next && state_.walk) take_turn();
                                           });
@@ -274,9 +274,9 @@ TreeCell Scrub::cell_of(PartitionId partition, const Leaf& leaf) const {
   return tree == nullptr ? TreeCell{} : tree->leaf(leaf.index);
 }
 
-/// Starts reading the leaf that begins at leaf_->range.from, or the partition's first leaf if that
-/// key is empty. If the tree has grown deeper since the previous leaf, this leaf covers a smaller
-/// range.
+/// Starts scrubbing the next leaf of the partition's Merkle tree. That is the leaf that begins at
+/// the key leaf_->range.from, or the first leaf if that key is empty. If the tree has grown deeper
+/// since the previous leaf, the new leaf covers a smaller range.
 void Scrub::begin_leaf(PartitionId partition) {
   Leaf leaf{.depth = depth_of(partition)};
   if (const auto* tree = env_.store.tree(partition)) {

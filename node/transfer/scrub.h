@@ -56,7 +56,8 @@ class Scrub {
   /// Call this after the shard has received a view and set up its copies. The first call schedules
   /// the periodic scrubs; later calls do nothing.
   void on_view();
-  /// Begins a scrub now. Returns false if one is running, or if on_view() has not been called yet.
+  /// Begins a scrub now. Returns false if a scrub is already running, or if the shard has not set
+  /// up its copies yet (see on_view()).
   bool start();
   /// Ends the running scrub. Returns false if there is none.
   bool cancel();
@@ -69,9 +70,9 @@ class Scrub {
     std::size_t index = 0;
     KeyRange range;
     bool is_last = false;  // whether this is the last leaf of its partition
-    Bytes next;            // all records with lower keys have been read
-    TreeCell before;       // the content of the leaf in the tree when reading began
-    TreeCell counted;      // the content that the leaf should have, computed from the records
+    Bytes next;            // the key at which reading continues
+    TreeCell before;       // the leaf's content in the Merkle tree when reading began
+    TreeCell counted;      // the Merkle leaf's correct content, computed from the records
     ScrubFindings found;
     bool is_of_one_turn = true;
   };
@@ -117,7 +118,9 @@ class Scrub {
   Throttle throttle_;
   ScrubState state_;
   std::optional<Leaf> leaf_;
-  std::vector<TreeCell> tries_;  // the results of earlier attempts to check the current leaf
+  // The contents of the current Merkle leaf as each earlier attempt computed them from the records.
+  // None of them matched the tree at the time.
+  std::vector<TreeCell> tries_;
   ScrubFindings in_partition_;
   std::size_t done_here_ = 0;  // partitions that this scrub has finished since the process started
   Instant went_on_at_;

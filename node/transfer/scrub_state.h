@@ -15,8 +15,9 @@ struct ScrubFindings {
   std::uint64_t bytes = 0;
   std::uint64_t damaged = 0;       ///< records with a bad checksum
   std::uint64_t leaves_wrong = 0;  ///< Merkle tree leaves that did not match their records
-  std::uint64_t leaves_busy = 0;   ///< leaves that changed too often to be checked
-  std::uint64_t unreadable = 0;    ///< key ranges that could not be read from the table
+  /// Merkle tree leaves whose records changed too often to be checked
+  std::uint64_t leaves_busy = 0;
+  std::uint64_t unreadable = 0;  ///< key ranges that could not be read from the table
 
   bool operator==(const ScrubFindings&) const = default;
 };

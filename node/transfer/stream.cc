@@ -205,7 +205,8 @@ bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {
   const auto own = incoming.sources.find(options_.self);
   if (own != incoming.sources.end() && !own->second.state.is_covered) {
     own->second.state.is_covered = true;
-    // A failed save is harmless: after a restart, this code runs again and sets `is_covered` again.
+    // A failed save is harmless: after a restart, this code again marks this node's own copy as a
+    // source that needs no streaming.
     (void)save(partition, options_.self, own->second.state);
     report(partition, incoming);
     if (is_enough(partition, incoming)) return false;
@@ -227,8 +228,8 @@ bool Streams::is_useful(const Source& source) {
   return !source.is_removed && !source.state.is_covered;
 }
 
-/// Returns true while this node may stream only from the old owner that it replaces. It may use
-/// other sources once that owner has failed several times.
+/// Returns true while this node must fetch the partition from the old owner that this node
+/// replaces. Other sources are allowed once that owner has failed limits::stream_tries times.
 bool Streams::waits_for_displaced(const Incoming& incoming) {
   if (!incoming.displaced) return false;
   const auto& first = incoming.sources.at(*incoming.displaced);
@@ -404,9 +405,10 @@ Result<void> Streams::save(PartitionId partition, NodeId source, const StreamSta
   return {};
 }
 
-/// Calls on_covered for each source whose records have all arrived, once they are durable. If
-/// enough sources are done, first marks the copy as complete and waits for that to be durable too.
-/// This is because on_covered may trigger the cut-over, after which the copy must answer reads.
+/// Reports each source whose records have all arrived and are durable, through the callback
+/// on_covered. If enough sources are done, first marks the copy as complete and waits until that is
+/// durable too. The reason is that a report may trigger the cut-over, after which the copy must
+/// answer reads.
 void Streams::report(PartitionId partition, Incoming& incoming) {
   if (!incoming.is_filled && is_enough(partition, incoming)) {
     if (const auto filled = env_.port.filled(partition); !filled) {
@@ -431,8 +433,8 @@ void Streams::on_durable(PartitionId partition, NodeId source, ConfigurationNumb
   if (env_.on_covered) env_.on_covered(partition);
 }
 
-/// Call this when a request to a source has failed. That source is retried only after a delay;
-/// another one may be used in the meantime.
+/// Records that a request to the stream's current source has failed. That source is retried only
+/// after a delay; another source may be used in the meantime.
 void Streams::on_failed(Incoming& incoming, const Error& error) {
   ++counts_.failures;
   incoming.session = 0;
@@ -441,8 +443,8 @@ void Streams::on_failed(Incoming& incoming, const Error& error) {
   source.retry_at = env_.clock.now() + back_off(++source.failures);
 }
 
-/// Call this when this node is temporarily unable to store the partition's records. The stream
-/// resumes after a delay.
+/// Pauses a stream because this node is temporarily unable to store the partition's records. The
+/// stream resumes after a delay.
 void Streams::hold_here(Incoming& incoming, const Error& error) {
   incoming.why = "this node: " + error.message;
   incoming.retry_at = env_.clock.now() + limits::stream_back_off_least;

@@ -66,8 +66,9 @@ class Streams {
   Streams& operator=(const Streams&) = delete;
   ~Streams();
 
-  /// Call this when the ring has changed, or when nodes have died or come back. Give the new epoch
-  /// to the shard's copies first.
+  /// Starts, pauses and ends incoming streams to match the epoch's changes of owners. Call this
+  /// when the ring has changed, or when nodes have died or come back. Give the new epoch to the
+  /// shard's copies first.
   void on_view(std::shared_ptr<const Epoch> epoch);
   void set_rate(std::uint64_t bytes_a_second);
 
@@ -96,12 +97,14 @@ class Streams {
     bool is_paused = false;
     bool is_filled = false;  // whether the copy is complete
     std::map<NodeId, Source> sources;
-    std::optional<NodeId> displaced;  // the source to ask first: see transition::first_source()
-    std::uint64_t session = 0;        // the id of the open stream; 0 if none is open
-    NodeId current;                   // the source that was asked last
-    std::uint64_t asked = 0;          // the id of the request in flight, or 0 if there is none
-    Instant retry_at;                 // when to retry after a local storage error
-    std::string why;                  // the most recent error message
+    // An old owner that gives up the partition, and is asked for its records first. Empty if all
+    // old owners stay. See transition::first_source().
+    std::optional<NodeId> displaced;
+    std::uint64_t session = 0;  // the id of the open stream; 0 if none is open
+    NodeId current;             // the source that was asked last
+    std::uint64_t asked = 0;    // the id of the request in flight, or 0 if there is none
+    Instant retry_at;           // when to retry after a local storage error
+    std::string why;            // the most recent error message
     RateMeter rate;
   };
   using Entry = std::map<PartitionId, Incoming>::value_type;

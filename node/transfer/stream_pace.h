@@ -12,18 +12,21 @@ namespace coterie::transfer {
 /// is active.
 class StreamPace {
  public:
-  /// Call this while a stream is waiting for a reply, so that the wait counts as transfer time.
+  /// Starts measuring transfer time, unless the measurement is running already. Call this while a
+  /// stream is waiting for a reply, so that the wait counts as transfer time.
   void wait(Instant now);
   /// Adds received bytes to the measurement of the transfer rate.
   void count(Instant now, std::uint64_t bytes);
-  /// Call this when there is nothing to stream, so that idle time does not lower the measured
-  /// transfer rate.
+  /// Stops measuring transfer time. Call this when there is nothing to stream, so that idle time
+  /// does not lower the measured transfer rate.
   void rest();
   /// Returns the measured speed, or 0 if nothing has arrived yet.
   [[nodiscard]] std::uint64_t bytes_a_second() const;
 
  private:
-  std::optional<Instant> since_;  // the start of the period not yet added to took_
+  // The start of the transfer time that has not been added to took_ yet. Empty while no stream is
+  // active.
+  std::optional<Instant> since_;
   Duration took_{0};
   std::uint64_t bytes_ = 0;
 };

@@ -48,8 +48,9 @@ class StreamPort {
   /// generation when the record was read. Passes on errors from RepairedCopies::keep().
   [[nodiscard]] virtual Result<void> keep(PartitionId partition, Generation generation,
                                           BytesView key, BytesView record) = 0;
-  /// Call this when the local copy of the partition has received all its records. Passes on any
-  /// error from the store.
+  /// Reports that the local copy of the partition has received all its records, so that an `unsure`
+  /// copy counts as refilled. Errors: not_owner; unsure (in a resize, the copy of a remaining owner
+  /// may still lack writes); any error from the store.
   [[nodiscard]] virtual Result<void> filled(PartitionId partition) = 0;
 
   /// Calls `then` once the store is synced up to `position`, possibly before this function returns.

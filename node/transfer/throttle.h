@@ -13,7 +13,8 @@ inline constexpr std::uint64_t burst_part = 10;
 /// period. It only computes when sending may continue; the caller does the waiting.
 class Throttle {
  public:
-  /// `bytes_a_second` must be at least 1.
+  /// `bytes_a_second` is the average rate, and must be at least 1. After an idle period,
+  /// `burst_bytes` may be sent without waiting.
   Throttle(std::uint64_t bytes_a_second, std::uint64_t burst_bytes);
 
   /// Returns the earliest time at which more bytes may be sent, or `now` if there is no need to

@@ -67,7 +67,8 @@ void VerifiedThrough::forget(PartitionId partition) {
   verified_.erase(partition);
   if (saved_.erase(partition) == 0) return;
   Write write{.space = Space::meta, .key = key_of(partition)};
-  // Errors can be ignored: the entry then stays on disk, and is erased after the next restart.
+  // Errors can be ignored: the partition's saved verification time then stays on disk, and is
+  // erased after the next restart.
   (void)store_.append({&write, 1});
 }
 
@@ -80,7 +81,7 @@ void VerifiedThrough::verify(PartitionId partition, WallTime through) {
   Write write{.space = Space::meta, .key = key_of(partition)};
   const auto ms = through.time_since_epoch().count();
   ByteWriter(write.value.emplace()).u64(static_cast<std::uint64_t>(ms));
-  // If the store returns an error, the next call tries again.
+  // If the store cannot save the time, a later call of this function tries again.
   if (store_.append({&write, 1})) saved = through;
 }
 

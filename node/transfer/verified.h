@@ -38,8 +38,9 @@ class VerifiedThrough {
     bool is_equal = false;   ///< whether the two Merkle trees had the same root
     std::uint64_t root = 0;  ///< the root hash of this node's copy after the comparison
   };
-  /// Call this when two copies have been compared and all their differences repaired. `others` are
-  /// all other owners of the partition.
+  /// Records a finished comparison with one other owner, which may advance the partition's
+  /// verification time. Call this once all differences between the two copies are repaired.
+  /// `others` are all other owners of the partition.
   void note(const Comparison& comparison, std::span<const NodeId> others, WallTime now);
   /// Erases the stored verification time of a partition. Call this when this node no longer
   /// compares the partition with all its other owners.

@@ -87,7 +87,8 @@ Result<Acceptor::Answer> Acceptor::on_accept(const Accept& message) {
     state_.accepted = message.ballot;
     state_.value = message.value;
   }
-  // If this ballot was accepted before, the state is already durable.
+  // If this ballot was accepted before, the acceptance is already on disk and need not be saved
+  // again.
   return Answer{.vote = {.verdict = Verdict::granted, .promised = state_.promised},
                 .must_keep = is_new && keeps_acceptances};
 }

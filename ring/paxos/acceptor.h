@@ -12,8 +12,10 @@ namespace coterie::paxos {
 struct AcceptorState {
   EpochNumber slot;
   Ballot promised;
-  Ballot accepted;  ///< the ballot of `value`, at most `promised`; round 0 if nothing was accepted
-  Value value;      ///< the accepted epoch; null if nothing was accepted
+  /// The ballot in which `value` was accepted; never above `promised`. Its round is 0 if nothing
+  /// was accepted.
+  Ballot accepted;
+  Value value;  ///< the accepted epoch; null if nothing was accepted
 };
 
 /// The Paxos acceptor that each voter runs to decide the next epoch (L. Lamport, Paxos Made Simple,
@@ -43,6 +45,7 @@ class Acceptor {
   [[nodiscard]] Result<Answer> on_prepare(const Prepare& message);
   [[nodiscard]] Result<Answer> on_accept(const Accept& message);
 
+  /// Moves the acceptor on to the epoch after `epoch`, and forgets its earlier promise and vote.
   /// Call this once `epoch` has been decided and is durable on this node. Does nothing if the
   /// acceptor already knows this epoch or a later one.
   void on_decided(Value epoch);
@@ -51,8 +54,8 @@ class Acceptor {
   [[nodiscard]] const Value& newest() const { return newest_; }
 
  private:
-  /// Checks whether this node can vote on the slot. If it can, returns the verdict `granted`, but
-  /// the caller must still compare the ballots. If it cannot, returns the vote or error to send
+  /// Checks whether this node can vote on the epoch that `slot` names. If so, returns a `granted`
+  /// vote, but the caller must still compare the ballots. If not, returns the vote or error to send
   /// back.
   [[nodiscard]] Result<Vote> judge(const Slot& slot) const;
 

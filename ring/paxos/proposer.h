@@ -38,7 +38,8 @@ class Proposer {
     preparing,  ///< waits until a majority of the voters has promised
     accepting,  ///< waits until a majority of the voters has accepted
     decided,    ///< an epoch is decided; decided() returns it
-    /// There is nothing to propose: `own` is null, and the voters have accepted nothing.
+    /// There is nothing to propose: this proposer has no epoch of its own, and the voters have
+    /// accepted none.
     nothing,
   };
 
@@ -53,16 +54,18 @@ class Proposer {
                                                  const Vote& vote);
   /// Handles a voter's answer to the `Accept` with this ballot.
   void on_accepted(NodeId from, const Ballot& ballot, const Vote& vote);
-  /// Call this if a request for `ballot` to the voter `from` failed or timed out.
+  /// Reports that a request for `ballot` to the voter `from` failed or timed out. This counts as a
+  /// refusal, unless the voter has already agreed.
   void on_failed(NodeId from, const Ballot& ballot);
-  /// Call this if the node learns from another source that `epoch` has been decided.
+  /// Ends this attempt, because the node has learned from another source that `epoch` is decided.
+  /// Does nothing if `epoch` is older than the epoch that this proposer tries to decide.
   void on_decided(const Value& epoch);
 
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] std::span<const NodeId> voters() const { return options_.base->voters(); }
   [[nodiscard]] Slot slot() const { return slot_after(*options_.base); }
-  /// The decided epoch, or null if nothing is decided yet. It is newer than slot() if the voters
-  /// have decided further epochs without this node.
+  /// The decided epoch, or null if nothing is decided yet. It is newer than the epoch that this
+  /// proposer tried to decide if the voters have decided further epochs without this node.
   [[nodiscard]] const Value& decided() const { return decided_; }
   /// Returns true if this proposer has asked voters to accept its own value. From then on the value
   /// may be decided, even if this node fails.
@@ -82,7 +85,8 @@ class Proposer {
   std::uint64_t highest_round_ = 0;
   std::vector<NodeId> granted_;  // voters that granted the current request; sorted
   std::vector<NodeId> refused_;  // voters that refused the current request; sorted
-  // The highest Vote::accepted among the promises of this round.
+  // The highest ballot under which a voter has already accepted a value, according to the promises
+  // of this round.
   Ballot found_;
   Value value_;  // the value that this round proposes
   Value decided_;

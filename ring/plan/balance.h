@@ -11,8 +11,9 @@
 #include "ring/epoch.h"
 #include "ring/partition_marks.h"
 
-/// Measures how evenly the copies of a ring are spread, and how many nodes or zones may fail.
-/// `owners` is ordered like EpochContents::owners, and `members` are the members of the same ring.
+/// Measures how evenly the copies of a ring are spread, and how many nodes or zones may fail. In
+/// these functions, `owners` lists the owners of all partitions, one partition after the other, and
+/// `members` are the members of the same ring.
 namespace coterie::plan {
 
 /// The node that holds the most copies relative to its fair share.

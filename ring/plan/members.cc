@@ -29,7 +29,8 @@ struct Apply {
   void operator()(const Replicas& /*replicas*/) const {}
 };
 
-/// Returns why the node must stay a member of `next`, or an empty string if it may leave.
+/// Returns why the node must stay a member in the epoch `next`, or an empty string if the node may
+/// leave.
 std::string bound_by(const EpochContents& next, NodeId node) {
   if (std::ranges::count(next.owners, node) != 0) return "still owns partitions";
   for (const Change& change : next.changes) {
@@ -83,8 +84,8 @@ std::vector<NodeId> voters_of(const EpochContents& next) {
     if (!leaving.contains(member.id)) target.push_back(member);
     if (owners.contains(member.id)) present.push_back(member);
   }
-  // Rates a group of voters by how many of them may fail, assuming that new nodes never answer. In
-  // a tie, the larger group wins.
+  // Rates a group of voters by how many of them can fail while a majority remains. Nodes that own
+  // no partition yet count as failed. In a tie, the larger group wins.
   const auto strength = [&owners](const std::vector<NodeId>& voters) {
     const auto known =
         std::ranges::count_if(voters, [&owners](NodeId voter) { return owners.contains(voter); });

@@ -25,12 +25,14 @@ struct Plan {
   /// The staged changes, sorted so that the order in which operators staged them does not matter.
   std::vector<StagedChange> staged;
   std::vector<Member> members;  ///< the members once all changes have ended, sorted by id
-  /// The owners once all changes have ended, ordered like EpochContents::owners.
+  /// The owners of all partitions once all changes have ended, one partition after the other (as in
+  /// EpochContents::owners).
   std::vector<NodeId> owners;
   /// The partitions whose owners change or are reordered, sorted by partition. If there are none,
   /// the plan is complete as soon as `next` is decided.
   std::vector<Handover> handovers;
-  std::vector<NodeId> leaving;  ///< members of `next` that leave when the change finishes; sorted
+  /// The nodes that stay members during the change and leave when it finishes; sorted.
+  std::vector<NodeId> leaving;
   /// Dead nodes that this change removes without waiting for them; sorted.
   std::vector<NodeId> removed;
   Epoch next;  ///< the epoch that begins the change

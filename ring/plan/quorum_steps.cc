@@ -27,7 +27,7 @@ constexpr std::array all_steps = {QuorumStep::before, QuorumStep::open, QuorumSt
 /// In the sets of owners, bit i stands for the owner at index i in the partition's list.
 struct Shape {
   Places old_owners = 0;
-  Places new_owners = 0;  // 0 if the partition's owners do not change
+  Places new_owners = 0;  // the owners after the change; 0 if they do not change
   Places lost = 0;
   // If the partition is part of an earlier change that is still in progress, the stage of that
   // change.
@@ -82,7 +82,8 @@ RequestQuorums quorums_at(QuorumStep step, const Groups& open, Numbers numbers) 
           .read = PlaceQuorum::of_read(groups, step == QuorumStep::cut_over ? after.r : numbers.r)};
 }
 
-/// Returns the steps of a change during which reads must see the writes made at `step`.
+/// Returns the stages of a change of owners in which a read quorum must overlap the quorum of a
+/// write made at `step`.
 std::vector<QuorumStep> readers_of(QuorumStep step) {
   switch (step) {
     case QuorumStep::before:
@@ -109,9 +110,9 @@ bool meet(const PlaceQuorum& write, const PlaceQuorum& read, Places all) {
   return true;
 }
 
-/// Returns the steps that a partition may be at while the plan is at `step`. There are several if
-/// the partition is also part of another change of owners, which may advance or be aborted at any
-/// time.
+/// Returns the stages (open, cut-over and so on) that a partition may be in while the planned
+/// change of owners is at `step`. There are several if the partition is part of another change of
+/// owners, which may advance or be aborted at any time.
 std::vector<QuorumStep> steps_of(const Shape& shape, QuorumStep step) {
   switch (shape.other) {
     case Stage::stable:

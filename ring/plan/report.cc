@@ -231,7 +231,7 @@ class Reporter {
                               std::to_string(node.needs.spare_bytes) +
                               " in reserve), but only has " + std::to_string(*node.bytes_free));
     }
-    // Maps each problem to the names of the steps that it affects.
+    // Maps the text of each quorum problem to the names of the change's steps at which it occurs.
     std::map<std::string, std::string> steps_with;
     for (const StepQuorums& step : out_.steps) {
       if (step.holds()) continue;

@@ -52,7 +52,7 @@ struct NodeReport {
   /// most one copy of each partition.
   double fair_before = 0;
   double fair_after = 0;
-  double share_before = 0;  ///< the fraction of all copies that the node owns
+  double share_before = 0;  ///< the fraction of all copies that the node owns before the change
   double share_after = 0;
   std::uint32_t gained = 0;  ///< number of partitions that the node gets
   std::uint32_t lost = 0;
@@ -70,7 +70,8 @@ struct NodeReport {
 /// The effects of a plan in numbers, for operators and tools. Fields with "before" in their name
 /// describe the ring as it would be without this plan, after the changes in progress have ended.
 struct PlanReport {
-  std::vector<PairReport> pairs;  ///< sorted by source, then by new owner
+  /// The copies that move between each pair of nodes, sorted by source, then by new owner.
+  std::vector<PairReport> pairs;
   /// All nodes that are members before or after the change, sorted by id.
   std::vector<NodeReport> nodes;
   std::uint32_t changing = 0;  ///< number of partitions that the plan changes
@@ -86,7 +87,7 @@ struct PlanReport {
   /// alive.
   std::uint32_t without_source = 0;
   std::uint64_t bytes = 0;  ///< size of all copies that move
-  /// The time until all new owners have their copies, at the measured rate.
+  /// The estimated time until all new owners have their copies, at the measured transfer rate.
   std::optional<double> seconds;
   /// The time until all new owners have their copies, at the highest rate that the settings allow.
   std::optional<double> seconds_least;

@@ -37,7 +37,8 @@ Result<void> check_zone(std::string_view zone) {
                " ASCII characters, without a space at the beginning or end");
 }
 
-/// Checks whether one change may be staged. It is a visitor for std::visit.
+/// Checks whether an operator's request, such as a join, may be added to the staged changes. This
+/// class is a visitor for std::visit.
 class Check {
  public:
   Check(const Epoch& base, std::span<const NodeId> former, std::span<const StagedChange> staged)

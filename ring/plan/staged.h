@@ -64,7 +64,7 @@ struct Replicas {
   bool operator==(const Replicas&) const = default;
 };
 
-/// Each node has at most one staged change.
+/// One change that an operator has staged. Each node has at most one staged change.
 using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, Replicas>;
 
 /// Adds `change` to `staged`. All changes in `staged` must have been added by this function.
@@ -80,7 +80,8 @@ using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, R
 /// For `Replicas`, returns no node.
 [[nodiscard]] std::vector<NodeId> nodes_of(const StagedChange& change);
 
-/// Returns the number of copies once the changes under way and the staged ones have finished.
+/// Returns how many copies each partition will have once the changes under way and the staged ones
+/// have finished.
 [[nodiscard]] std::uint32_t target_replicas(const Epoch& base,
                                             std::span<const StagedChange> staged);
 

@@ -18,7 +18,7 @@ Places places_of(std::span<const NodeId> targets, std::span<const NodeId> nodes)
   return out;
 }
 
-/// Lists the nodes of both groups without duplicates, those of the first group first.
+/// Joins two lists of nodes, without duplicates. The nodes of the first list come first.
 struct Union {
   Union(std::span<const NodeId> first, std::span<const NodeId> second) {
     for (const NodeId node : first) nodes[count++] = node;

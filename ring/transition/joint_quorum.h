@@ -30,8 +30,8 @@ class Quorum {
   }
   [[nodiscard]] static Quorum of_read(const Configuration& configuration, std::uint32_t r);
 
-  /// Returns the owners that must be asked, without duplicates: those of the first group, then
-  /// those of the second, each in the order listed in the epoch.
+  /// Returns the owners that must be asked, without duplicates, in the order listed in the epoch.
+  /// If the quorum needs both the old and the new owners, the old owners come first.
   [[nodiscard]] std::vector<NodeId> targets() const;
   /// Returns true if the nodes in `answered` form a quorum. Their order does not matter, and nodes
   /// that are not in targets() are ignored.
@@ -48,8 +48,8 @@ class Quorum {
 
   Needed needed_;
   std::span<const NodeId> first_;
-  // The second group of owners, during a change that needs a quorum in both groups. Otherwise
-  // empty.
+  // The new owners, for a write during a change of owners. Such a write needs a quorum of both the
+  // old and the new owners. Empty for all other requests.
   std::span<const NodeId> second_;
 };
 

@@ -31,7 +31,7 @@ struct Needed {
 struct Groups {
   Stage stage = Stage::stable;
   Places old_owners = 0;
-  Places new_owners = 0;  ///< 0 unless the partition's owners are changing
+  Places new_owners = 0;  ///< the owners after the change; 0 if the owners are not changing
 
   [[nodiscard]] Places readers() const {
     return stage == Stage::cut_over ? new_owners : old_owners;
@@ -89,8 +89,8 @@ class PlaceQuorum {
     if (second_ == 0) return of_first;
     return std::min(of_first, std::popcount(answered & second_) - static_cast<int>(needed_.of_new));
   }
-  /// Returns the groups that have too few answers, as a bit mask: all old owners, all new owners,
-  /// both or neither.
+  /// Returns a bit mask of the owners whose group (the old or the new owners) has too few answers
+  /// for the quorum.
   [[nodiscard]] Places lacking(Places answered) const {
     return (has(needed_.of_old, answered & first_) ? 0 : first_) |
            (has(needed_.of_new, answered & second_) ? 0 : second_);

@@ -54,8 +54,8 @@ struct Missing {
 /// earlier stage.
 [[nodiscard]] std::size_t fences_needed(std::size_t replicas, SmallestQuorums smallest);
 
-/// Returns what the partition still lacks before `step` may be proposed. The step is proposed only
-/// when every partition in the change is ready.
+/// Returns the fences and record transfers that one partition still needs before its change of
+/// owners may take `step`. The step is proposed only when every partition in the change is ready.
 [[nodiscard]] Missing missing_for(Step step, const Configuration& configuration,
                                   const Evidence& evidence, SmallestQuorums smallest);
 

@@ -20,13 +20,13 @@ struct Finding {
   std::string remedy{};
   std::vector<std::string> commands{};
   /// The record keys that this finding is about. They must not appear in the other fields, so that
-  /// the command `bundle` can leave them out.
+  /// `cluster-admin bundle` can keep users' keys out of its output.
   std::vector<std::string> keys{};
 };
 
 struct Usage {
   std::uint64_t used = 0;
-  std::uint64_t most = 0;  ///< 0 if the limit is unknown
+  std::uint64_t most = 0;  ///< the limit of the resource; 0 if unknown
   [[nodiscard]] double share() const {
     return most == 0 ? 0 : static_cast<double>(used) / static_cast<double>(most);
   }
@@ -34,7 +34,7 @@ struct Usage {
 
 /// A node's load, computed from two samples of its counters.
 struct Work {
-  double cpu_share = 0;  ///< 1 means that all cores were busy
+  double cpu_share = 0;  ///< the CPU use, where 1 means that all cores were busy
   double requests_a_second = 0;
   double refused_a_second = 0;
 };
@@ -49,7 +49,7 @@ struct ExaminedNode {
   double clock_error_ms = 0;
   /// The seconds until each certificate expires, by its kind: node, authority, client_authority.
   std::map<std::string, std::int64_t> certificates_left_s{};
-  Usage disk{};  ///< includes the files of other programs
+  Usage disk{};  ///< the use of the node's disk, including the files of other programs
   Usage data{};
   Usage memory{};
   Usage descriptors{};
@@ -92,7 +92,7 @@ struct Examination {
 
 /// The JSON documents that `doctor` has fetched from the nodes. All but `status` may be empty.
 struct Documents {
-  std::string status;  ///< the result of merge_status()
+  std::string status;  ///< the /v1/status documents of the nodes, merged into one
   std::string ring{};
   std::string activity_before{};
   std::string activity{};

@@ -8,7 +8,7 @@
 namespace coterie::admin_tool::doctor {
 
 struct Diagnosis {
-  std::vector<Finding> findings;       ///< the most severe first
+  std::vector<Finding> findings;       ///< the problems that were found, the most severe first
   std::vector<std::string> unchecked;  ///< says which checks could not be made, and why
 };
 

@@ -47,7 +47,9 @@ class Columns {
   bool is_exported_ = false;
   std::size_t key_ = 0;
   std::optional<std::size_t> sort_key_;
-  std::optional<std::size_t> value_;  // nullopt if the whole row is stored as a JSON value
+  // The index of the column that holds the value, or nullopt if the whole row is stored as a JSON
+  // value.
+  std::optional<std::size_t> value_;
 };
 
 }  // namespace coterie::tool

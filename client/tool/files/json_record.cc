@@ -32,7 +32,7 @@ std::string compact(std::string_view json) {
 
 struct Member {
   std::string name;
-  std::string value;  // compact JSON, with no whitespace between tokens
+  std::string value;  // the member's value as JSON, with no whitespace between tokens
 };
 
 /// Returns the members of `object`, which must be valid JSON with no whitespace between tokens.

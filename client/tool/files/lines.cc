@@ -29,7 +29,8 @@ Result<std::optional<Lines::Line>> Lines::next() {
   }
 }
 
-/// Takes the next `size` characters from `piece_`, and returns the line that ends with them.
+/// Completes a line with the next `size` characters of the current chunk of input (`piece_`), and
+/// returns the line. The line may have begun in an earlier chunk.
 std::optional<Lines::Line> Lines::cut(std::size_t size) {
   std::string_view whole = piece_.substr(0, size);
   if (!begun_.empty()) {

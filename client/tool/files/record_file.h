@@ -47,7 +47,7 @@ class RecordFile {
     std::uint64_t line = 0;
     std::string problem;  // why the entry cannot be used; empty if `record` is valid
   };
-  /// Reads the records of one format.
+  /// The interface of a parser for one file format.
   class Reader {
    public:
     virtual ~Reader() = default;
@@ -62,8 +62,8 @@ class RecordFile {
   Result<void> start();
 
   FileChoice choice_;
-  // The readers hold references to this text. It is on the heap, so that the references stay valid
-  // when a RecordFile is moved.
+  // The source of the file's text. It is on the heap, so that the parsers' references to it stay
+  // valid when a RecordFile is moved.
   std::unique_ptr<Text> text_;
   Format format_ = Format::tsv;
   CsvShape shape_;

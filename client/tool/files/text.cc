@@ -34,8 +34,9 @@ constexpr std::array marks = {
 /// next to it, always on the same side. ASCII letters also have zero bytes between them, which they
 /// do not have in other encodings.
 std::string_view encoding_by_zeros(std::string_view head) {
-  // If `head` has a tab but no line feed, it may be the start of a long binary record from `coterie
-  // export`. There, a zero byte can be next to a tab by chance, so it does not indicate UTF-16.
+  // If the first chunk of the input has a tab but no line feed, it may be the start of a long
+  // binary record from `coterie export`. In such a record, a zero byte can be next to a tab by
+  // chance, and does not indicate UTF-16.
   const bool is_one_line = head.size() == piece_bytes && !head.contains('\n');
   if (is_one_line && head.contains('\t')) return {};
   for (std::size_t i = 0; i + 1 < head.size(); i += 2) {

@@ -56,7 +56,7 @@ class Text {
   ByteSource source_;
   std::string encoding_;
   std::size_t mark_bytes_ = 0;
-  std::unique_ptr<void, Close> converter_;  // null if the encoding needs no conversion
+  std::unique_ptr<void, Close> converter_;  // converts to UTF-8; null if that is not needed
   std::vector<char> raw_;
   // The number of bytes at the beginning of raw_ that belong to an incomplete character.
   std::size_t raw_size_ = 0;

@@ -5,7 +5,8 @@
 
 namespace coterie::tool {
 
-/// Parses the lines of a TSV file into rows. For `has_escapes`, see TsvReading.
+/// Parses the lines of a TSV file into rows. If `has_escapes` is true, \t, \n, \r and \\ stand for
+/// a tab, a line feed, a carriage return and a backslash.
 class TsvRows final : public Rows {
  public:
   TsvRows(Text& text, bool has_escapes) : lines_(text), has_escapes_(has_escapes) {}

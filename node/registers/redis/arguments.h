@@ -23,12 +23,14 @@ struct Slice {
 /// Returns the range from `start` through `stop`, clamped to `size` elements. Negative indexes
 /// count from the end.
 [[nodiscard]] Slice slice_of(std::int64_t start, std::int64_t stop, std::size_t size);
-/// Like slice_of(), for the bytes or bits of a string. A `stop` before the first index counts as 0.
+/// Returns the range from `start` through `stop` within a string's bytes or bits. Negative indexes
+/// count from the end. Unlike in slice_of(), a `stop` before the first index counts as 0.
 [[nodiscard]] Slice string_slice_of(std::int64_t start, std::int64_t stop, std::size_t size);
 /// Returns the absolute value. This also works for INT64_MIN.
 [[nodiscard]] std::size_t magnitude(std::int64_t value);
 
-/// The four ways to say when a key expires, named after the options of SET.
+/// The four ways to say when a key expires, named after the options of SET: in seconds or
+/// milliseconds from now (ex, px), or as a Unix time in seconds or milliseconds (exat, pxat).
 enum class TimeForm : std::uint8_t { ex, px, exat, pxat };
 
 /// Parses the command's word at `index` as an expiry time. Returns milliseconds since 1970.
@@ -40,7 +42,8 @@ void expire_at(Keyspace& data, BytesView key, std::int64_t time_ms);
 /// client's connection.
 void check_timeout(Invocation& call, std::size_t index);
 
-/// An end of a list or a sorted set. The front is LEFT or MIN.
+/// One end of a list or a sorted set. Redis commands call the front LEFT for a list, and MIN for a
+/// sorted set.
 enum class End : std::uint8_t { front, back };
 
 [[nodiscard]] End read_end(Invocation& call, std::size_t index, Type type);
@@ -65,7 +68,7 @@ struct MultiPop {
 /// Fails the command if a reply of size `bytes` would be too large. If a value appears several
 /// times in the reply, `bytes` must include every occurrence.
 void check_answer_size(Invocation& call, std::size_t bytes);
-/// Answers with an array of values and nulls, unless it is too large.
+/// Replies with an array of values and nulls. Fails the command if that reply would be too large.
 void answer_values(Invocation& call, std::span<const std::optional<BytesView>> values);
 
 }  // namespace coterie::redis

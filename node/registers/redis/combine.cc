@@ -16,11 +16,12 @@ namespace {
 
 constexpr BytesView negative_limit = "ERR LIMIT can't be negative";
 
-/// Computes one union, intersection or difference. The members of a plain set have the score 1.
+/// Computes one union, intersection or difference of Redis sets or sorted sets. The members of a
+/// plain set have the score 1.
 class Combiner {
  public:
-  /// Plain sets are always accepted as inputs. Sorted sets are accepted only if `type` is
-  /// Type::sorted_set.
+  /// Opens the sets at `keys` as the inputs. Plain sets are always accepted. Sorted sets are
+  /// accepted only if `type` is Type::sorted_set.
   Combiner(Invocation& call, Words keys, Type type) : call_(call) {
     for (const BytesView key : keys) {
       const auto present = call.data.find(key);
@@ -45,7 +46,7 @@ class Combiner {
   }
 
   /// Computes the union, intersection or difference of the source sets. A nonzero `limit` caps the
-  /// size of an intersection. Errors are reported through call_.
+  /// size of an intersection. An error makes the Redis command fail.
   std::vector<Scored> result(Combination combination, std::size_t limit = 0) {
     if (call_.has_failed) return {};
     Order order;

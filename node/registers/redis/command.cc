@@ -105,7 +105,7 @@ const Command* find_command(BytesView name) {
     }
     return out;
   }();
-  std::array<char, 32> letters{};  // large enough for the longest command name
+  std::array<char, 32> letters{};  // the name in lower case; every command's name fits
   if (name.size() > letters.size()) return nullptr;
   std::ranges::transform(name, letters.begin(), [](char each) { return lower(each); });
   const auto found = by_name.find({letters.data(), name.size()});

@@ -18,7 +18,8 @@ using Words = std::span<const BytesView>;
 
 /// The side effects of one request's commands, besides changed data and answers.
 struct Effects {
-  Bytes published;                 ///< The messages to publish, encoded as in Answer::published.
+  /// The messages to publish, encoded as pairs of length-prefixed strings: channel, then message.
+  Bytes published;
   std::uint64_t script_steps = 0;  ///< the execution steps that scripts have used so far
   /// If a command sets this, the whole request fails with this error message and changes nothing.
   std::string_view abort_reason;
@@ -45,9 +46,12 @@ struct Invocation {
   /// Set by a blocking command, such as BLPOP, that finds no data. The command answers as if it had
   /// timed out, and the caller may execute it again.
   bool must_wait = false;
-  /// True if the register counts as the whole Redis database (see Request::is_whole_database).
+  /// True if commands may treat this register as the whole Redis database. If false, commands that
+  /// need all keys, such as DBSIZE, are refused.
   bool is_whole_database = false;
-  Effects* effects = nullptr;  ///< shared by the commands of a request
+  /// Collects side effects, such as published messages. All commands of a request share this
+  /// object.
+  Effects* effects = nullptr;
   /// Restricts the commands that scripts may call (see Request::permits).
   std::optional<BytesView> permits = {};
   bool has_failed = false;
@@ -79,15 +83,16 @@ struct Keys {
   int first = 0;  ///< the index of the first key; 0 if the command has no keys
   int last = 0;   ///< the index of the last key; -1 is the last word, -2 the one before it
   int step = 1;   ///< the distance from one key argument to the next
-  /// The index of the `numkeys` argument, which the keys follow, or 0 if there is no such argument.
-  /// If there is one, `first` is the index of an extra key before it, or 0.
+  /// The index of the `numkeys` argument, which says how many keys follow it; 0 if the command has
+  /// no such argument. For a command with `numkeys`, `first` is the index of an extra key before
+  /// `numkeys`, or 0 if there is no extra key.
   int counted_at = 0;
 };
 
 /// How the replies are combined when a command's keys have different partition keys. Such a command
 /// is split into one command per partition key.
 enum class Split : std::uint8_t {
-  never,   ///< the command is refused
+  never,   ///< the command cannot be split, so it is refused
   sum,     ///< the replies are added up
   values,  ///< the replies are merged into an array with one value per key
   ok,      ///< the reply is OK if all the split commands succeed
@@ -102,7 +107,7 @@ enum Flags : std::uint32_t {
   noscript = 16,     ///< not allowed in scripts
   admin = 32,        ///< is an administrative command
   pubsub = 64,       ///< is a publish/subscribe command
-  movablekeys = 128  ///< has keys that Keys::first, last and step cannot describe
+  movablekeys = 128  ///< has keys whose positions depend on other arguments, as in EVAL or SORT
 };
 
 struct Command {
@@ -135,7 +140,8 @@ constexpr Command data_row(std::string_view name, int arity, std::uint32_t flags
           .help = help};
 }
 
-/// The commands of one group, as `COMMAND DOCS` and docs/redis.md show them.
+/// A group of related commands, such as those for lists. `COMMAND DOCS` and docs/redis.md show
+/// these groups.
 struct Group {
   std::string_view name;
   std::span<const Command> commands;
@@ -169,7 +175,7 @@ struct Group {
 /// invalid.
 [[nodiscard]] std::optional<std::vector<BytesView>> keys_of(const Command& command, Words words);
 
-/// Compares case-insensitively. Used to match options such as "EX".
+/// Returns true if `word` equals `lower_case`, ignoring case. Used to match options such as "EX".
 [[nodiscard]] bool is_word(BytesView word, std::string_view lower_case);
 
 }  // namespace coterie::redis

@@ -25,10 +25,11 @@ enum class Type : std::uint8_t { string = 1, list = 2, set = 3, hash = 4, sorted
 /// The value stored under a Redis key.
 struct Value {
   Type type{};
-  std::uint64_t revision = 0;    ///< the register's revision after the key's last change
-  std::uint64_t expires_ms = 0;  ///< wall-clock milliseconds since 1970; 0 if it never expires
-  BytesView text;                ///< the value of a string
-  std::uint64_t object = 0;      ///< a collection's number, used in its elements' sort keys
+  std::uint64_t revision = 0;  ///< the register's revision after the key's last change
+  /// When the key expires, in wall-clock milliseconds since 1970; 0 means never.
+  std::uint64_t expires_ms = 0;
+  BytesView text;            ///< the key's value, if its type is string
+  std::uint64_t object = 0;  ///< a collection's number, used in its elements' sort keys
 };
 
 /// The elements of one list, set, hash or sorted set, sorted by element key. Each type defines its
@@ -53,7 +54,7 @@ class Elements {
   [[nodiscard]] std::optional<BytesView> find(BytesView element_key) const;
 
   void put(BytesView element_key, BytesView value);
-  /// Returns false if there was no such element.
+  /// Removes an element from the collection. Returns false if there was no such element.
   bool remove(BytesView element_key);
   /// Removes `count` elements starting at index `first`, in logarithmic time.
   void remove_at(std::size_t first, std::size_t count);
@@ -70,8 +71,9 @@ class Elements {
   std::uint64_t expires_ms_ = 0;
   Bytes prefix_;      // the common prefix of all elements' sort keys
   Bytes prefix_end_;  // the exclusive upper bound of the elements' sort keys
-  // The cached index range of the collection's elements among the register's records. The range is
-  // valid while Draft::writes() equals `located_at_`.
+  // The cached index range of the collection's elements among the register's records. Any write to
+  // the register invalidates the range; `located_at_` is the count of writes when the range was
+  // computed.
   mutable std::size_t begin_ = 0;
   mutable std::size_t end_ = 0;
   mutable std::optional<std::uint64_t> located_at_;
@@ -84,8 +86,9 @@ class Keyspace {
 
   [[nodiscard]] std::optional<Value> find(BytesView key) const;
 
-  // Keys are indexed in hash order. An expired key may still occupy an index. When find() removes
-  // such a key, the indexes of all later keys decrease by one.
+  // The next four functions access the Redis keys by index, in the order of their hashes. An
+  // expired key may still occupy an index. When find() removes such a key, the indexes of all later
+  // keys decrease by one.
   [[nodiscard]] static std::uint64_t key_hash(BytesView key);
   [[nodiscard]] std::size_t key_count() const;
   [[nodiscard]] BytesView key_at(std::size_t index) const;
@@ -109,11 +112,12 @@ class Keyspace {
   /// exist and must differ from `to`.
   void copy(BytesView from, BytesView to);
 
-  /// Wall-clock milliseconds since 1970.
+  /// Returns the current wall-clock time in milliseconds since 1970.
   [[nodiscard]] std::uint64_t now_ms() const;
 
-  /// Returns true if a page is missing or a limit was hit, so the command's result is discarded
-  /// (see Draft::is_stuck()).
+  /// Returns true if the command cannot continue, because a page of the register is missing or a
+  /// limit was reached. Reads then return nothing, writes are ignored, and the command's result is
+  /// discarded.
   [[nodiscard]] bool is_stuck() const { return draft_.is_stuck(); }
   /// Returns the number of record lookups so far.
   [[nodiscard]] std::uint64_t reads() const { return draft_.reads(); }

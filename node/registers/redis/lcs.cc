@@ -11,14 +11,15 @@ namespace {
 
 /// A part of the common subsequence that is contiguous in both strings.
 struct CommonRun {
-  std::size_t left = 0;   // the offset in the first string
-  std::size_t right = 0;  // the offset in the second string
+  std::size_t left = 0;   // where this CommonRun starts in the first string
+  std::size_t right = 0;  // where this CommonRun starts in the second string
   std::size_t length = 0;
 };
 
 /// Returns the contiguous parts of the longest common subsequence, from the last to the first.
 std::vector<CommonRun> common_runs(BytesView left, BytesView right) {
-  // A subsequence's length is at most the square root of the matrix size, so it fits into 16 bits.
+  // `cells` holds a subsequence length for each pair of positions in the two strings. A length is
+  // at most the square root of the number of cells, so it fits into 16 bits.
   static_assert(limits::redis_lcs_cells < 1ULL << 32);
   std::vector<std::uint16_t> cells((left.size() + 1) * (right.size() + 1));
   const auto best = [&](std::size_t i, std::size_t j) -> std::uint16_t& {

@@ -8,8 +8,9 @@
 namespace coterie::redis {
 namespace {
 
-/// Returns an element key that sorts between `before` and `after`. Such a key always exists,
-/// because no key ends with the digit 0.
+/// Returns a key for a new list element that sorts between the keys `before` and `after`. Keys are
+/// sequences of 64-bit digits. There is always a key in between, because no key ends with the digit
+/// 0.
 Bytes list_key_between(BytesView before, BytesView after) {
   // Keys are sequences of 64-bit digits. If only one of `before` and `after` has a digit at some
   // position, the new digit differs from that digit by at most this step. This leaves most of the

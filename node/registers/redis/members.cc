@@ -132,7 +132,7 @@ void scan_members(Invocation& call, Type type) {
   const std::size_t size = members->size();
   std::size_t count = 10;
   BytesView pattern = "*";
-  // Redis does not look at the options if the key does not exist.
+  // Parse the MATCH and COUNT options. Like Redis, ignore them if the key does not exist.
   for (std::size_t i = 3; i < call.words.size() && size != 0; i += 2) {
     if (call.has_value(i, "match")) {
       pattern = call.words[i + 1];

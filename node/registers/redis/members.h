@@ -10,8 +10,8 @@
 
 namespace coterie::redis {
 
-/// Returns the key under which a member is stored: a hash of its name (its scan cursor), then the
-/// name. The first byte is always 0.
+/// Returns the key under which a member of a Redis hash or set is stored: a hash of the member's
+/// name, then the name. This hash also serves as the scan cursor. The key's first byte is always 0.
 [[nodiscard]] Bytes member_key(BytesView name);
 
 /// The fields of a Redis hash, or the members of a set or sorted set, ordered by the hash values of
@@ -21,11 +21,14 @@ class Members {
   struct Entry {
     std::uint64_t cursor = 0;
     BytesView name;
-    BytesView value;  ///< empty in a set; in a sorted set, decode_score() reads it
+    /// The value of a hash field, or the encoded score in a sorted set (see decode_score()). Empty
+    /// in a plain set.
+    BytesView value;
   };
 
   Members(Elements elements, Type type) : elements_(std::move(elements)), type_(type) {}
-  /// Opens the collection at `key`. Returns nullopt if Invocation::open() fails the command.
+  /// Opens the collection at `key`. Returns nullopt if the command has already failed, or fails now
+  /// because the key holds another type.
   [[nodiscard]] static std::optional<Members> open(Invocation& call, BytesView key, Type type);
 
   [[nodiscard]] std::size_t size() const {
@@ -41,7 +44,7 @@ class Members {
   [[nodiscard]] std::vector<Entry> sample(std::size_t count, Random& random) const;
 
   void put(BytesView name, BytesView value = {}) { elements_.put(member_key(name), value); }
-  /// Returns false if there was no such member.
+  /// Removes a member. Returns false if there was no such member.
   bool remove(BytesView name) { return elements_.remove(member_key(name)); }
 
  private:
@@ -50,11 +53,11 @@ class Members {
 };
 
 // Commands that share one implementation across several Redis types.
-void count_members(Invocation& call, Type type);   ///< HLEN, SCARD, ZCARD
-void has_member(Invocation& call, Type type);      ///< HEXISTS, SISMEMBER
-void remove_members(Invocation& call, Type type);  ///< HDEL, SREM
-void scan_members(Invocation& call, Type type);    ///< HSCAN, SSCAN, ZSCAN
-void random_members(Invocation& call, Type type);  ///< HRANDFIELD, SRANDMEMBER, ZRANDMEMBER
+void count_members(Invocation& call, Type type);   ///< runs HLEN, SCARD or ZCARD
+void has_member(Invocation& call, Type type);      ///< runs HEXISTS or SISMEMBER
+void remove_members(Invocation& call, Type type);  ///< runs HDEL or SREM
+void scan_members(Invocation& call, Type type);    ///< runs HSCAN, SSCAN or ZSCAN
+void random_members(Invocation& call, Type type);  ///< runs HRANDFIELD, SRANDMEMBER, ZRANDMEMBER
 
 /// Turns `function` into a command handler by binding its extra arguments.
 template <auto function, auto... arguments>

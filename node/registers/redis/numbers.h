@@ -16,7 +16,8 @@ namespace coterie::redis {
 /// "nan" or " 1".
 [[nodiscard]] std::optional<double> read_number(BytesView text);
 
-/// Like read_number(), but with the long double precision that INCRBYFLOAT uses.
+/// Parses a floating-point number with the long double precision that INCRBYFLOAT uses. Otherwise
+/// like read_number().
 [[nodiscard]] std::optional<long double> read_long_number(BytesView text);
 /// Parses the minimum or maximum of a score range. Unlike read_number(), this also accepts "", " 1"
 /// and "1e999", as Redis does.

@@ -37,8 +37,8 @@ BytesView tag_of(BytesView key) {
 Bytes partition_key_of(BytesView key) {
   const BytesView tag = tag_of(key);
   if (!tag.empty() && tag.size() <= longest_plain_tag) return Bytes(tag);
-  // Empty and long tags are hashed. A collision is harmless: the keys of both tags then share a
-  // register, which stores each key in full.
+  // An empty or long Redis hash tag is replaced by its hash. If two tags collide, their keys share
+  // a register. That is harmless, because a register stores each key in full.
   Bytes out(1, '{');
   out += short_tag_in(slot_of(key));
   out += '}';

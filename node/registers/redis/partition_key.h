@@ -13,9 +13,9 @@ inline constexpr BytesView atomic_partition_key = "{atomic}";
 /// that text is missing or empty. Keys with the same tag are stored in the same register.
 [[nodiscard]] BytesView tag_of(BytesView key);
 
-/// Returns the partition key for a Redis key in a non-atomic database. This is normally
-/// tag_of(key). A tag that is empty or too long is replaced by a short string made from its Redis
-/// hash slot and its hash.
+/// Returns the partition key for a Redis key in a non-atomic database. This is normally the key's
+/// hash tag (see tag_of()). A tag that is empty or too long is replaced by a short string made from
+/// its Redis hash slot and its hash.
 [[nodiscard]] Bytes partition_key_of(BytesView key);
 
 }  // namespace coterie::redis

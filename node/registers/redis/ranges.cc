@@ -76,7 +76,8 @@ std::optional<OpenedRange> open_range(Invocation& call, std::size_t key_index, R
   return OpenedRange{.set = std::move(*set), .ranks = ranks};
 }
 
-/// The options of ZRANGE. `by` and `from` can each be set once, by the command's name or an option.
+/// The options of ZRANGE. The kind of range (`by`) and its direction (`from`) can each be set only
+/// once, either by the command's name or by an option.
 struct RangeQuery {
   std::optional<RangeBy> by;
   std::optional<End> from;

@@ -30,21 +30,22 @@ struct Request {
   bool is_transaction = false;
   /// True if no command changes data.
   bool only_reads = false;
-  /// True if commands may treat the register as the whole Redis database, as they do in an atomic
-  /// database. If false, all keys of a script must share one hash tag, and commands such as DBSIZE
-  /// are refused.
+  /// True if commands may treat the register as the whole Redis database, as in a bucket that the
+  /// setting `redis.atomic` names. If false, all keys of a script must share one hash tag, and
+  /// commands such as DBSIZE are refused.
   bool is_whole_database = false;
   std::uint64_t seed = 0;  ///< the random seed for commands such as SPOP
   std::vector<Watched> watched;
   std::vector<std::vector<BytesView>> commands;
-  /// Limits what scripts may call (permits.h). Without permits, they may call everything.
+  /// The user's permits, which limit the commands that scripts may call (permits.h). If nullopt,
+  /// scripts are not limited by the user's grants.
   std::optional<BytesView> permits = {};
 };
 
 [[nodiscard]] Bytes encode(const Request& request);
 /// Decodes a Request, whose views point into `bytes`. Errors: invalid_argument.
 [[nodiscard]] Result<Request> decode_request(BytesView bytes);
-/// Returns Request::only_reads without decoding the commands.
+/// Returns true if the encoded Request is marked as read-only. Does not decode its commands.
 [[nodiscard]] bool only_reads(BytesView request);
 
 /// Encodes a command and appends it to `out`. If `out` holds an encoded Request, this adds the
@@ -57,7 +58,8 @@ void append_command(Bytes& out, std::span<const BytesView> words);
 struct Answer {
   /// True if a blocking command, such as BLPOP, found no data and has to wait.
   bool must_wait = false;
-  /// True if a watched key has changed.
+  /// True if a transaction was not executed, because a key that the client watched (WATCH) has
+  /// changed.
   bool is_aborted = false;
   BytesView reply;  ///< the answer for the client, encoded in RESP
   /// The reply to each command that was executed. These are consecutive slices at the end of

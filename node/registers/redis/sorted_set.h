@@ -23,14 +23,14 @@ struct Scored {
 /// Reads a stored score from the first eight bytes.
 [[nodiscard]] double decode_score(BytesView bytes);
 
-/// A Redis sorted set. Each member is stored twice in the underlying Elements. The first half is
-/// ordered by the hash of the name (see `Members`), for lookup by name. The second half is ordered
-/// by score and name, for lookup by rank.
+/// A Redis sorted set. Each member is stored as two elements of the collection. One is ordered by
+/// the hash of the member's name (see `Members`), for lookup by name. The other is ordered by score
+/// and name, for lookup by rank. All elements of the first kind come before those of the second.
 class SortedSet {
  public:
   explicit SortedSet(Elements elements) : elements_(std::move(elements)) {}
-  /// Opens the sorted set at `key`. Returns nullopt if the command has failed, here or earlier (see
-  /// Invocation::open()).
+  /// Opens the sorted set at `key`. Returns nullopt if the key holds another type, or if the
+  /// command has already failed.
   [[nodiscard]] static std::optional<SortedSet> open(Invocation& call, BytesView key) {
     return std::optional<SortedSet>(call.open(key, Type::sorted_set));
   }
@@ -45,7 +45,7 @@ class SortedSet {
 
   /// Adds a member, or changes its score.
   void put(const Scored& member);
-  /// Returns false if there was no such member.
+  /// Removes a member from the set. Returns false if there was no such member.
   bool remove(BytesView name);
   void remove(Slice ranks);
 

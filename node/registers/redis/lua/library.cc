@@ -117,7 +117,8 @@ std::uint64_t by_all_matches(lua_State* state) {
   return by_size(state) + references * all + pattern_steps(search, Sandbox::of(state).steps_left());
 }
 
-/// Calls the library function in the first upvalue, and counts its steps.
+/// Wraps a Lua library function, which is in the closure's first upvalue. Calls that function and
+/// charges its cost to the script's limited budget of steps.
 template <Price PriceOf>
 int priced(lua_State* state) {
   Sandbox& box = Sandbox::of(state);
@@ -200,7 +201,8 @@ int limited_json(lua_State* state) {
   return is_ok ? 1 : lua_error(state);
 }
 
-/// Guards bit.tohex, which negates the number of digits and so overflows for INT32_MIN.
+/// Calls Lua's bit.tohex with the number of digits clamped to the range -8 to 8. The original
+/// function negates that number, which overflows for INT32_MIN.
 int limited_tohex(lua_State* state) {
   const lua_Number digits = luaL_optnumber(state, 2, 8);
   lua_settop(state, 1);

@@ -57,7 +57,7 @@ BytesView first_item(BytesView pattern) {
 /// treated as a mismatch. Lua would stop there with an error, so the count is still an upper bound.
 class Rehearsal {
  public:
-  using End = std::optional<std::size_t>;  // where a match ends; nullopt if there is none
+  using End = std::optional<std::size_t>;  // where a match ends; nullopt if nothing matches
 
   Rehearsal(BytesView text, std::uint64_t most) : text_(text), most_(most) {}
 

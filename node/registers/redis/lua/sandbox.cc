@@ -28,7 +28,7 @@ Sandbox::Sandbox() : state_(lua_newstate(allocate, this)) {
 }
 
 Sandbox::~Sandbox() {
-  is_lenient_ = true;  // relax the limits so that cjson's finalizer can run
+  is_lenient_ = true;  // lift the script's memory limit, so that cjson's finalizer can run
   lua_close(state_);
 }
 

@@ -213,7 +213,8 @@ std::optional<Bytes> compile(lua_State* state, BytesView text) {
   }
   text.remove_prefix(shebang_of(text).size());
   if (text.starts_with(LUA_SIGNATURE[0])) return failed + "bytecode is not allowed";
-  // The parser of Lua 5.1 does not protect the name of the chunk from the garbage collector.
+  // Stop the garbage collector while compiling. Otherwise it could free the script's name, which
+  // the parser of Lua 5.1 still uses but does not protect.
   lua_gc(state, LUA_GCSTOP, 0);
   const int status = luaL_loadbuffer(state, text.data(), text.size(), chunk_name);
   lua_gc(state, LUA_GCRESTART, 0);

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::uint64_t steps_a_value = 16;
 
-/// Returns the first `size` bytes of `written`, and consumes them along with the CRLF that follows.
+/// Removes `size` bytes and the following CRLF from the front of `written`, an encoded Redis reply.
+/// Returns those bytes without the CRLF.
 BytesView take_line(BytesView& written, std::size_t size) {
   const BytesView line = written.substr(0, size);
   written.remove_prefix(std::min(line.size() + 2, written.size()));

@@ -6,8 +6,8 @@
 /// Converts between command replies and Lua values, following the same rules as Redis.
 namespace coterie::redis::lua {
 
-/// Consumes the first Redis reply in `written` and pushes it onto the Lua stack. `written` must
-/// have been produced by a `Reply`.
+/// Removes the first Redis reply from `written` and pushes the reply onto the Lua stack. `written`
+/// is not validated, so it must be output of our own class `Reply`.
 void push_answer(lua_State* state, BytesView& written);
 /// Wraps the value on top of the Lua stack in a table, under the key `name`. For example, "OK"
 /// becomes {ok="OK"}.
