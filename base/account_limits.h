@@ -16,12 +16,12 @@ inline constexpr std::size_t users = 1000;
 inline constexpr std::size_t user_table_bytes = 1U << 20;
 /// The maximum number of pending requests to create, change or delete a user, per node.
 inline constexpr std::size_t user_changes = 16;
-/// How often a node checks the system bucket for changed users. Each shard checks its idle
-/// connections at the same interval.
+/// How often a node checks the system bucket for changed users. Each shard checks just as often
+/// whether its connected clients have lost their access.
 inline constexpr std::chrono::milliseconds accounts_look{500};
 
-// Until a client has logged in, its time, frame size and number of requests are limited. If the
-// client exceeds one of these three limits, the node closes the connection.
+// A client must log in within this time, and within the two limits below. Otherwise the node closes
+// the connection.
 inline constexpr std::chrono::seconds log_in_time{10};
 // The largest frame or command that a client may send before it has logged in.
 inline constexpr std::size_t log_in_bytes = 4096;
@@ -43,9 +43,9 @@ inline constexpr std::size_t log_ins_a_check = 1024;
 /// The maximum number of admin door threads that may wait for a password check.
 inline constexpr std::size_t admin_log_ins = 16;
 inline constexpr std::size_t admin_log_ins_a_host = 4;
-/// If a log-in finds the password check queue full, that user's log-ins from that host are refused
-/// for up to a second. Once this many hosts are affected, the user's log-ins from all hosts are
-/// refused.
+/// Once a user is paused on this many client hosts, the user is paused on all hosts. "Paused" means
+/// that the user's log-ins are refused for up to a second. A pause begins when a log-in from the
+/// host finds the queue of password checks full.
 inline constexpr std::size_t paused_hosts_a_user = 16;
 
 /// The maximum length of a node's list of hosts whose clients did not log in.

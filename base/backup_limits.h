@@ -29,8 +29,9 @@ inline constexpr std::size_t restore_window = 512;
 inline constexpr std::size_t restore_window_bytes = 4U << 20;
 // A restore splits a large register into updates of about this size.
 inline constexpr std::size_t restore_change_bytes = 128U << 10;
-// A new register's revisions exceed its copy's purge generation times this number. A restore uses
-// this to find a revision above all that were used.
+// Each purge generation has a range of this many revisions: a register created in generation g
+// starts above g times this number. From that, a restore computes a revision higher than any that
+// was used.
 inline constexpr std::uint64_t revisions_a_generation = 1ULL << 32;
 inline constexpr std::uint64_t revision_base_most = 1ULL << 62;
 

@@ -26,8 +26,8 @@ enum class ErrorCode : std::uint8_t {
   unknown_bucket = 5,
   /// Too few owners can be reached. Nothing was executed.
   unavailable = 6,
-  /// The node rejected the request to protect those already in progress. Nothing was executed.
-  /// Retry after `retry_after_ms`.
+  /// The node is too busy to take another request. Nothing was executed. Retry after
+  /// `retry_after_ms`.
   overloaded = 7,
   /// The deadline passed before anything was executed.
   expired = 8,
@@ -86,9 +86,10 @@ struct Error {
   std::string message{};
   /// How long to wait before retrying. 0 if waiting makes no difference.
   std::uint32_t retry_after_ms = 0;
-  /// Only set if the code is `stale_configuration`. If not 0, a purge with this generation ran
-  /// after the sender had read the record, so the sender must read and send it again. If 0, the
-  /// sender's configuration is too old.
+  /// Tells the two causes of a `stale_configuration` error apart; other errors do not set it. 0
+  /// means that the sender's configuration is too old. Any other value is the generation of a purge
+  /// that ran after the sender had read the record. The sender must then read and send the record
+  /// again.
   std::uint64_t generation = 0;
   /// The epoch of the node that refused the request. Only set if the code is `stale_configuration`
   /// and `generation` is 0.

@@ -21,8 +21,8 @@ inline constexpr std::size_t gossip_senders = 2 * gossip_members;
 inline constexpr std::size_t gossip_waiting_packets = 64;
 // The timeout for a request to exchange gossip keys with another node.
 inline constexpr auto gossip_keys_patience = std::chrono::seconds(3);
-// A packet encrypted with an unknown gossip key makes a node exchange keys with the sender. This is
-// the minimum time between two such exchanges.
+// When a node receives a packet encrypted with a key that it does not know, it exchanges keys with
+// the sender. It waits at least this long before it does so again.
 inline constexpr auto gossip_unknown_key_pause = std::chrono::milliseconds(50);
 
 }  // namespace coterie::limits

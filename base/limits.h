@@ -90,9 +90,9 @@ inline constexpr std::size_t scan_page_bytes = 1U << 20;
 
 inline constexpr std::size_t overlay_bytes = 64U << 20;
 inline constexpr std::size_t overlay_records = 400000;
-// The overlay's record limit is this number times the shard's partition count, capped at
-// overlay_records. A checkpoint commits all changed records of a partition at once, so this keeps
-// commits small on shards with few partitions.
+// A shard's overlay may hold this many records for each partition of the shard, but no more than
+// overlay_records in total. A checkpoint commits all changed records of a partition at once, so
+// without this limit a shard with few partitions would have very large commits.
 inline constexpr std::size_t overlay_partition_records = 25000;
 // When a shard's overlays reach this multiple of overlay_bytes or overlay_records, the shard
 // refuses writes from other nodes as well as from clients.
@@ -339,8 +339,9 @@ inline constexpr auto epoch_finish_after = 5s;
 
 // Limits for advancing a change of owners through its stages:
 
-// The base interval at which nodes poll the progress of a change of owners. To reduce traffic, the
-// nodes are ranked, and each doubles the interval for every live node ranked ahead of it.
+// How often a node polls the progress of a change of owners. To reduce traffic, the live nodes are
+// ranked: the first uses this interval, the second twice that, the third four times, and so on up
+// to 32 times.
 inline constexpr auto change_poll = 250ms;
 inline constexpr auto change_patience = 2s;
 // The maximum number of requests in flight when a node polls the progress of a change of owners.
@@ -352,13 +353,18 @@ inline constexpr auto change_take_over = 2s;
 // each failure.
 inline constexpr auto change_retry_least = 250ms;
 inline constexpr auto change_retry_most = 30s;
-inline constexpr std::size_t witnesses = 6;  // how many other nodes remember a node's mark
-inline constexpr auto marks_interval = 1s;   // how often a node sends its mark to other nodes
-// The timeout when a starting node asks its peers for its own last known mark.
+// How many other nodes remember how far a node's logs and votes have come (its mark). This lets
+// them notice if the node's disk is restored to an older state.
+inline constexpr std::size_t witnesses = 6;
+// How often a node tells other nodes how far its logs and votes have come.
+inline constexpr auto marks_interval = 1s;
+// A starting node asks its peers how far its logs and votes had come, to find out whether it has
+// lost data. This is the timeout for that question.
 inline constexpr auto marks_patience = 1s;
-// The retry interval when a starting node asks its peers for its own last known mark.
+// The pause before a starting node asks its peers again how far its logs and votes had come.
 inline constexpr auto marks_retry = 200ms;
-// The interval at which a node saves other nodes' marks to disk, as a multiple of marks_interval.
+// A node saves what it knows of other nodes' logs and votes (their marks) to disk each time that
+// marks_interval has passed this many times.
 inline constexpr unsigned marks_kept_every = 5;
 // The timeout for asking other nodes for facts, such as their free disk space, before a ring
 // change.

@@ -33,7 +33,8 @@ std::uint64_t Random::next() {
 
 std::uint64_t Random::below(std::uint64_t bound) {
   check(bound > 0, "a draw below zero has no result");
-  // Lemire's multiplication without its correction step. The bias is only bound / 2^64.
+  // Scale 64 random bits to [0, bound) with one multiplication (Lemire's method). The method's step
+  // that removes the bias is left out, because the bias is only bound / 2^64.
   const auto product = static_cast<uint128>(next()) * bound;
   return static_cast<std::uint64_t>(product >> 64);
 }

@@ -7,6 +7,7 @@
 namespace coterie::limits {
 
 // Limits for connections.
+
 /// The maximum size of one command, or of all commands of a transaction together.
 inline constexpr std::size_t redis_command_bytes = 16U << 20;
 inline constexpr std::size_t redis_command_words = 1U << 20;
@@ -39,8 +40,8 @@ inline constexpr std::size_t redis_connection_bytes = 128U << 20;
 /// The maximum number of bytes of commands and replies buffered across all connections of a shard.
 /// Above this limit, the shard closes the connection that buffers the most.
 inline constexpr std::size_t redis_shard_bytes = 256U << 20;
-/// The maximum total size of the replies from registers that a shard accepts in one turn. Beyond
-/// that, the shard drops replies to reads and retries those reads after a delay.
+/// How many bytes of replies from registers a shard may buffer in one turn. If more replies to
+/// reads arrive, the shard drops them and retries those reads after a delay.
 inline constexpr std::size_t redis_arrived_bytes = 64U << 20;
 /// A client that is silent for this long in the middle of a command is disconnected.
 inline constexpr auto redis_silence_time = std::chrono::seconds(30);
@@ -53,6 +54,7 @@ inline constexpr auto redis_retry_time = std::chrono::seconds(10);
 inline constexpr auto redis_watch_time = std::chrono::seconds(5);
 
 // Limits for commands that read or write data.
+
 /// The maximum length of a string that APPEND, SETRANGE, SETBIT or BITFIELD may produce.
 /// Such a string and its key together fit within register_bytes.
 inline constexpr std::size_t redis_string_bytes = 4'000'000;
@@ -76,6 +78,7 @@ inline constexpr std::size_t redis_pattern_steps = 4096;
 inline constexpr std::size_t redis_pattern_steps_a_byte = 64;
 
 // Limits for scripts, channels and database-wide commands.
+
 /// The maximum size of the source code of a script.
 inline constexpr std::size_t redis_script_bytes = 256U << 10;
 /// The memory limit of a script's interpreter.

@@ -5,14 +5,14 @@
 
 namespace coterie::limits {
 
-// The maximum number of consecutive bytes that a TLS session may receive without any application
-// data among them.
+// A TLS session fails if it receives more than this many bytes in a row that carry no application
+// data. This limits the size of a handshake.
 inline constexpr std::size_t tls_handshake_bytes = 64U << 10;
 // The maximum number of TLS records without application data, such as key updates, that the other
 // side may send after the handshake.
 inline constexpr std::size_t tls_empty_records = 256;
-// Each time this many bytes of application data arrive, the sender's allowance of empty TLS records
-// (tls_empty_records) is refilled by one.
+// The other side may send one more empty TLS record (see tls_empty_records) each time it has sent
+// this many bytes of application data.
 inline constexpr std::size_t tls_bytes_an_empty_record = 1024;
 // A TLS session fails if input arrives while more than this many bytes of output are waiting to be
 // sent. This keeps output from piling up when the other side never reads.
@@ -28,7 +28,7 @@ inline constexpr std::size_t tls_refusals = 16;
 // How long a node remembers a refused TLS connection. Identical refusals are not logged again
 // during this time.
 inline constexpr std::chrono::seconds tls_refusal_memory{60};
-// The log warns of a certificate that expires within this time.
+// A node logs a warning if a certificate expires within this time.
 inline constexpr std::chrono::days tls_expiry_warning{30};
 // The maximum size of a file that holds a password or another secret.
 inline constexpr std::size_t secret_file_bytes = 64U << 10;

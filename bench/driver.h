@@ -70,8 +70,7 @@ class Driver final : private SessionListener {
  public:
   struct Options {
     MakeSession make_session;
-    /// The number of this driver's first connection. The connections of a run are numbered across
-    /// all its drivers.
+    /// The index of this driver's first connection among the connections of all drivers.
     std::size_t first_connection = 0;
     std::size_t connections = 1;
     /// The number of operations in flight per connection in a closed-loop benchmark.

@@ -130,9 +130,9 @@ struct Node {
 
   Ends ends;
   std::vector<std::size_t> links;  // connections to the nodes to which this node passes requests
-  // Lets the node ignore votes for requests that it has already answered. There is one entry per
-  // client connection and pipeline position. It holds the last answered request number plus one, or
-  // 0 if none was answered.
+  // Remembers which requests have been answered, so that late votes for them are ignored. Each
+  // place in each client connection's pipeline has one entry. Requests at that place are answered
+  // if their id is lower than the entry.
   std::vector<std::uint64_t> answered;
   double cpu_seconds = 0;
 
@@ -214,8 +214,8 @@ class Clients {
   ProbeResult result_;
 };
 
-/// Connects each node to the nodes to which it passes requests; `asked` is their number. Two nodes
-/// that send requests to each other have two connections, as in Coterie.
+/// Connects each node to the next `asked` nodes, to which it will pass requests. Two nodes that
+/// send requests to each other have two connections, as in Coterie.
 Result<void> link(std::array<Node, nodes>& all, std::size_t asked) {
   for (std::size_t i = 0; i < nodes; ++i) {
     for (std::size_t next = 1; next <= asked; ++next) {

@@ -99,8 +99,8 @@ std::unique_ptr<Protocol> resp_protocol() {
 }
 
 std::uint16_t redis_slot(std::string_view key) {
-  // The checksum is CRC-16/XMODEM. If a key has braces, Redis hashes only the text between them.
-  // This does not matter here, because the keys of the bench have no braces.
+  // Redis Cluster computes a key's slot from its CRC-16/XMODEM checksum. Hash tags ("{...}") are
+  // not handled here, because the keys of the bench have none.
   std::uint16_t crc = 0;
   for (const char byte : key) {
     crc = static_cast<std::uint16_t>(crc ^ (static_cast<unsigned char>(byte) << 8));

@@ -135,9 +135,9 @@ class Bench {
   }
 
  private:
-  /// Returns the work for each driver thread, such that the drivers together perform one operation
-  /// of `kind` on every record. They share `next`, the number of the next record. No operation
-  /// starts after `end`.
+  /// Prepares one operation of `kind` on every record, and returns a Phase for each driver thread.
+  /// The threads divide the work by taking record indexes from the shared counter `next`. No
+  /// operation starts after `end`.
   std::vector<Phase> over_all(Kind kind, std::atomic<std::uint64_t>& next, Instant end) {
     std::vector<Phase> phases;
     const Instant now = clock_.now();

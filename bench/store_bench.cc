@@ -25,8 +25,8 @@
 
 // Measures puts and gets in the store of one shard, in a real directory:
 //   store_bench DIRECTORY [RECORDS] [VALUE_BYTES]
-// With `rewrite`, random records that are already in the table are written again. This measures the
-// CPU time of each thread:
+// With `rewrite`, it overwrites random records that are already in the table, and measures the CPU
+// time of each thread:
 //   store_bench rewrite DIRECTORY [RECORDS] [VALUE_BYTES] [PUTS]
 // DIRECTORY must exist and should be empty. To measure the replay of a log, use the directory of a
 // run that was killed.
@@ -216,7 +216,7 @@ class Bench {
   /// No put asks for a sync, and each turn has only a few puts.
   void turns() {
     constexpr std::uint64_t puts_a_turn = 10;
-    constexpr std::uint64_t pauses = 50;  // the event loop runs once after this many flushes
+    constexpr std::uint64_t pauses = 50;  // flushes between two runs of the event loop
     Random random(3);
     std::vector<Duration> took;
     took.reserve(records_ / puts_a_turn + 1);
@@ -254,7 +254,7 @@ class Bench {
   /// event loop. Returns the CPU time that this thread used, in seconds.
   [[nodiscard]] double append_turns(std::vector<Put>& made) {
     constexpr std::size_t puts_a_turn = 10;
-    constexpr std::size_t pause = 1000;  // the event loop runs once after this many puts
+    constexpr std::size_t pause = 1000;  // puts between two runs of the event loop
     double cpu = 0;
     for (std::size_t i = 0; i < made.size();) {
       const auto before = cpu_seconds(RUSAGE_THREAD);

@@ -34,7 +34,8 @@ struct RampStep {
   PhaseReport phase;
 };
 
-/// The result of an open-loop test at a fraction of the peak throughput.
+/// The result of a test that starts operations at a fixed rate. `share` is that rate as a fraction
+/// of the peak throughput.
 struct LoadStep {
   double share = 0;
   double rate = 0;  // the target rate, in operations per second
@@ -46,7 +47,7 @@ struct Sweep {
   Machine machine;
   std::uint64_t records = 0;
   std::vector<RampStep> ramp;
-  /// The highest throughput of any closed-loop test, in operations per second.
+  /// The highest throughput of the tests in `ramp`, in operations per second.
   double peak = 0;
   std::vector<LoadStep> loads;
   bool is_interrupted = false;
@@ -56,9 +57,10 @@ struct Sweep {
 /// increase the throughput. `rates` has the throughput at each pipeline depth tried so far.
 [[nodiscard]] bool is_rising(const std::vector<double>& rates);
 
-/// Loads the records, and finds the peak throughput by running closed-loop tests with increasing
-/// pipeline depth. Then measures latency with open-loop tests at fractions of that peak. Blocks
-/// until done. Fails if run() fails, or if the system under test is unknown or not installed.
+/// Measures a system's peak throughput, and its latency below that peak. Loads the records, then
+/// keeps more and more operations in flight to find the peak. Then measures latency at fixed rates,
+/// such as half of the peak. Blocks until done. Fails if run() fails, or if the system is unknown
+/// or not installed.
 [[nodiscard]] Result<Sweep> sweep(const SweepSettings& settings,
                                   const std::function<void(const std::string&)>& on_step,
                                   const std::atomic<bool>& interrupted);

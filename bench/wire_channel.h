@@ -39,8 +39,8 @@ class WireChannel {
   [[nodiscard]] Protocol& protocol() { return *protocol_; }
   /// Returns the buffer to which the protocol appends each request.
   [[nodiscard]] std::string& out() { return out_; }
-  /// Queues the operation `flight` to receive the answer to its request. Call this after appending
-  /// that request to the send buffer.
+  /// Adds an operation to the queue of those waiting for an answer. Call this after appending its
+  /// request to out().
   void expect(const Flight& flight) { waiting_.push_back(flight); }
   /// Sends the requests in the buffer.
   void flush();

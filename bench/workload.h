@@ -79,8 +79,8 @@ class Workload {
   KeySpace& space_;
   Random random_;
   ScrambledZipfian zipfian_;
-  // Chooses how many records before the newest one the next operation's record is. Used only for
-  // Keys::latest.
+  // Picks the age of the record for the next operation: 0 is the newest record, 1 the one before
+  // it, and so on. Used only for Keys::latest.
   std::optional<Zipfian> ages_;
   Bytes noise_;
 };

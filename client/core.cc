@@ -303,9 +303,9 @@ void ClientCore::expire(Call& call) {
 
 void ClientCore::finish(Call& call, Error error) {
   ++counters_.failed;
-  // A register change has a number that lets any owner recognise a retry, even if earlier attempts
-  // went to other owners. So if an owner refuses the change for good, no earlier attempt has
-  // executed it either.
+  // If an owner refuses a register change with a final error, we know that no earlier attempt was
+  // executed either. Had one been executed, even by another owner, this owner would have recognised
+  // the request as a retry.
   const bool is_decided = call.change != 0 && error.code != ErrorCode::expired &&
                           executed(error.code) == Executed::no && !retryable(error.code);
   if (call.is_in_doubt && !is_decided) {
@@ -315,8 +315,8 @@ void ClientCore::finish(Call& call, Error error) {
                         "); read the key before writing it again"};
   } else if (error.code == ErrorCode::io || error.code == ErrorCode::closed ||
              error.code == ErrorCode::unknown_outcome) {
-    // `io`, `closed` and `unknown_outcome` describe only the last attempt. Report `unavailable`
-    // instead, which tells the caller that nothing was executed.
+    // Here it is certain that the call wrote nothing, but these error codes would suggest that it
+    // might have. Report `unavailable` instead.
     error.code = ErrorCode::unavailable;
   }
   fail_with(take_out(call), std::move(error));

@@ -16,8 +16,8 @@ using namespace std::chrono_literals;
 /// for the answer to reach the client before the call times out.
 constexpr std::chrono::milliseconds answer_margin_most = 100ms;
 
-/// A node counts as silent once it has not answered for this multiple of its recent average
-/// latency, or for RetryOptions::read_attempt if that is longer.
+/// A node counts as silent if it has not answered for `slow_answers` times its recent average
+/// latency. The client waits at least RetryOptions::read_attempt before it concludes that.
 constexpr int slow_answers = 4;
 
 std::uint32_t wire_deadline_ms(Duration left) {
@@ -111,7 +111,8 @@ void ClientCore::wait_for(Call& call, const Target& target) {
 bool ClientCore::drop_late(CallId id) {
   Call* call = find(id);
   if (call == nullptr || !comes_too_late(*call, env_.clock.now())) return false;
-  // The state `waiting` means "queued at a link", and the link has just dequeued this call.
+  // The link has already taken this call out of its queue. Leave the state `waiting`, so that
+  // ending the call does not try to take it out again.
   call->state = Call::State::pausing;
   shed(*call);
   return true;
@@ -120,7 +121,8 @@ bool ClientCore::drop_late(CallId id) {
 std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) {
   Call* call = find(id);
   if (call == nullptr || call->state != Call::State::waiting) return std::nullopt;
-  // The state `waiting` means "queued at a link", and the link has just dequeued this call.
+  // The link has already taken this call out of its queue. Leave the state `waiting`, so that
+  // ending the call does not try to take it out again.
   call->state = Call::State::pausing;
   const Instant now = env_.clock.now();
   const Epoch& epoch = *source_.ring().epoch;
@@ -148,8 +150,8 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
   call->run = run;
   call->epoch = epoch.number();
   call->asked.push_back(call->target.node);
-  // Encode the request first, because that gives a linearizable write its sequence number. Without
-  // the number, is_bound() would assume that the write cannot be retried at another node.
+  // Call frame_of() before is_bound(), because it gives a linearizable write its sequence number. A
+  // write without that number counts as bound: it cannot be retried at another node.
   Bytes frame = frame_of(*call, *bucket, try_id, now);
   call->next_step = call->is_bound() || call->is_watch()
                         ? call->deadline
@@ -193,10 +195,10 @@ void ClientCore::note_silence(const Call& call, Instant now) {
   links_.on_silence(call.target, call.is_write(), now - call.sent, now);
 }
 
-/// Passes the latency of an error reply to the link that carried the request, which adjusts its
-/// limit on requests in flight. Only errors that can result from a timeout count, because a
-/// successful reply would have taken even longer. A node sends all other errors immediately, so
-/// they say nothing about its latency.
+/// If the error may come from a timeout at the node, tells the link how long the reply took, so
+/// that it can lower its limit on requests in flight. A successful reply would have taken even
+/// longer. Other errors are ignored: a node sends them at once, so they say nothing about its
+/// latency.
 void ClientCore::note_late_error(const Call& call, ErrorCode code, Instant now) {
   const bool is_late = code == ErrorCode::expired || code == ErrorCode::unavailable ||
                        code == ErrorCode::unknown_outcome;
@@ -285,9 +287,9 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   try_again(call, next, was_sent);
 }
 
-/// Returns the error to report to the caller. If the last attempt could not be sent, prefers the
-/// more informative error of an earlier attempt that was sent. The message then also says why the
-/// last attempt could not be sent.
+/// Returns the error to report to the caller, normally that of the last attempt. If that attempt
+/// was never sent but an earlier one was, the earlier error says more. It is then returned instead,
+/// with the last error appended to its message.
 Error ClientCore::reason(const Call& call) {
   if (call.was_last_sent || !call.last_sent_error) return *call.last_error;
   Error told = *call.last_sent_error;

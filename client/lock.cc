@@ -286,9 +286,8 @@ std::uint64_t Lock::token() const {
 }
 
 Change Lock::guard() const {
-  // A moved-from `Lock` must return a condition that always fails. Its fencing token is 0, but a
-  // condition on revision 0 would succeed while the lock is free, so use a revision that no record
-  // can have.
+  // A moved-from `Lock` holds no lock, so its condition must always fail. Ask for a revision that
+  // no record can have. Revision 0 would not do, because it matches while the lock is free.
   constexpr auto never = std::numeric_limits<std::uint64_t>::max();
   return Change::read({}).when(Condition::revision(holder_ == nullptr ? never : token()));
 }

@@ -153,8 +153,7 @@ struct Counters {
   std::uint64_t connections_lost = 0;
   std::uint64_t ring_requests = 0;
   std::uint64_t ring_changes = 0;
-  /// Replies that could not be decoded. `replies_late` counts replies that arrived too late to be
-  /// used.
+  /// How many replies could not be decoded, and how many arrived too late to be used.
   std::uint64_t replies_malformed = 0;
   std::uint64_t replies_late = 0;
   /// Reads whose siblings were merged by a resolver.

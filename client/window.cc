@@ -6,9 +6,9 @@
 namespace coterie::client {
 namespace {
 
-// The minimum size of the window, which limits the requests in flight. A size below 1 means that
-// the client waits before it sends again. The wait is the pause that the overloaded shard asked
-// for, divided by twice the size. So it is at most 8 such pauses, and never longer than hold_most.
+// The minimum size of the window (the limit on requests in flight). A size below 1 makes the client
+// wait before it sends again. At 1/2 it waits as long as the overloaded shard asked, at 1/4 twice
+// as long, and at 1/16 eight times as long. It never waits longer than hold_most.
 constexpr double least_size = 1.0 / 16;
 constexpr int latency_weight = 8;
 constexpr std::chrono::seconds hold_most(1);

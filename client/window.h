@@ -12,8 +12,9 @@ namespace coterie::client {
 /// delays. The window uses additive increase and multiplicative decrease (Chiu and Jain, 1989). Two
 /// signals make it shrink:
 ///
-/// - Requests are queuing (Nichols and Jacobson, "Controlling Queue Delay", 2012): every reply in
-///   an interval was more than limits::client_latency_target slower than the fastest recent one.
+/// - Requests are queuing: all replies in an interval were slow (Nichols and Jacobson, "Controlling
+///   Queue Delay", 2012). A reply is slow if it takes longer than the best recent latency plus
+///   limits::client_latency_target.
 ///   Only the sender can see such a queue, because the requests wait in socket buffers. A slow disk
 ///   looks the same, so this signal alone never makes the window very small.
 /// - The shard refuses a request. This halves the window, and further refusals are ignored for a
@@ -39,12 +40,12 @@ class Window {
     std::size_t under_way = 0;
   };
   void on_answer(const Answer& answer, Instant now);
-  /// Shrinks the window if a request has been unanswered for so long that requests must be queuing.
-  /// `so_far.took` is how long the request has been in flight.
+  /// Call this for a request that is still unanswered after `so_far.took`. If that is long enough
+  /// to suggest a queue at the shard, the window shrinks.
   void on_silence(const Answer& so_far, Instant now);
-  /// Counts a timeout that the shard reported as a slow reply, which may shrink the window.
-  /// `error.took` is a lower bound on the latency. Because the timeout may affect only one
-  /// partition, it is ignored if any reply in the current limits::queue_delay_interval was faster.
+  /// Call this when the shard answers with a timeout error. It is treated like a reply that took
+  /// `error.took`, so it may shrink the window. A faster reply in the same
+  /// limits::queue_delay_interval overrides it, because perhaps only one partition is slow.
   void on_late_error(const Answer& error, Instant now);
   /// Lets the window grow after a reply to a scan. `under_way` is the number of requests in flight.
   /// Scan latency is ignored, because it depends on how much data was read.
@@ -60,8 +61,9 @@ class Window {
   struct Kind {
     // The lowest latency in the current interval, which lasts limits::queue_delay_interval.
     Duration least = Duration::max();
-    /// The lowest latency in the current period, and in the previous one. A period lasts
-    /// limits::client_latency_memory.
+    /// The lowest recent latency, which is taken as the latency without a queue. Once every
+    /// limits::client_latency_memory, `best` moves to `best_before` and starts anew, so that old
+    /// measurements are forgotten.
     Duration best = Duration::max();
     Duration best_before = Duration::max();
   };

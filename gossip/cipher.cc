@@ -79,8 +79,9 @@ void Cipher::take_gossip(Decrypted packet, Received& out) {
   }
 }
 
-/// Handles a challenge or response packet, which lets this node tell the sender's fresh packets
-/// from replayed ones. Then checks the packets from that sender that were waiting for this proof.
+/// Handles a challenge or a response. Both quote a stamp of ours, which proves that they were sent
+/// after we made that stamp. With this proof we can tell the sender's new packets from replayed
+/// ones, so we now check the packets from that sender that we have held back.
 void Cipher::take_proof(const Decrypted& proof, Received& out) {
   const auto admit = [&](const Stamp& stamp) {
     const bool is_fresh = guard_.admit(proof.arrived, stamp) == ReplayGuard::Verdict::fresh;

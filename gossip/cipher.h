@@ -49,7 +49,7 @@ class Cipher {
   /// encryption key yet.
   [[nodiscard]] std::optional<Bytes> send(Instant now, BytesView packet);
   [[nodiscard]] Received receive(Instant now, BytesView packet);
-  /// Adds the numbers of packets that this cipher has dropped to `counters`, and returns the sums.
+  /// Returns `counters` plus this cipher's counts of dropped packets.
   [[nodiscard]] Counters add_drops(Counters counters) const;
 
  private:

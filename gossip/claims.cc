@@ -11,7 +11,7 @@ namespace {
 
 // If a node sends outdated news about members, this node sends back at most this many corrections.
 constexpr std::size_t stale_most = 4;
-// Gossip reports each other node that claims this node's address, but stops after this many nodes.
+// The maximum number of other nodes that are reported for claiming this node's address.
 constexpr std::size_t conflicts_most = 64;
 
 }  // namespace
@@ -171,8 +171,8 @@ void Claims::merge(Instant now, const TableEntry& entry, const NodeId& sender, O
   if (unknown && (entry.state == MemberState::dead || entry.state == MemberState::left)) {
     return add_departed(now, entry, out);
   }
-  // Treat the entry from the sender's member table first as a claim that the member is alive,
-  // because only such a claim has the member's address and metadata. Then apply the member's real
+  // First process the entry as a claim that the member is alive, whatever its real state. Only that
+  // kind of claim carries the member's address and metadata. The switch below then applies the real
   // state.
   hear(now, member, out);
   switch (entry.state) {

@@ -15,9 +15,12 @@
 
 namespace coterie::gossip {
 
-/// Probes the members in turn, first directly and then indirectly through other members. It also
-/// runs indirect probes on behalf of other members (SWIM, section 4.1). As in Lifeguard, section
-/// IV-A, it uses nacks, and lengthens its timeouts while this node itself is slow.
+/// Finds members that have stopped answering (SWIM, section 4.1). It pings the members in turn. If
+/// one does not answer, it asks other members to ping that one, and it does the same for them.
+///
+/// A member that pings for this node and gets no answer reports that with a "nack". If not even the
+/// nacks arrive, this node may itself be slow, so it lengthens its timeouts (Lifeguard, section
+/// IV-A).
 class FailureDetector {
  public:
   FailureDetector(Instant now, Core& core, Claims& claims, Sender& sender);

@@ -40,8 +40,8 @@ void Joiner::add_seeds(Instant now, const std::vector<Address>& seeds) {
 }
 
 void Joiner::on_failed(Instant now, const Address& to) {
-  // A failed exchange of member tables with a seed is retried anyway. If the other node was not a
-  // seed, bring forward the next periodic exchange, which picks a random member.
+  // Make up for the failed exchange of member tables by starting the next periodic one sooner. That
+  // is not needed if `to` is a seed, because seeds are retried anyway.
   const bool is_seed = std::any_of(seeds_.begin(), seeds_.end(),
                                    [&](const Seed& seed) { return seed.address == to; });
   if (!is_seed) {

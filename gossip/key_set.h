@@ -14,7 +14,7 @@ namespace coterie::gossip {
 /// other nodes, so they must not change.
 enum class KeyStage : std::uint8_t {
   accepted = 1,  ///< nodes decrypt packets with the key
-  used = 2,      ///< nodes decrypt and encrypt with the key, but only the newest such key encrypts
+  used = 2,      ///< nodes also encrypt with the key, until a newer key reaches this stage
   sole = 3,      ///< nodes encrypt with the key, and discard all older keys
 };
 

@@ -42,8 +42,8 @@ struct Member {
   Bytes meta;
   /// The epoch in the member's last packet to this node, or zero before the first packet.
   EpochMark epoch;
-  /// When the member first reported the epoch that it has now. nullopt if that epoch is the same as
-  /// this node's.
+  /// Since when the member has been reporting an epoch that differs from this node's; nullopt if
+  /// they agree. The time starts anew whenever the member's epoch changes.
   std::optional<Instant> epoch_differs_since = std::nullopt;
   /// How long the member has reported an epoch different from this node's: the time from
   /// `epoch_differs_since` to the member's latest packet.

@@ -33,9 +33,8 @@ enum class EventKind : std::uint8_t {
   alive_again,  // a member that was suspect, was declared dead or had left is alive again
   left,         // a member announced that it is leaving
   forgotten,    // a member that died or left long ago was removed from the member table
-  /// Another node id claims this node's address, or another process uses this node's id. The first
-  /// case is reported once for each such id. `member` describes the other node or process, as far
-  /// as it is known.
+  /// Another process uses this node's address or its id. `member` holds what is known about that
+  /// process. A clash of addresses is reported only once for each node that causes it.
   conflict,
   /// Another member believes that this node has a different address, which is in `member`. Either
   /// this node had that address before, or a copy of its data directory runs there.

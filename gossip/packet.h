@@ -14,7 +14,8 @@
 #include "gossip/member.h"
 #include "gossip/seal.h"
 
-/// The wire format of gossip. An envelope is little-endian:
+/// The wire format of gossip. UDP packets and the member tables that nodes exchange over TCP are
+/// both wrapped in an envelope with these little-endian fields:
 ///
 ///   u32 magic, u8 version, u8 kind, u8 key id, u8 zero,
 ///   u64 cluster name hash, u64 cluster id hash, 128-bit sender, u64 sender's instance,
@@ -22,13 +23,14 @@
 ///
 /// The body of a packet is a list of messages. Each has a u8 kind, a varint length and its bytes. A
 /// reader skips kinds that it does not know, so that nodes of different versions can talk. The body
-/// of an exchange is a varint count and that many table entries, with the sender's own entry first.
+/// of a member table is a varint count and that many entries, with the sender's own entry first.
 namespace coterie::gossip {
 
 // The format version of plaintext packets. Version 2 is taken by encrypted packets.
 inline constexpr std::uint8_t packet_version = 1;
 inline constexpr std::size_t envelope_bytes = 76;  // the size of a packet's header and seal
-// The maximum number of members that a SuspectClaim lists as having got no answer from the suspect.
+// The maximum number of accusers in a SuspectClaim. An accuser is a member that probed the
+// suspected node and got no answer.
 inline constexpr std::size_t accusers_most = 8;
 /// Incarnations at or above this limit are rejected, so that incrementing one never overflows.
 inline constexpr std::uint64_t incarnation_end = 1ULL << 63;

@@ -192,8 +192,8 @@ Result<Bytes> Gossip::on_stream_request(Instant now, BytesView bytes, Outbox& ou
     }
     const bool is_own = envelope->header.sender == parts.core.self_id;
     if (parts.is_own(now, envelope->header, is_own ? address_in(*envelope) : nowhere, out)) {
-      // This process receives its own request if one of its seeds is an alias for its own address.
-      // Answer the request, because the answer is how the process detects the alias.
+      // A seed may be this node's own address under another name. This process then receives its
+      // own request. Answer it, so that the process learns from the answer that the seed is itself.
       const bool is_twin = envelope->header.instance != parts.core.instance;
       if (!is_twin) return parts.sender.table(now, EnvelopeKind::exchange_reply);
       return fail(ErrorCode::refused, "this node itself asked");

@@ -17,10 +17,10 @@ namespace coterie::gossip {
 /// refusal() must never change.
 [[nodiscard]] std::optional<EnvelopeFault> fault_in(const Error& error);
 
-/// Returns a request to exchange member tables that only tests whether another node accepts this
-/// node's cluster name and `cluster.gossip_key`. The request has no member table, so the answer is
-/// always an error. The name or key was rejected if fault_in() returns `other_cluster` or
-/// `unverified` for that error.
+/// Builds a request that tests whether another node accepts this node's cluster name and
+/// `cluster.gossip_key`. It asks for an exchange of member tables but contains no table, so the
+/// answer is always an error. Pass that error to fault_in(): `other_cluster` or `unverified` means
+/// that the name or the key was rejected.
 [[nodiscard]] Bytes exchange_to_check_seal(const Header& header, const PacketSeal& seal);
 
 }  // namespace coterie::gossip

@@ -22,8 +22,9 @@ struct Settings {
   Duration probe_timeout = 80ms;
   std::uint32_t indirect_probes = 3;
 
-  /// How long a suspect has to refute the suspicion before it is declared dead (Lifeguard, section
-  /// IV-B). The timeout begins at `longest`, and each confirmation moves it towards `shortest`:
+  /// These three settings determine how long a suspected member has to show that it is alive before
+  /// it is declared dead (Lifeguard, section IV-B). This timeout begins at `longest`, and shrinks
+  /// towards `shortest` as other members confirm the suspicion:
   ///   shortest = max(suspicion_least, suspicion_factor * log10(n) * probe_interval)
   ///   longest = suspicion_most_factor * shortest
   Duration suspicion_least = 1s;

@@ -23,8 +23,8 @@ struct SuspicionTerms {
 
 [[nodiscard]] SuspicionTerms suspicion_terms(const Settings& settings, std::size_t living);
 
-/// Returns how long a suspect has to refute the suspicion once `confirmed` further members have
-/// accused it (Lifeguard, section IV-B):
+/// Returns how long a suspected member has to prove that it is alive. The time shrinks as other
+/// members confirm the suspicion; `confirmed` says how many have (Lifeguard, section IV-B):
 ///   max(least, most - (most - least) * log(confirmed + 1) / log(confirmations + 1))
 [[nodiscard]] Duration suspicion_timeout(const SuspicionTerms& terms, std::uint32_t confirmed);
 
@@ -39,7 +39,7 @@ class Suspicion {
   bool accuse(const NodeId& accuser);
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] bool accused_by(const NodeId& accuser) const;
-  /// Returns the accusers, in ascending order.
+  /// Returns the nodes that suspect this member, sorted by id.
   [[nodiscard]] const std::vector<NodeId>& accusers() const { return accusers_; }
   [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
   /// Moves the deadline, if necessary, so that the suspect has at least `least_left` from `now` to

@@ -25,9 +25,9 @@ class CopyDoubt {
   /// `interval` durability.
   [[nodiscard]] bool exists(const Epoch& epoch) const;
   [[nodiscard]] bool has_ended(PartitionId partition) const;
-  /// Stores a note that the copy has been compared with the other owners' copies since the last
-  /// power loss, so it no longer lacks writes from that loss. Returns the store's error if that
-  /// fails.
+  /// Ends the doubt about `copy`, and notes this in the store. Call this once the copy has been
+  /// compared with the other owners' copies after the power loss. Errors from the store are passed
+  /// on.
   [[nodiscard]] Result<void> end(replica::PartitionCopy& copy);
 
  private:

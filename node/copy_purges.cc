@@ -17,9 +17,9 @@ RestsOn rests_on(const replica::PartitionCopy& copy, LogPosition position) {
   return {.position = position, .generation = copy.generation(), .purged = copy.purged()};
 }
 
-/// Returns true if the register has expired records or unused pages, which the owners must vote to
-/// remove. Also returns true if the register holds a promised ballot but no contents, because a
-/// purge cannot erase such a register.
+/// Returns true if the register needs a cleanup that a purge cannot do, because the owners must
+/// vote on it. Such a register has expired records, unused pages, or a promised ballot without any
+/// contents.
 bool is_untidy(const Register& value, WallTime now) {
   const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
   return !is_page(value) && (value.accepted.is_none() || needs_tidying(value, now_ms));

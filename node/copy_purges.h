@@ -32,9 +32,9 @@ class CopyPurges {
   struct Listed {
     transfer::PurgeListing listing;
     RestsOn rests;
-    /// The keys of registers that have expired records, unused pages, or only a promised ballot. A
-    /// purge cannot remove these things. That takes an ordinary register change, on which the
-    /// owners vote.
+    /// The keys of registers that need cleaning up: they hold expired records, unused pages, or
+    /// nothing but a promised ballot. A purge cannot clean them, because the owners must vote on
+    /// any change of a register.
     std::vector<Bytes> untidy;
   };
   /// Lists records that can be purged. Skips damaged records, because their content is unknown.
@@ -46,9 +46,9 @@ class CopyPurges {
     std::uint32_t trimmed = 0;
     RestsOn rests;
   };
-  /// Purges the records that the message lists. Each is either erased, or its context loses the
-  /// actors whose values are all gone. A record stays as it is if it has changed since it was
-  /// listed.
+  /// Purges the records that the message lists, except those that have changed since they were
+  /// listed. Each record is either erased or trimmed. Trimming shortens the record's context by
+  /// removing the actors that no longer have a value in it.
   [[nodiscard]] Result<Applied> apply(const wire::PurgeApply& message, WallTime now);
 
  private:

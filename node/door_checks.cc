@@ -16,8 +16,8 @@ struct Door {
   Address announced;
   bool is_announced_itself = false;  // true if [advertise] has an entry for this door
 
-  /// Returns a configuration error with the message `what` for the setting that holds this door's
-  /// listening address.
+  /// Returns a configuration error with the message `what`. The error names this door's setting,
+  /// such as redis.listen.
   [[nodiscard]] Complaint complaint(const std::string& what) const {
     return key == "redis" ? Complaint{"redis", "listen", what} : Complaint{"doors", key, what};
   }

@@ -19,8 +19,8 @@ bool DurableGate::is_durable(LogPosition position, Durability durability) const 
 /// this before sending an answer or reporting a vote that depends on that part of the log.
 void DurableGate::check_durable([[maybe_unused]] LogPosition position,
                                 [[maybe_unused]] Durability durability) {
-// The test build that deliberately answers too early omits this check, because a test must detect
-// that bug without the check's help.
+// This macro plants a bug: answers do not wait for the disk. The checks below are then left out, so
+// that the tests must find the bug on their own.
 #ifndef COTERIE_PLANT_EARLY_ANSWER
   const LogPosition synced = store_.synced();
   check(synced >= synced_before_, "what was synced stays synced");

@@ -64,10 +64,9 @@ Result<replica::PartitionCopy*> FallbackCopies::find(const wire::ReplicaScope& s
   if (at == copies_.end()) {
     const auto stored = load_purge_state(store_, partition);
     if (!stored) return std::unexpected(stored.error());
-    // Start from the generation of the last applied purge, not from `stored->generation`. If this
-    // node was an owner before, its stored generation may be higher than that of the present
-    // owners. On hearing that number, they would conclude that their own copies were restored from
-    // an old state.
+    // As a fallback, use the generation of the last applied purge. `stored->generation` may be too
+    // high: if this node was once an owner, it can exceed the present owners' generation. They
+    // would then wrongly conclude that their copies were restored from an old state.
     const Generation raised = stored->purged;
     const ActorId actor{random_.next()};
     at = copies_.try_emplace(partition, partition, actor, epoch_->configuration(partition), raised)

@@ -21,14 +21,14 @@ namespace coterie {
 /// stores the writes for unreachable owners as hints, and answers reads from those hints.
 /// (LocalCopies serves the partitions that this node owns.) Used by one thread.
 ///
-/// If no owner is reachable, a fallback also mints dots, with one actor per partition. An actor may
-/// mint a dot for a key only if the local record contains all of the actor's earlier dots for that
-/// key. A fallback's record consists of hints, so erasing a delivered hint can break this rule.
-/// Therefore the partition gets a new actor whenever one of its hints is erased.
+/// If no owner is reachable, a fallback also mints dots, with one actor per partition. To mint a
+/// dot for a key, an actor must know all its earlier dots for that key. A fallback has those dots
+/// only in its hints, which it erases after delivery. So it switches to a new actor whenever it
+/// erases one of the partition's hints.
 ///
-/// A purge asks every member of the cluster, not only the owners. A member that has no hints for
-/// the partition durably raises its generation. From then on, it refuses records that were read at
-/// a lower generation, so no hint can bring back purged data.
+/// A hint must not bring purged data back, so all members take part in a purge, not only the
+/// owners. A member that has no hints for the partition durably raises its generation. From then
+/// on, it refuses records that were read at a lower generation.
 class FallbackCopies final : public coordinator::LocalReplica {
  public:
   struct Counters {
@@ -68,8 +68,8 @@ class FallbackCopies final : public coordinator::LocalReplica {
   [[nodiscard]] Result<RestsOn> write(const wire::ReplicaWrite& message, WallTime now);
   [[nodiscard]] Result<CopyRead> read(const wire::ReplicaRead& message);
   [[nodiscard]] Result<CopyPage> scan(const wire::ReplicaScan& message);
-  /// Raises this node's generation for the partition that is being purged. Returns the errors
-  /// listed above, or `unavailable` if this node still has hints for the partition.
+  /// Raises this node's generation for the partition that is being purged. Errors: those listed at
+  /// write(), or `unavailable` if this node still has hints for the partition.
   [[nodiscard]] Result<RestsOn> purge_raise(const wire::PurgeRaise& message);
 
  private:

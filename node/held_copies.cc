@@ -40,8 +40,8 @@ void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, Shar
     const auto readers = epoch_->readers(partition);
     if (copy.is_in_doubt() && readers.size() == 1 && readers.front() == self)
       (void)doubt_.end(copy);
-    // If the number of copies was lowered, a former owner may have kept hints about writes that the
-    // remaining owners missed. on_gained_ makes anti-entropy compare the remaining copies.
+    // After the number of copies was lowered, ask anti-entropy to compare the remaining ones. They
+    // may have missed writes for which only a former owner had hints.
     if (has_shrunk && on_gained_) on_gained_(partition);
   }
   const bool has_work = !purges_.emptying().empty() || left_.next_to_erase();
@@ -183,10 +183,11 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
   fences_.set(partition, next);
   if (copy->state() != replica::CopyState::unsure) copy->set_state(sound_state(partition));
   if (!next.is_filling) began_empty_.erase(partition);
-  // If this node has just become an owner, ask anti-entropy to compare the copy (on_gained_). Do so
-  // before storing the new fence: only the old fence shows that the owner is new, so a crash could
-  // otherwise lose the request. Configuration 1 needs no stored fence, because there is no older
-  // configuration to refuse.
+  // If the change that made this node an owner has just ended, ask anti-entropy to compare the
+  // copy. Ask before storing the new fence: after a crash, only the old fence would show that this
+  // is still to be done.
+  //
+  // No fence is stored for configuration 1, because there is no older configuration to refuse.
   if (known.gained_in != 0 && change == nullptr && on_gained_) on_gained_(partition);
   const bool is_news = known != next && next.configuration > ConfigurationNumber{1};
   if (is_news) fences_.store(partition);
@@ -214,8 +215,9 @@ void HeldCopies::add(PartitionId partition, ActorId actor, bool is_damaged) {
 void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
                       const Change& change) {
   const PartitionId partition = copy.partition();
-  // This node may have started to fill this copy before and then lost the data, including the
-  // ballots that it had promised. So an unsure copy must not vote yet.
+  // If the copy is unsure, keep it from voting on register changes for now. This node may have
+  // begun to fill the copy earlier, and then lost its data along with the ballots that it had
+  // promised.
   (void)pause_votes(copy);
   ++counters_.gained_copies;
   const bool is_cut_over = change.stage == Stage::cut_over;
@@ -259,8 +261,9 @@ void HeldCopies::drop(PartitionId partition) {
   began_empty_.erase(partition);
 }
 
-/// Releases the copies that the epoch does not assign to this node, including any left from an
-/// earlier run. If the epoch allows it, their records are erased once the fence is durable.
+/// Gives up the copies of partitions that this node no longer owns, including any left from an
+/// earlier run. A copy's records are erased only once the partition's change of owners has ended
+/// and the new fence is durable.
 void HeldCopies::let_go(ShardIndex shard, std::uint16_t shards) {
   for (std::uint32_t at = shard.value; at < epoch_->partitions(); at += shards) {
     const PartitionId partition{at};
@@ -311,8 +314,8 @@ Result<LogPosition> HeldCopies::raise_generation(PartitionId partition, Generati
 
 Result<void> HeldCopies::adopt_generation(replica::PartitionCopy& copy, Generation generation) {
   if (copy.state() != replica::CopyState::filling || generation <= copy.generation()) return {};
-  // A filling copy may safely raise its generation to that of an incoming record, because a purge
-  // erases nothing until all owners have reached the purge's generation.
+  // Raise this filling copy's generation to that of the copy from which the record came. This alone
+  // cannot set off a purge too early: nothing is erased until all owners have raised theirs.
   const auto kept = purges_.raise(copy, generation);
   if (!kept) return std::unexpected(kept.error());
   return {};
@@ -348,8 +351,8 @@ void HeldCopies::heard_of_purge(PartitionId partition, Generation purged) {
     (void)purges_.keep(*copy);
     return;
   }
-  // Before anything was purged, every copy had durably reached the generation `purged`. This copy
-  // has a lower one, so it was restored from an old state.
+  // This copy must have been restored from an old state: its generation is below `purged`, although
+  // every copy had stored that generation before the purge erased anything.
   ++counters_.destroyed_copies;
   purges_.set_destroyed(partition);
   copy->set_state(replica::CopyState::unsure);

@@ -77,9 +77,9 @@ class HeldCopies {
   /// VotePauses).
   [[nodiscard]] Result<replica::PartitionCopy*> find_voter(const wire::ReplicaScope& scope,
                                                            replica::Use use);
-  /// Returns the copy that `scope` names, if being unsure is its only reason to refuse a write.
-  /// Otherwise returns null. An unsure copy still stores written records, but does not count
-  /// towards the quorum.
+  /// Like find() for a write, but also accepts an unsure copy. Such a copy does not count towards
+  /// the quorum, but still stores the record. Returns null if the write must be refused for any
+  /// other reason.
   [[nodiscard]] replica::PartitionCopy* unsure(const wire::ReplicaScope& scope);
   [[nodiscard]] std::size_t copies() const { return copies_.size(); }
   [[nodiscard]] std::size_t unsure_copies() const { return unsure_partitions().size(); }
@@ -98,7 +98,8 @@ class HeldCopies {
   /// damaged, the copy gets a new actor and the damage is reported. Returns the error with which to
   /// answer the request.
   std::unexpected<Error> damaged(replica::PartitionCopy& copy, BytesView key, const Error& error);
-  /// Reports that a record has a bad checksum, and gives the record's copy a new actor.
+  /// Call this when a record has a bad checksum. Reports the damage, and gives this shard's copy of
+  /// the partition a new actor (see PartitionCopy::redraw()).
   void note_damaged(PartitionId partition, BytesView key);
   /// The callback for a damaged record. An empty `key` means that the whole copy is unsure.
   using OnDamage = std::function<void(PartitionId, BytesView key)>;
@@ -164,9 +165,9 @@ class HeldCopies {
   /// Raises the generation of a filling copy to `generation`, if it is lower. Call this before
   /// storing a record that was read from a copy with that generation. Store errors are passed on.
   [[nodiscard]] Result<void> adopt_generation(replica::PartitionCopy& copy, Generation generation);
-  /// Call this before a filling copy stores records from another owner. `generation` is the
-  /// generation of that owner's copy, and `purged` is the generation of its last purge. The local
-  /// copy's two values are raised to at least these. Errors: not_owner, or any store error.
+  /// Tells a filling copy about the purges that another owner has seen. Call this before storing
+  /// that owner's records. Raises the copy's generation to at least `generation`, and that of its
+  /// last purge to at least `purged`. Errors: not_owner, or any store error.
   [[nodiscard]] Result<void> adopt_purges(PartitionId partition, Generation generation,
                                           Generation purged);
   /// Saves a note in the store that a purge of `generation` has begun on this copy. Call this

@@ -11,8 +11,8 @@ namespace coterie {
 [[nodiscard]] bool is_of_deleted_bucket(const Epoch& epoch, BytesView key);
 /// Returns the error for a request to a deleted bucket.
 [[nodiscard]] std::unexpected<Error> bucket_is_deleted();
-/// Returns the number above which all revisions in the key's bucket lie (Bucket::revision_base), or
-/// 0 if the epoch has no such bucket.
+/// Returns Bucket::revision_base for the key's bucket, or 0 if the epoch has no such bucket. The
+/// bucket's revisions start above this value.
 [[nodiscard]] std::uint64_t revision_base_of(const Epoch& epoch, BytesView key);
 /// Returns the durability of a bucket, or `commit` if the epoch does not know the bucket.
 [[nodiscard]] Durability durability_of(const Epoch& epoch, BucketId bucket);

@@ -105,8 +105,9 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
     return std::unexpected(merged.error());
   }
   if (merged->replaced_damaged && generation < copy.generation()) {
-    // The damaged local record may have been a tombstone that the other owners are purging or have
-    // purged. The incoming record has an older generation, so it could undo that delete.
+    // Do not replace a damaged record with one that was read before the latest purge began. The
+    // damaged record may have been a tombstone that the other owners are purging or have purged.
+    // The incoming record could then bring the deleted value back.
     return std::unexpected(Error{.code = ErrorCode::stale_configuration,
                                  .message = "the record was read before a purge; read it again",
                                  .generation = copy.generation().value});
@@ -156,8 +157,8 @@ Result<RestsOn> LocalCopies::write(const wire::ReplicaWrite& message) {
   if (copy == nullptr) return std::unexpected(found.error());
   const auto position = take(*copy, message.scope.generation, message.key, message.record,
                              resolver_of(held_.epoch(), message.key), message.is_repair);
-  // An unsure copy stores the record but still returns an error, so that it does not count towards
-  // the write quorum.
+  // If the copy is unsure, answer with an error even if the record was stored. Such a copy must not
+  // count towards the write quorum.
   if (!found) return std::unexpected(found.error());
   if (!position) return std::unexpected(position.error());
   return RestsOn{.position = *position,
@@ -172,8 +173,8 @@ Result<CopyRead> LocalCopies::read(const wire::ReplicaRead& message) {
     return bucket_is_deleted();
   }
   const Durability durability = bucket == nullptr ? Durability::commit : bucket->durability;
-  // The coordinator of a read treats a register's contents as decided if enough copies return the
-  // same contents. So the answer acts as a vote, and only a copy that may vote can give it.
+  // In a linearizable bucket, only a copy that may vote can answer a read. The answer works like a
+  // vote: if enough copies return the same contents, the coordinator takes them as decided.
   const auto found = bucket != nullptr && bucket->is_linearizable()
                          ? held_.find_voter(message.scope, replica::Use::read)
                          : held_.find(message.scope, replica::Use::read, durability);

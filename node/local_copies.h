@@ -85,8 +85,8 @@ class LocalCopies final : public coordinator::LocalReplica {
   /// Removes a damaged local record that no owner can replace. Errors: not_owner, those of the
   /// store.
   [[nodiscard]] Result<void> drop_damaged(PartitionId partition, BytesView key);
-  /// Forgets which dots were minted for `key`. Call this when its record was purged, because the
-  /// key's next record need not contain those dots.
+  /// Forgets the last dot that was minted for `key`. Call this after purging the key's record.
+  /// Otherwise the next mint() would expect to find that dot in the record.
   void forget_minted(BytesView key) { minted_keys_.forget(key); }
 
  private:

@@ -104,8 +104,7 @@ class Node {
   /// `done` with the answer. May be called from any thread. Returns false if the node is too busy
   /// or stopping.
   bool order(topology::Order order, Control::Answered done);
-  /// Passes an operator's order to list or change the gossip keys to the control loop. Threads and
-  /// the result are as for order().
+  /// Like order(), but for an operator's order to list or change the gossip keys.
   bool order_keys(KeyOrder order, KeysAnswered done);
   /// Runs `task` on the thread of the shard that holds the partition. May be called from any
   /// thread. Returns false if the node is too busy or stopping. The task is dropped if the shards

@@ -10,9 +10,9 @@
 namespace coterie {
 namespace {
 
-/// Builds the id for a request sent by PeerCalls. Every request id contains a slot number that
-/// routes the reply to the right component: PeerCalls uses the second-to-last slot, Forwards the
-/// last, and the coordinator all others.
+/// Returns the id for a request that PeerCalls sends. The id's `slot` field tells the shard who
+/// gets the reply: the highest value means Forwards, the second highest PeerCalls, and any other
+/// the coordinator.
 std::uint64_t ask_id(std::uint64_t serial) {
   using Tags = coordinator::Slab<int>;
   const std::uint64_t slot = (1ULL << Tags::slot_bits) - 2;

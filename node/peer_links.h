@@ -50,8 +50,9 @@ class PeerLinks {
   /// Returns true if send() would accept a frame now, assuming that the queue has room. Like
   /// send(), it closes the link if the link has stopped responding.
   [[nodiscard]] bool can_send(const Target& to);
-  /// Returns false if the node is unreachable (see send()). A live node counts as unreachable if
-  /// any of its shards is unreachable.
+  /// Returns true if frames can be sent to the node; send() lists what prevents that. For a live
+  /// node, this must be possible for all its shards. For a node that is considered dead, one open
+  /// connection is enough.
   [[nodiscard]] bool is_reachable(NodeId node) const;
 
   [[nodiscard]] bool is_connected(NodeId node) const;

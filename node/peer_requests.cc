@@ -111,8 +111,9 @@ struct PeerRequests::Row {
   /// is served. This pointer is null if requests of this kind read no records.
   WantedRecords (*wanted)(BytesView body, std::uint32_t partitions) = nullptr;
   ParkedFrames::Whose whose = ParkedFrames::Whose::background;
-  /// Extracts the partition and configuration from a request. Set only for the kinds of request
-  /// that wait when this node does not know their configuration yet.
+  /// Extracts the partition and configuration from a request, so that the request can wait until
+  /// this node has learned of that configuration. Null if requests of this kind never wait for
+  /// that.
   std::optional<wire::ReplicaScope> (*scope)(BytesView body) = nullptr;
 };
 

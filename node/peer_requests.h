@@ -38,8 +38,9 @@ class PeerRequests {
     Connections& connections;
     Mesh& mesh;
     /// Calls Shard::settle(), which tells the coordinator about lost links and sets its wake-up
-    /// timer. That must happen at the end of each event. A parked request is served outside the
-    /// shard's own events, so this object must make the call.
+    /// timer. The shard does this itself after each event that it handles. A request that had to
+    /// wait for the disk resumes outside those events, so PeerRequests must make the call
+    /// afterwards.
     std::function<void()> settle;
   };
 

@@ -64,7 +64,8 @@ Result<LogPosition> PurgeStates::raise(replica::PartitionCopy& copy, Generation 
     copy.raise_generation(generation);
     return keep(copy);
   }
-  // The generation is high enough, but it may have been raised a moment ago and not be durable yet.
+  // The generation needs no raising. But an earlier call may have raised it only a moment ago, so
+  // return the log position of that write, which may not be durable yet.
   const auto stored = store_.read(Space::meta, replica::purge_state_key(copy.partition()));
   if (!stored) return std::unexpected(stored.error());
   return stored->rests_on;

@@ -21,11 +21,11 @@ namespace coterie {
 /// Returns writes that erase up to limits::batch_writes records from the start of the range.
 [[nodiscard]] Result<std::vector<Write>> erasures(const Store& store, const KeyRange& range);
 
-/// Stores two numbers for each copy: its generation, and the generation of the last purge applied
-/// to it. All owners raise their generation before a purge.
+/// Keeps the purge state of each copy on disk: the copy's generation, which all owners raise before
+/// a purge, and the generation of the last purge that it applied.
 ///
-/// This class also empties copies that must be rebuilt because they may hold records that the other
-/// owners have already purged. Not thread-safe.
+/// This class also empties a copy before it is rebuilt, because the copy may hold records that the
+/// other owners have already purged. Not thread-safe.
 class PurgeStates {
  public:
   explicit PurgeStates(Store& store) : store_(store) {}

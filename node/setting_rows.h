@@ -14,8 +14,8 @@
 /// returns a reference to the setting's field in a Config.
 namespace coterie::values {
 
-/// Returns the setter of a setting. The setter parses a value with `parse` and stores the result in
-/// the Config, or returns the parser's error.
+/// Builds the function for Setting::set. That function parses a value with `parse` and stores the
+/// result in the Config, or returns the parser's error.
 template <class Parse, class Place>
 decltype(Setting::set) set_with(Parse parse, Place place) {
   return [parse, place](Config& config, const SettingValue& value) -> Result<void> {

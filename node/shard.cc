@@ -164,8 +164,8 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   }
   upkeep_.set_view(view_);
   if (is_attached_) {
-    // Report the lost links to other nodes first. The report fails all pending requests to those
-    // nodes, so it would otherwise also fail any new requests that the calls below send to them.
+    // Handle lost links before the calls below send new requests. report_lost_links() fails every
+    // request that is pending on such a link, so calling it later would fail the new ones, too.
     report_lost_links();
     if (has_new_epoch) {
       peer_requests_.on_epoch();

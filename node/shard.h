@@ -156,8 +156,8 @@ class Shard final : public TransportHandler {
   [[nodiscard]] coordinator::Options coordinator_options() const;
 
   ClampedClock clock_;
-  // The Environment given to the constructor, except that its clock is clock_, which keeps the wall
-  // time close to that of the other nodes.
+  // The shard's Environment. Its clock is replaced by clock_, which keeps the wall time close to
+  // that of the other nodes.
   Environment env_;
   Options options_;
   std::shared_ptr<const RingView> view_;

@@ -14,8 +14,8 @@ namespace coterie {
 struct ShardEvidence {
   ShardIndex shard;
   std::vector<wire::PartitionEvidence> partitions;
-  /// Says how many hints with records a leaving node still holds as a fallback. `epoch` is an epoch
-  /// in which the node is already leaving, and therefore accepts no more such hints.
+  /// Says how many writes a leaving node still holds as a fallback for other nodes. The node is
+  /// already leaving in `epoch`, so it accepts no more such writes.
   struct Keeps {
     EpochNumber epoch;
     std::uint64_t hints = 0;

@@ -98,8 +98,8 @@ class ShardRepair {
     /// Marks the given owner's copy of the partition for a comparison. Called when anti-entropy has
     /// brought this node writes that the owner may lack, too.
     std::function<void(PartitionId, NodeId)> may_lack;
-    /// Starts a new vote on a register, which brings all its owners up to date. Called when an
-    /// owner has refused the register's record because that owner has promised a higher ballot.
+    /// Repairs a register by having its owners vote on it again. Used when simply copying the
+    /// record fails, because the receiving owner has promised a higher ballot.
     ShardCopies::Settle settle;
   };
 

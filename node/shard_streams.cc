@@ -39,8 +39,8 @@ std::optional<StreamPerformer::Filling> StreamPerformer::filling(PartitionId par
 Result<void> StreamPerformer::adopt_purges(PartitionId partition, Generation generation,
                                            Generation purged) {
   if (!stays(partition)) return parts_.held.adopt_purges(partition, generation, purged);
-  // This node was an owner before the change, so it took part in all purges. If its generation is
-  // below `purged`, its copy was restored from an old state.
+  // This node was already an owner, so it took part in every purge and has nothing to adopt. Only
+  // check its copy: a generation below `purged` means that it was restored from an old state.
   parts_.held.heard_of_purge(partition, purged);
   return {};
 }
@@ -61,9 +61,9 @@ Result<void> StreamPerformer::filled(PartitionId partition) {
   const auto* copy = parts_.held.copy(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
   if (copy->state() != replica::CopyState::unsure) return {};
-  // In a resize, a node that remains an owner counts its own copy as one of its sources. This copy
-  // is unsure, so it may still lack writes even after the streams from all other sources have
-  // ended.
+  // Streams alone cannot make an unsure copy complete if this node stays an owner in a resize. Such
+  // a node counts its own copy as one of its sources, so the other sources may not have sent every
+  // write that the copy has lost.
   if (stays(partition)) return fail(ErrorCode::unsure, "its copy must be refilled first");
   return parts_.repaired.refilled(partition);
 }

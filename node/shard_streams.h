@@ -111,7 +111,8 @@ class ShardStreams {
   StreamPerformer performer_;
   transfer::StreamSource source_;
   transfer::Streams streams_;
-  // The number of the newest epoch if this node is leaving the cluster; otherwise empty.
+  // Set only while this node is leaving the cluster. It is the newest epoch's number, which goes
+  // into the shard's reports of how many hints it still holds.
   std::optional<EpochNumber> leaves_since_;
   std::optional<ShardEvidence::Keeps> told_;
   TimerId hints_timer_;

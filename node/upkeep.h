@@ -37,8 +37,8 @@ class Upkeep {
     ParkedFrames& parked;
     const coordinator::Admission& admission;
     ShardStreams::OnEvidence on_evidence;
-    /// Starts a new vote on a register, which brings all its owners up to date. Called when an
-    /// owner has refused the register's record because that owner has promised a higher ballot.
+    /// Repairs a register by having its owners vote on it again. Used when simply copying the
+    /// record fails, because the receiving owner has promised a higher ballot.
     ShardCopies::Settle settle;
   };
   struct PurgeOptions {

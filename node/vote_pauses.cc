@@ -29,9 +29,9 @@ void VotePauses::add(const replica::PartitionCopy& copy) {
   const auto stored = store_.get(Space::meta, pause_key(copy.partition()));
   if (stored && !*stored) return;
   const auto through = stored ? decode_pause(**stored) : std::nullopt;
-  // The copy may vote on registers again only in a configuration later than `through`. If the
-  // stored number cannot be read, use the current configuration, because the copy may have
-  // forgotten ballots that it promised.
+  // This copy may have forgotten its promises, so it must not vote on registers until its
+  // configuration is later than `through`. If `through` is unreadable, play safe and wait for the
+  // next configuration.
   through_[copy.partition()] = through.value_or(copy.configuration());
 }
 

@@ -10,17 +10,19 @@
 
 namespace coterie {
 
-/// Records in Space::meta which copies must not vote on registers. Used by one thread.
+/// Keeps damaged or restored copies from voting on changes of registers, and records this in
+/// Space::meta. Used by one thread.
 ///
-/// A copy that was damaged or restored may have forgotten a promise, and refilling does not bring
-/// the promise back. The copy's vote could then give a majority to an older ballot. Voting resumes
-/// in the partition's next configuration, because a ballot is valid in only one configuration.
+/// When a copy votes, it promises to refuse older ballots. A damaged or restored copy may have
+/// forgotten that promise, and refilling does not bring it back. The copy could then help an older
+/// ballot to win. It may vote again in the partition's next configuration, where all earlier
+/// ballots are invalid.
 class VotePauses {
  public:
   explicit VotePauses(Store& store) : store_(store) {}
 
-  /// Loads from the store whether an earlier run has barred this copy from voting on registers.
-  /// Call this when the shard starts holding the copy.
+  /// Loads the copy's voting pause from the store, if it has one. Call this when the shard starts
+  /// holding the copy.
   void add(const replica::PartitionCopy& copy);
   /// Records that the copy must not vote on registers until the partition's next configuration.
   /// Call this before logging any write that takes the copy out of the `unsure` state. Returns any
@@ -31,8 +33,8 @@ class VotePauses {
 
  private:
   Store& store_;
-  // For each paused copy, the configuration in which its pause began. The copy may vote on
-  // registers again once its configuration number is higher.
+  // For each copy that must not vote on registers, the last configuration in which that holds. The
+  // copy may vote again in any later configuration.
   std::map<PartitionId, ConfigurationNumber> through_;
 };
 

@@ -105,10 +105,12 @@ AssignmentFlow::Arc AssignmentFlow::arc(Vertex vertex, std::uint32_t index) cons
           .open = owns(partition, node)};
 }
 
-/// Returns arc number `index` of `slot`, the vertex that represents one partition in one zone. The
-/// last arc leads back to the partition, and the others lead to the zone's nodes. The order of the
-/// nodes is rotated for each partition, so that the first nodes do not get all the low-numbered
-/// partitions.
+/// Returns one of the choices for placing a partition's copy in a zone, as an arc of the flow
+/// graph. `slot` identifies the partition and the zone. Each `index` picks one node of the zone,
+/// except the last, which takes a copy out of the zone again.
+///
+/// The node that comes first varies by partition. Otherwise the zone's first nodes would get all
+/// the low-numbered partitions.
 AssignmentFlow::Arc AssignmentFlow::slot_arc(std::uint32_t slot, std::uint32_t index) const {
   const std::uint32_t partition = slot / shape_.zones();
   const std::uint32_t zone = slot % shape_.zones();
@@ -120,8 +122,8 @@ AssignmentFlow::Arc AssignmentFlow::slot_arc(std::uint32_t slot, std::uint32_t i
   return node_arc(begin + place, cell(partition, begin + place));
 }
 
-/// Calls `visit` for each arc that begins at `vertex`. This is faster than calling arc() for each
-/// index, because it looks up a zone's nodes only once.
+/// Calls `visit` for each arc (edge) that leaves `vertex` in the graph used to assign owners. This
+/// is faster than calling arc() in a loop, because it looks up a zone's nodes only once.
 template <class Visit>
 void AssignmentFlow::visit_arcs(Vertex vertex, const Visit& visit) const {
   if (vertex < first_slot_ || vertex >= first_node_) {
@@ -141,8 +143,8 @@ void AssignmentFlow::visit_arcs(Vertex vertex, const Visit& visit) const {
   visit(slot_arc(slot, end - begin));
 }
 
-/// Lists the partitions that each node owns. Partitions with pinned owners are left out, so that
-/// the search for an assignment cannot move them.
+/// Rebuilds owned_: for each node, the partitions that it owns and could give up to make room for
+/// another. Partitions whose owners were pinned with fix() must not move, so they are left out.
 void AssignmentFlow::list_owned() {
   for (auto& partitions : owned_) partitions.clear();
   for (std::uint32_t partition = 0; partition < shape_.partitions; ++partition) {
@@ -153,8 +155,10 @@ void AssignmentFlow::list_owned() {
   }
 }
 
-/// Computes the shortest distance to each vertex from any partition that still needs an owner, with
-/// Dijkstra's algorithm. The distances use reduced costs, which are small integers.
+/// Finds out how cheaply the missing copies can be placed, where the cost is the number of copies
+/// that must move. Runs Dijkstra's algorithm from all partitions that still need an owner, and
+/// fills distances_. That algorithm cannot handle negative costs, so each cost is offset by
+/// potentials_.
 void AssignmentFlow::measure_distances() {
   distances_.assign(potentials_.size(), unreached);
   std::vector<std::vector<Vertex>> buckets;
@@ -181,9 +185,11 @@ void AssignmentFlow::measure_distances() {
   }
 }
 
-/// Sets each vertex's potential to its distance from the partitions that still need an owner. After
-/// that, an arc is on a shortest path exactly if its cost equals the difference of the potentials
-/// at its ends. Returns false if no path leads to a node that can take another partition.
+/// Computes the lowest cost, in moved copies, at which one more missing copy can be placed. Returns
+/// false if no more copies can be placed.
+///
+/// It also stores the lowest cost of reaching each vertex in potentials_. With these, tight() can
+/// tell whether an arc lies on a cheapest path.
 bool AssignmentFlow::raise_potentials() {
   list_owned();
   measure_distances();
@@ -204,8 +210,10 @@ bool AssignmentFlow::raise_potentials() {
   return true;
 }
 
-/// Runs a breadth-first search that follows only shortest paths. Returns false if no such path
-/// leads to a node that can take another partition.
+/// Finds the cheapest ways to place the missing copies, for push() to follow. A breadth-first
+/// search starts at the partitions that still need an owner, and stores each vertex's depth in
+/// levels_. Returns false if no more copies can be placed at the cost that raise_potentials()
+/// found.
 bool AssignmentFlow::find_levels() {
   list_owned();
   levels_.assign(potentials_.size(), unreached);
@@ -233,9 +241,12 @@ bool AssignmentFlow::find_levels() {
   return found;
 }
 
-/// Sends one unit of flow from `vertex` to a node that can take another partition. Each step goes
-/// one level deeper in the breadth-first search of find_levels(). A path visits each node at most
-/// once, so the recursion depth is at most three times the number of nodes.
+/// Places one missing copy on a node, following a cheapest path that find_levels() found from
+/// `vertex`. Other copies may move to make room: a full node can take the copy and pass one of its
+/// own to another node. Returns false if no such path is left.
+///
+/// A path visits each node at most once, so the recursion depth is at most three times the number
+/// of nodes.
 bool AssignmentFlow::push(Vertex vertex) {
   if (has_room(vertex) && potentials_[vertex] == sink_distance_) {
     ++loads_[vertex - first_node_];

@@ -7,8 +7,9 @@
 
 namespace coterie {
 
-/// The numbers of partitions, copies, zones and nodes for which owners are assigned. Nodes are
-/// numbered zone by zone: zone z has the nodes from zone_begin[z] to zone_begin[z + 1] - 1.
+/// Describes the cluster for which owners are chosen: how many partitions and copies it has, and
+/// which nodes are in which zone. Zone z has the nodes with the indexes zone_begin[z] to
+/// zone_begin[z + 1] - 1.
 struct FlowShape {
   std::uint32_t partitions = 0;
   std::uint32_t replicas = 0;
@@ -21,19 +22,22 @@ struct FlowShape {
   [[nodiscard]] std::uint32_t nodes() const { return zone_begin.back(); }
 };
 
-/// Assigns owners to partitions as a minimum-cost flow. The flow runs from a partition to a slot
-/// (partition, zone), to a node, to the sink. Each unit is one copy of a partition. An arc to a
-/// previous owner costs 0 and an arc to a new owner costs 1, so the total cost is the number of
-/// moves.
+/// Chooses the owners of all partitions so that as few copies as possible have to move, within the
+/// limits for each node and zone. The same calls give the same result on every machine.
 ///
-/// It uses the primal-dual method (Ahuja, Magnanti, Orlin 1993, "Network Flows", section 9.8).
-/// Dial's buckets give the shortest distances in the residual graph, and Dinic's blocking flows
-/// then fill its shortest paths. The graph is not stored: the memory is nodes x partitions bytes.
-/// The same calls give the same assignment on every machine.
+/// It solves this as a minimum-cost flow problem. Each copy is one unit of flow through a graph:
+/// from its partition, through a (partition, zone) pair called a slot, to the node that will own
+/// it. An arc (edge) to a previous owner costs 0 and an arc to any other node costs 1, so the total
+/// cost is the number of moves.
+///
+/// Two steps repeat: find the cheapest paths to nodes with room (Dial's algorithm), then place as
+/// many copies as possible along them (Dinic's algorithm). This is the primal-dual method (Ahuja,
+/// Magnanti, Orlin 1993, "Network Flows", section 9.8). Arcs are computed when needed, so the
+/// memory use is about nodes x partitions bytes.
 class AssignmentFlow {
  public:
-  /// If `keep` is set, partitions stay with their previous owners where possible: a new owner costs
-  /// 1, and a previous owner (see mark_had()) costs 0. Otherwise all owners cost 0.
+  /// If `keep` is true, partitions stay with their previous owners where possible; name those
+  /// owners with mark_had(). If it is false, all nodes are equally good owners.
   AssignmentFlow(FlowShape shape, bool keep);
 
   void mark_had(std::uint32_t partition, std::uint32_t node);
@@ -53,8 +57,8 @@ class AssignmentFlow {
   [[nodiscard]] bool may_give(std::uint32_t partition, std::uint32_t node) const;
 
   /// give() makes a node an owner, and take() undoes that. Use them to prepare a partial assignment
-  /// for fill() to complete. Call give() only for placements with a cost of 0, or fill() will not
-  /// find the cheapest assignment.
+  /// for fill() to complete. If `keep` was set, give() a partition only to its previous owners, or
+  /// fill() could not find the assignment that moves the fewest copies.
   void give(std::uint32_t partition, std::uint32_t node);
   void take(std::uint32_t partition, std::uint32_t node);
   /// Pins the node as an owner of the partition, ignoring the zone limit. fill() never replaces an
@@ -62,21 +66,22 @@ class AssignmentFlow {
   void fix(std::uint32_t partition, std::uint32_t node);
   [[nodiscard]] bool is_fixed(std::uint32_t partition) const { return fixed_[partition] != 0; }
 
-  /// Adds owners until all partitions have enough, or no more fit within the nodes' `capacity`.
-  /// Returns the number of owners that are still missing.
+  /// Adds owners until all partitions have enough or no more fit. Node i may own up to capacity[i]
+  /// partitions. Returns how many owners are still missing; fill() may then be called again with
+  /// higher capacities.
   ///
-  /// Existing owners may be replaced, but no node's load decreases. The result is the cheapest
-  /// assignment under these constraints. fill() may be called again with higher capacities.
+  /// To make room, it may replace owners that were already chosen, but no node ends up with fewer
+  /// partitions than before the call. Within these rules, it moves as few copies as possible.
   std::uint64_t fill(std::span<const std::uint32_t> capacity);
 
  private:
-  // A vertex of the flow graph. Partitions have the lowest numbers, then come the pairs of
-  // partition and zone (slots), then the nodes.
+  // Identifies a vertex in the graph that is used to choose owners. It is an index into one list:
+  // first all partitions, then all (partition, zone) pairs, called slots, then all nodes.
   using Vertex = std::uint32_t;
   struct Arc {
     Vertex to = 0;
     std::int32_t cost = 0;
-    bool open = false;  // true if flow can still be sent along the arc
+    bool open = false;  // true if the search for an owner may follow this arc
   };
   static constexpr std::uint8_t owner_bit = 1;
   static constexpr std::uint8_t had_bit = 2;
@@ -99,7 +104,8 @@ class AssignmentFlow {
             .open = (cell & owner_bit) == 0};
   }
   [[nodiscard]] Arc slot_arc(std::uint32_t slot, std::uint32_t index) const;
-  /// Visits a vertex's outgoing arcs in order. The algorithm spends most of its time here.
+  /// Calls `visit` for each arc (edge of the graph) that begins at `vertex`, in order. Choosing
+  /// owners spends most of its time here.
   template <class Visit>
   void visit_arcs(Vertex vertex, const Visit& visit) const;
   [[nodiscard]] bool tight(Vertex vertex, const Arc& arc) const {
@@ -127,16 +133,20 @@ class AssignmentFlow {
   std::vector<std::uint32_t> capacity_;  // for each node: how many partitions it may own
   // The partitions that each node owns. Filled by list_owned().
   std::vector<std::vector<std::uint32_t>> owned_;
-  // The potential of each vertex. The potentials are chosen so that no open arc has a reduced cost
-  // below 0.
+  // For each vertex: the cost of the cheapest path to it, as of the previous search for owners. The
+  // next search adjusts each arc's cost by the potentials at its two ends. These "reduced costs"
+  // are never negative, as Dijkstra's algorithm requires.
   std::vector<std::int32_t> potentials_;
-  // The distance of each vertex from the nearest partition that still needs an owner, in reduced
-  // costs.
+  // For each vertex: the cost of the cheapest path to it from a partition that still needs an
+  // owner. Used to find the owners that cause the fewest moves. The costs are adjusted by
+  // potentials_.
   std::vector<std::int32_t> distances_;
-  // For each vertex: the number of arcs from the nearest partition that still needs an owner, along
-  // a shortest path.
+  // For each vertex: how many arcs away it is from a partition that needs an owner, using only
+  // cheapest paths. The search for an owner goes one level deeper with each step, so it cannot
+  // loop.
   std::vector<std::int32_t> levels_;
-  // For each vertex: the index of the next arc along which to try sending flow.
+  // For each vertex: the index of the arc that the search for an owner tries next. The arcs before
+  // it were dead ends.
   std::vector<std::uint32_t> next_arc_;
   std::int32_t sink_distance_ = 0;
 };

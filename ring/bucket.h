@@ -31,11 +31,13 @@ struct Bucket {
   Resolver resolver = Resolver::siblings;
   /// The time to live of a value if the put did not set one. 0 means that such values never expire.
   std::chrono::milliseconds default_ttl{0};
-  /// The lowest R and W that the bucket ever had, or 0 if the current ones are the lowest. The
-  /// lowest R is reset when a change that includes every partition finishes.
+  /// The lowest R and W that the bucket has had; 0 means the same as the current value.
   ///
-  /// Changes of owners and checks of a new R or W must use these numbers, for two reasons: requests
-  /// of older epochs may still be under way, and old values may be on only `least_w` owners.
+  /// They still matter after R or W is raised. For example, after W goes from 2 to 3, old values
+  /// may be on only 2 owners, and requests with W = 2 may still be under way. So changes of owners,
+  /// and checks of a new R or W, must use these lowest values.
+  ///
+  /// `least_r` returns to 0 when a change that includes every partition finishes.
   std::uint32_t least_r = 0;
   std::uint32_t least_w = 0;
   /// All revisions in a linearizable bucket are above this number. This keeps a key's revision from

@@ -15,10 +15,12 @@ auto find_bucket(EpochContents& contents, std::string_view name) {
   return std::ranges::find(contents.buckets, name, &Bucket::name);
 }
 
-/// Returns a Bucket::revision_base for a bucket that replaces `former`, high enough that new
-/// revisions exceed all old ones. A revision depends on both the base and the partition's
-/// generation, and a key is in the same partition in both buckets. The owners' generations may
-/// differ by one, so the base grows by two generations' worth of revisions.
+/// Returns the Bucket::revision_base for a bucket that replaces `former`. It is high enough that no
+/// key's revision goes backwards.
+///
+/// A key's revisions start at the base plus revisions_a_generation for each purge generation of its
+/// partition. The key has the same partition in both buckets, so adding revisions_a_generation once
+/// would almost do. It is added twice because one owner may be a generation behind another.
 std::uint64_t revision_base_after(const Bucket& former) {
   return former.is_linearizable() ? former.revision_base + 2 * limits::revisions_a_generation : 0;
 }

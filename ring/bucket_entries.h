@@ -27,13 +27,14 @@ struct BucketSettings {
   std::optional<std::chrono::milliseconds> default_ttl;
 };
 
-/// Changes the settings of a bucket. R and W can always be raised. They can be lowered only if the
-/// bucket's lowest R plus its lowest W stays above N. This includes earlier settings:
+/// Changes the settings of a bucket. R and W can always be raised. They can be lowered only if
+/// R + W stays above N, even with the bucket's former values. For example, with N = 3, a bucket
+/// that once had W = 2 cannot get R = 1.
 /// - A former R counts until new fences shut out the requests that use it (transition::open_fence).
 /// - A former W always counts, because old writes may have reached only that many owners.
 ///
 /// If there is an error, `next` is unchanged. Errors: `unknown_bucket`; `invalid_argument` if a
-/// number is not valid; `refused` if a number is too low, or nothing would change.
+/// setting is not valid; `refused` if R or W is too low, or if nothing would change.
 [[nodiscard]] Result<void> set_bucket(EpochContents& next, std::string_view name,
                                       const BucketSettings& settings);
 

@@ -349,8 +349,8 @@ Result<Epoch> decode_epoch(BytesView bytes) {
     if (epoch.error().code == ErrorCode::invalid_argument) return corrupt(epoch.error().message);
     return epoch;
   }
-  // Each epoch has exactly one valid encoding, so that its hash identifies its contents. A hash
-  // that differs from the checksum means that the input was encoded in some other way.
+  // Accept only the exact bytes that encode_epoch() would write, so that equal epochs always have
+  // equal hashes. hash() is the checksum of those bytes.
   if (epoch->hash() != checksum) return corrupt("it is not in the canonical encoding");
   return epoch;
 }

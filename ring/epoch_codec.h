@@ -8,9 +8,13 @@
 
 namespace coterie {
 
-/// Encodes an epoch for the disk or the network. The format number is the highest that applies: 1
-/// by default, 2 while owners change, 3 once a bucket's R or W has been raised, and 4 during a
-/// resize or once a bucket has been deleted or restored. Numbers are little-endian:
+/// Encodes an epoch for the disk or the network. It uses the oldest format that can hold the epoch:
+/// - Format 1 is the default.
+/// - Format 2 is needed while owners change.
+/// - Format 3 is needed once a bucket's R or W has been raised.
+/// - Format 4 is needed during a resize, or once a bucket has been deleted or restored.
+///
+/// The layout, with little-endian integers:
 ///   u16 format; u32 lineage; u64 number; u64 x 2 cluster id (high, low); u64 hash seed
 ///   u32 partitions; u8 replicas
 ///   in format 4: u8 new replicas; varint highest id of a deleted bucket, next revision base

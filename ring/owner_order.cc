@@ -12,15 +12,17 @@
 namespace coterie {
 namespace {
 
-/// Chooses the owner for one position in each partition's list. The candidates are the owners that
-/// have no position yet. This is a bipartite matching with augmenting paths.
+/// Decides which owner takes one given position in each partition's owner list, so that all nodes
+/// get a fair share of that position. For position 0, for example, it picks each partition's first
+/// owner. A partition's candidates are its owners that have no earlier position.
 ///
-/// Each node must get its fair share of this position, rounded down (its floor) or up (its
-/// ceiling). First all nodes are filled up to their floor, then up to their ceiling. An augmenting
-/// path lowers no node's count, so the floors still hold at the end.
+/// Each node has a quota for how often it may be chosen. In a first pass, the quota is its fair
+/// share rounded down; in a second pass, rounded up. augment() may revise earlier choices, but
+/// never lowers a node's total, so each node keeps at least its rounded-down share.
 ///
-/// A solution always exists. Giving each candidate an equal part of each partition is a solution in
-/// fractions, and a flow problem that has one also has a solution in whole numbers.
+/// This is a bipartite matching, and it always has a solution. Splitting each position equally
+/// among its candidates would solve it in fractions, and a flow problem that can be solved in
+/// fractions can also be solved in whole numbers.
 class PositionChoice {
  public:
   PositionChoice(OwnerTable& table, std::uint32_t position, Random& random)
@@ -87,8 +89,8 @@ class PositionChoice {
     return std::ranges::any_of(room_, [](std::uint32_t room) { return room > 0; });
   }
 
-  /// Gives the current position in the partition's owner list to the node that had it before. This
-  /// is for partitions whose owners must not be reordered, so the choice is final.
+  /// Keeps the previous owner at `position_`, for a partition whose owners must not be reordered.
+  /// augment() never changes this choice.
   void fix(std::uint32_t partition, const std::vector<std::uint16_t>& previous) {
     const auto node = previous[std::size_t{partition} * table_.replicas + position_];
     chosen_[partition] = node;
@@ -101,10 +103,10 @@ class PositionChoice {
     --room_[node];
   }
 
-  /// Fills the current position in the owner list of `partition` when every candidate node has
-  /// already reached its quota for that position. One candidate takes the partition anyway, and
-  /// passes one of its other partitions to another node. This repeats until it reaches a node below
-  /// its quota. A breadth-first search finds the shortest such path.
+  /// Tries to choose a node for `partition` when all its candidates have used up their quotas, by
+  /// revising earlier choices. For example, candidate A was chosen in partition 7, where B is a
+  /// candidate too and has quota left. Then B replaces A in partition 7, which frees A for
+  /// `partition`. A breadth-first search finds the shortest chain of such replacements.
   void augment(std::uint32_t partition) {
     std::vector<std::optional<std::uint32_t>> reached_through(table_.nodes);
     std::vector<std::uint16_t> queue;
@@ -125,7 +127,9 @@ class PositionChoice {
       }
     }
     if (!found) return;
-    // Go back along the path. Each node takes the partition through which the search reached it.
+    // The last node in `queue` is below its quota, so it can replace the node chosen in one
+    // partition. That frees the replaced node to do the same in another partition, and so on, until
+    // a node is free for `partition`.
     std::uint16_t node = queue.back();
     --room_[node];
     for (;;) {
@@ -140,18 +144,19 @@ class PositionChoice {
 
   OwnerTable& table_;
   std::uint32_t position_;
-  // The number of owners per partition that have not been assigned a position yet.
+  // How many owners of each partition are candidates for `position_`: all but those in earlier
+  // positions.
   std::uint32_t candidates_;
   // The partitions in random order, reshuffled for each position in the owner list.
   std::vector<std::uint32_t> order_;
-  // For each partition: the owner chosen for this position of its owner list.
+  // For each partition: the node chosen for `position_` in its owner list, or no_node if none is
+  // chosen yet.
   std::vector<std::uint16_t> chosen_;
-  // For each node: the partitions in which it got this position of the owner list.
+  // For each node: the partitions in whose owner list it was chosen for `position_`.
   std::vector<std::vector<std::uint32_t>> chosen_by_;
-  // For each node: the number of its partitions in which it has not yet been assigned a position in
-  // the owner list.
+  // For each node: how many partitions have it as a candidate for `position_`.
   std::vector<std::uint32_t> loads_;
-  // For each node: in how many more partitions it may get this position of the owner list.
+  // For each node: how many more times it may be chosen before it reaches its quota.
   std::vector<std::uint32_t> room_;
 };
 

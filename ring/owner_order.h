@@ -8,8 +8,8 @@
 
 namespace coterie {
 
-/// The owners of all partitions, as node numbers, one partition after the other. The owners of
-/// partition p begin at index p * replicas.
+/// The owners of all partitions in one flat list. Each owner is a node index, from 0 to nodes - 1.
+/// Partition p's owners begin at owners[p * replicas].
 struct OwnerTable {
   std::uint32_t nodes = 0;
   std::uint32_t replicas = 0;
@@ -20,7 +20,7 @@ struct OwnerTable {
   }
 };
 
-/// The node number that stands for a previous owner which has left the cluster.
+/// A node index that means "no node", for example for a previous owner that has left the cluster.
 inline constexpr std::uint16_t no_node = 0xffff;
 
 /// Orders the owners of each partition so that every node appears about equally often in each

@@ -22,7 +22,7 @@ inline constexpr BytesView all_partitions = "\xff";
 /// Returns true if the partition is in the encoded set. `marks` may come from an untrusted source.
 [[nodiscard]] bool is_marked(BytesView marks, PartitionId partition, std::uint32_t partitions);
 
-/// A set of copies. Maps each node to an encoded set of the partitions whose copies are meant.
+/// A set of copies: for each node, a bitmap of partitions as mark_partitions() encodes it.
 using MarkedCopies = std::map<NodeId, Bytes>;
 [[nodiscard]] bool is_marked(const MarkedCopies& copies, NodeId node, PartitionId partition,
                              std::uint32_t partitions);

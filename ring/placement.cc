@@ -87,7 +87,8 @@ Result<void> check_input(const PlacementInput& input) {
   return {};
 }
 
-/// Computes one placement. It numbers the nodes zone by zone, and by id within a zone.
+/// Chooses the owners of all partitions. It refers to nodes by their index in nodes_, which is
+/// sorted by zone, then by id.
 class Planner {
  public:
   explicit Planner(const PlacementInput& input)
@@ -114,9 +115,9 @@ class Planner {
       fix_owners();
       keep_owners();
     }
-    // Give all nodes their minimum share of partitions first, then allow up to their maximum share.
-    // The second call never lowers a node's load, so the result moves the fewest copies possible
-    // within these bounds.
+    // Assign the missing owners in two passes. The first brings every node up to its minimum share
+    // of partitions. The second assigns the rest, up to each node's maximum share. It never leaves
+    // a node with fewer partitions, so the result moves as few copies as these shares allow.
     flow_.fill(least);
     const std::uint64_t left = flow_.fill(most);
     check(left == 0, "loads within the shares can always be placed");
@@ -240,8 +241,9 @@ class Planner {
     for (const std::uint32_t partition : order) take_surplus(partition, replicas_);
   }
 
-  /// Removes up to `most` owners from the partition, largest surplus first. A node's surplus is the
-  /// number of partitions that it holds beyond its minimum share. Owners without a surplus stay.
+  /// Takes the partition away from up to `most` of its owners, so that other nodes can get it. Only
+  /// owners with a surplus lose it: those with more partitions than their minimum share. The owner
+  /// with the largest surplus goes first.
   void take_surplus(std::uint32_t partition, std::uint32_t most) {
     if (flow_.is_fixed(partition)) return;
     const auto surplus = [&](std::uint16_t node) -> std::uint32_t {

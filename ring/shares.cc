@@ -124,8 +124,8 @@ struct Given {
   }
 };
 
-/// Computes how many copies each node should own. A node marked in `is_pinned` keeps its partitions
-/// that cannot move, and gets no others.
+/// Computes how many copies each node should own. The nodes marked in `is_pinned` get only the
+/// copies that cannot be moved away from them.
 void share_out(const Given& given, const std::vector<bool>& is_pinned, Shares& shares) {
   Zones zones;
   std::map<std::string_view, std::uint64_t> zone_units;
@@ -183,8 +183,9 @@ Shares shares_beside(std::span<const PlacementNode> nodes, std::uint32_t partiti
   Shares shares{.zone_most = zone_most_of(zones, replicas), .loads = {}};
   shares.loads.resize(nodes.size());
   const Given given{.nodes = nodes, .partitions = partitions, .replicas = replicas, .fixed = fixed};
-  // A node is "pinned" if it holds more immovable partitions than its fair share. Pinning a node
-  // leaves fewer copies for the others, so their shares only shrink and no node is ever unpinned.
+  // A node may hold more immovable copies than its fair share. Pin such a node: let it keep exactly
+  // those copies, and divide the rest among the other nodes again. Their shares can only shrink, so
+  // more nodes may need pinning, but none ever needs unpinning.
   std::vector<bool> is_pinned(nodes.size());
   for (bool again = true; again;) {
     share_out(given, is_pinned, shares);

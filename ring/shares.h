@@ -38,8 +38,8 @@ struct Shares {
 /// - A node carries at most one copy of each partition.
 /// - A zone carries at most zone_most x partitions copies.
 ///
-/// place() can achieve any loads within the returned bounds that add up to all copies and respect
-/// the per-zone limits.
+/// The result gives each node a minimum and a maximum number of copies. place() can achieve any
+/// distribution of all copies that stays within these bounds and the per-zone limits.
 ///
 /// There must be at least one replica, at least as many nodes as replicas, and no weight of 0.
 [[nodiscard]] Shares shares_of(std::span<const PlacementNode> nodes, std::uint32_t partitions,

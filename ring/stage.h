@@ -4,9 +4,9 @@
 
 namespace coterie {
 
-/// The stage of a partition's change of owners (docs/architecture.md, Changes of owners;
-/// ring/transition/configuration.h). The numbers are part of the epoch's format. A partition is
-/// stable again after the change is finished or aborted.
+/// How far a partition's change of owners has come (docs/architecture.md, Changes of owners;
+/// ring/transition/configuration.h). A partition is stable again after the change is finished or
+/// aborted. The enum's values are stored in epochs, so they must not change.
 enum class Stage : std::uint8_t {
   stable = 0,
   open = 1,

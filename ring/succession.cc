@@ -62,10 +62,10 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
 }
 
 /// Checks two rules for the R and W of buckets:
-/// - The smallest R and W of all buckets must not decrease during a change of owners, which relies
-///   on them. Only the epoch that finishes a resize may lower them.
-/// - Each bucket keeps a record of its lowest R and W. The lowest R is reset only when a change
-///   that includes every partition finishes.
+/// - A change of owners relies on the smallest R and the smallest W among all buckets, so these
+///   must not decrease while it runs. Only the epoch that finishes a resize may lower them.
+/// - Each bucket must remember the lowest R and W that it has had. Its lowest R is reset only when
+///   a change that includes every partition finishes.
 ///
 /// Epoch::make checks that read and write quorums overlap.
 Result<void> check_quorums(const Epoch& base, const Epoch& next) {

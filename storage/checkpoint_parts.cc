@@ -59,8 +59,8 @@ bool CheckpointParts::is_full(const Part& part) const {
          part.bytes >= options_.part_bytes;
 }
 
-/// Finds the next partition that has changes, and adds its changed records and Merkle tree leaves
-/// to `part`.
+/// Adds one partition's changed records and Merkle tree leaves to `part`, which is one LMDB
+/// transaction of the checkpoint. Each call takes the next partition that has changes.
 void CheckpointParts::add_partition(Part& part) {
   auto partition = options_.partitions;
   if (const auto* next = record_.entry()) partition = partition_of(next->key());

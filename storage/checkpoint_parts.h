@@ -37,13 +37,14 @@ class CheckpointParts {
  public:
   struct Options {
     std::uint32_t partitions = 0;
-    /// The number of entries at which a checkpoint commits its current transaction.
+    /// A checkpoint's transaction is full at this many entries, and is then committed.
     ///
-    /// The limit is halved if the overlay has fewer than two records per LMDB page. This saves
-    /// memory: nearly every record then changes a different page, and a transaction holds all
-    /// changed pages in memory.
+    /// A transaction keeps every LMDB page that it changes in memory. So the limit is halved when
+    /// most records are likely to land on different pages: when the overlay has fewer than two
+    /// records for each page of the table.
     std::size_t part_entries = 0;
-    /// A checkpoint also commits its current transaction once the entries reach this total size.
+    /// A checkpoint's transaction is full at this many bytes, even if it has fewer than
+    /// `part_entries` entries.
     std::size_t part_bytes = limits::checkpoint_part_bytes;
   };
   CheckpointParts(std::shared_ptr<const Frozen> frozen, const Options& options)

@@ -44,10 +44,12 @@ class CheckpointSchedule {
   void make_due() { is_overdue_ = !data_.active().is_empty(); }
 
   [[nodiscard]] Backlog backlog() const;
-  /// Returns true if the overlay that takes new writes is over half full, and fills faster than the
-  /// running checkpoint empties the previous one. The store then pauses its writes to the log.
-  /// These short pauses keep the overlay from filling up, which would block writers until the
+  /// Returns true if the store should pause its log writes so that the running checkpoint can catch
+  /// up. Many short pauses are better than a full overlay, which would block writers until the
   /// checkpoint ends.
+  ///
+  /// The pauses begin when the active overlay is 50% full. This threshold rises with the
+  /// checkpoint's progress: halfway through, it is 75%.
   [[nodiscard]] bool holds_writers() const;
   /// Notes whether log writes are paused now, so that has_released_writers() can detect the end of
   /// the pause. Call this at the end of each turn.
@@ -55,8 +57,8 @@ class CheckpointSchedule {
   /// Returns true if log writes were paused for a checkpoint at the end of the last turn, and may
   /// continue now.
   [[nodiscard]] bool has_released_writers() const { return held_writers_ && !holds_writers(); }
-  /// Stops pausing log writes for checkpoints that have fallen behind: holds_writers() returns
-  /// false from now on. Call this when the store closes.
+  /// Makes holds_writers() return false from now on, so that log writes no longer pause for a slow
+  /// checkpoint. Call this when the store closes.
   void stop_holding() { may_hold_ = false; }
 
  private:

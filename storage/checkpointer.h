@@ -32,24 +32,23 @@ class Checkpointer {
   Checkpointer& operator=(const Checkpointer&) = delete;
 
   /// Takes ownership of the data for the next checkpoint. Until the data is in the table, reads
-  /// find it in frozen().
+  /// find it in frozen(). Call this only if frozen() is null or can_join() is true.
   ///
-  /// Call this only if frozen() is null or can_join() is true. In the second case the previous
-  /// checkpoint's data did not fit in the table. The old and new data are then merged, because
-  /// deletions in the new data may free enough space.
+  /// If can_join() is true, the previous checkpoint's data did not fit in the table. The new data
+  /// is then merged into it, because deletions in the new data may free enough space.
   void freeze(Frozen frozen);
   /// Notes that the log is synced through `synced`. The checkpoint's commit to the table begins
   /// once all of its data is synced.
   void log_synced(LogPosition synced);
-  /// Call this when the log is synced through `synced` and has no room for its next batch. The
-  /// commit then begins at once, because it may free log segments.
+  /// Starts the checkpoint's commit at once, because that may free log segments. Call this when the
+  /// log has no room for its next batch. `synced` is how far the log is synced.
   ///
   /// Some of the checkpoint's data is not in the log yet, so everything is committed in one
   /// transaction. Otherwise a crash between two transactions could leave half of an append in the
   /// table.
   ///
-  /// The table stores `synced` as its position. So a replay may apply the appends after `synced` a
-  /// second time, which changes nothing.
+  /// The table stores `synced` as its log position, although it also holds later appends. A replay
+  /// may apply those a second time, which changes nothing.
   void log_waits_for_room(LogPosition synced);
 
   [[nodiscard]] const Overlay* frozen() const { return frozen_ ? &frozen_->overlay : nullptr; }

@@ -26,9 +26,9 @@ struct Committer::Job {
   }
 
   void sync(LogWriter& writer) {
-    // `covers` is the log position up to which this sync makes data durable. Keep it at 0 until
-    // that position is known. Otherwise the event loop could write more data just after written()
-    // returns, and wrongly assume that this sync includes that data.
+    // Set `covers` to 0 first, so that the event loop does not rely on this sync while its position
+    // is being read. Otherwise the loop could append data just after written() returns, still see
+    // UINT64_MAX, and wrongly assume that this sync includes that data.
     covers = LogPosition{};
     covers = writer.written();
     synced = writer.sync();
@@ -114,8 +114,9 @@ void Committer::note_written(LogBatch& batch) {
   batches_.reuse(std::move(batch.bytes));
 }
 
-/// Starts a timer that syncs written data after `interval_sync`, even if nobody requests a sync. If
-/// no append follows the sync, note_sync() then records in the log how far the log is synced.
+/// Starts a timer that syncs the log every `interval_sync`, even if nobody asks for a sync. Once
+/// everything is synced and a whole interval has passed without an append, the timer calls
+/// note_sync() instead.
 void Committer::start_sync_timer() {
   if (sync_timer_ || failure_) return;
   sync_timer_ = timers_.start(options_.interval_sync, [this, before = last()]() {
@@ -132,7 +133,8 @@ void Committer::start_sync_timer() {
 /// a crash may simply have truncated them.
 void Committer::note_sync() {
   if (batches_.noted() == synced_ || failure_) return;
-  // Write the empty batch later, because a sync that is already running might not cover it.
+  // A write or sync is still running, so try again later. A sync that has already begun might miss
+  // the batch that this function writes.
   if (is_busy()) return start_sync_timer();
   // This batch only records how far the log is synced, so drop it rather than start a new segment
   // for it.

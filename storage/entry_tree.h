@@ -39,10 +39,11 @@ class OverlayEntry {
   bool has_value_ = false;
 };
 
-/// A B+ tree of entries in key order. Entries are never removed. The tree's nodes hold the first
-/// eight bytes of each key. Most comparisons need only these bytes, so a search looks at few
-/// entries. A write usually follows a read of the same key, so the search for a write begins where
-/// the last find() ended.
+/// A B+ tree that keeps an overlay's entries in key order. Entries are never removed.
+///
+/// Two things make it fast. The tree stores the first eight bytes of each key inline, so most
+/// comparisons need not load the entry. It also remembers where the last find() ended, because a
+/// write usually follows a read of the same key.
 ///
 /// Another thread may call const methods at the same time, except find().
 class EntryTree {

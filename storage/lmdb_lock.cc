@@ -38,7 +38,7 @@ LmdbLockInMemory::LmdbLockInMemory(const std::string& directory)
       std::rename(fresh.c_str(), path_.c_str()) == 0) {
     return;
   }
-  // If a process that died has left a link, remove it, because LMDB would follow it.
+  // Remove any symlink that a crashed process has left behind, because LMDB would follow it.
   std::error_code ignored;
   if (std::filesystem::is_symlink(path_, ignored)) ::unlink(path_.c_str());
   path_.clear();

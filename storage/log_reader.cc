@@ -171,9 +171,8 @@ class Replayer {
         if (!header) continue;
         last_run_ = std::max(last_run_, header->run);
         note_found(header->last());
-        // Only batches that prove that the log went beyond the last replayed append matter here. A
-        // batch proves this with its own appends or, if it has none, with the synced position in
-        // its header.
+        // Skip the batch unless it shows that the log went on after the last replayed append. Even
+        // an empty batch can show this, because its header says how far the log was synced.
         if ((header->appends == 0 ? header->synced : header->last()) <= last_) continue;
         auto partitions = log_format::read_partitions(rest, *header);
         const bool concerns_all = !partitions || header->has_other_spaces;
@@ -221,16 +220,16 @@ class Replayer {
     replay.end.run = last_run_ + 1;
   }
 
-  /// Returns the partitions that lost appends, as listed in the batches that were found but could
-  /// not be replayed. Returns nullopt if that list may be incomplete.
+  /// Returns the partitions that have lost appends, or nullopt if we cannot be sure to know them
+  /// all. They are read from the batches that lie beyond the point where the replay stopped.
   [[nodiscard]] std::optional<std::vector<std::uint32_t>> damaged_partitions() const {
     std::vector<std::uint32_t> all;
     auto next = last_.value + 1;
     for (const auto& batch : later_) {
       const auto first = batch.header.first.value;
-      // Check that no append is missing before this batch. A batch without appends has the same
-      // `first` as the batch that holds the next append, and may be sorted after that batch. So its
-      // `first` may be lower than `next`.
+      // If an append is missing before this batch, we cannot know which partitions it changed. An
+      // empty batch may start before `next`: it has the same `first` as the batch written after it,
+      // so sorting may have swapped the two.
       const bool follows = batch.header.appends == 0 ? first <= next : first == next;
       if (!follows || batch.concerns_all) return std::nullopt;
       all.insert(all.end(), batch.partitions.begin(), batch.partitions.end());

@@ -70,10 +70,9 @@ Result<void> LogWriter::begin() {
   return recycle(table_);
 }
 
-/// Returns the first segment for this run. If disk space allows, the previous run's last segment is
-/// kept until the new one is written. Otherwise a crash during the first write would leave a log
-/// that ends before the last checkpoint, and after a restart the node would wrongly conclude that
-/// someone had restored an old log.
+/// Returns the first segment for this run. It avoids reusing the previous run's last segment unless
+/// the disk is full. A crash while overwriting that segment would leave a log that ends before the
+/// last checkpoint. The node would then wrongly conclude that someone had restored an old log.
 Result<LogSegment> LogWriter::take_first_segment() {
   if (auto done = recycle_full(1); !done) return std::unexpected(std::move(done).error());
   if (auto done = drop_odd_spares(); !done) return std::unexpected(std::move(done).error());
@@ -132,8 +131,9 @@ Result<void> LogWriter::write_at_end(LogBatch& batch, bool is_opening) {
   // Write whole pages. If only a part of a page is written, the kernel may first read the rest from
   // the disk.
   if (end > page_end(offset_)) {
-// Omit the padding in the test build with a deliberate bug that replays old batches of a reused
-// segment. The padding would overwrite those batches and hide the bug.
+// COTERIE_PLANT_OLD_BATCH plants a bug that a test must find: old batches in a reused segment are
+// replayed. That build must not pad, because padding would overwrite the old batches and hide the
+// bug.
 #ifndef COTERIE_PLANT_OLD_BATCH
     batch.bytes.resize(std::min(page_end(end), current_.size_bytes) - offset_);
 #endif

@@ -128,8 +128,9 @@ class LogWriter {
   std::uint64_t offset_ = 0;
   bool has_begun_ = false;
   LogPosition table_;
-  // Only the commit thread may use the fields below. There is one exception: the event loop may
-  // read current_ while it is allowed to write to the log, because only write() changes that field.
+  // Only the commit thread may use the fields below, except that the event loop may read current_
+  // when it writes to the log itself. That is safe because only write() changes current_, and the
+  // two threads never call write() at the same time.
   LogSegment current_;
   std::deque<LogSegment> full_;
   std::deque<LogSegment> spares_;

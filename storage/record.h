@@ -60,7 +60,7 @@ inline constexpr std::uint8_t record_format = 1;
 /// `bytes`. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<Record> decode_record(BytesView key, BytesView bytes);
 
-/// What a stored record contains. The numbers are part of the format.
+/// What a stored record contains. The enum's values are stored on disk, so do not change them.
 enum class RecordKind : std::uint8_t {
   versions = 0,  ///< siblings and their context, as in Record
   contents = 1,  ///< the records of one partition key, which change together (storage/register.h)

@@ -110,9 +110,9 @@ struct RegisterClient {
 /// and an empty sort key. For a large register, this struct is the root of a B-tree. The other
 /// pages are stored in the same format under page_key(), with page_ballot() in place of a ballot.
 struct Register {
-  /// The highest ballot that the owner has promised. Accepting a ballot implies a promise for its
-  /// successor, so only promises above accepted.successor() are stored here. Otherwise the field is
-  /// empty (is_none()).
+  /// The highest ballot that the owner has promised. It is left empty (is_none()) unless it is
+  /// above accepted.successor(), because an owner that accepts a ballot automatically promises the
+  /// next one.
   Ballot promised;
   /// The ballot under which the owner accepted the register's contents. Empty if the owner has
   /// promised a ballot but accepted nothing yet.

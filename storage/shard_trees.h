@@ -15,8 +15,9 @@
 
 namespace coterie {
 
-/// A leaf of a tree, as a checkpoint stores it in Space::trees:
-///   partition u32 | depth u8 | leaf u32, big-endian -> hash u64 | records u64
+/// A Merkle tree leaf, as a checkpoint stores it in Space::trees:
+///   key:   partition u32 | depth u8 | leaf u32, big-endian
+///   value: hash u64 | records u64
 /// A leaf without records is erased.
 struct StoredLeaf {
   PartitionId partition;

@@ -117,11 +117,12 @@ class Store {
  public:
   virtual ~Store() = default;
 
-  /// A key's current value, and the position of the append that wrote it. The position is 0 once a
-  /// checkpoint has stored the value. Errors of read(): io, corrupt.
+  /// The result of read(): a key's current value, and the log position at which it was written
+  /// (`rests_on`). The position is 0 once a checkpoint has stored the value. read() can fail with
+  /// io or corrupt.
   ///
-  /// An answer that shows the value must wait until synced() reaches the position. With interval
-  /// durability, it waits for written() instead.
+  /// Do not send the value in an answer until synced() has reached that position. With interval
+  /// durability, wait for written() instead.
   struct Stored {
     /// The value, or nullopt if the key is absent or was erased at position `rests_on`. The view is
     /// valid until the next call on the store or the end of the loop's turn.

@@ -32,7 +32,8 @@ bool StoreHealth::update(const Committer& committer, const Checkpointer& checkpo
 bool StoreHealth::is_table_nearly_full() const {
   constexpr std::uint64_t part = 8;
   const auto free = table_.free_bytes();
-  // An eighth of the table's used and free space together. Dividing first avoids an overflow.
+  // An eighth of the table's capacity (used plus free bytes). Dividing before adding avoids an
+  // overflow.
   const auto whole = free / part + table_.used_bytes() / part;
   // Leave room for checkpointing the overlay. LMDB's pages are about two thirds full, so new data
   // takes one and a half times its size.

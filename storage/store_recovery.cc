@@ -205,9 +205,9 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
   if (!replayed) return std::unexpected(std::move(replayed).error());
   RecoveredLog log;
   if (replayed->is_damaged) {
-    // New appends will be numbered after the lost ones, so the log position stored in the table
-    // must skip the lost appends. Normally the checkpoint after log replay does this. If nothing
-    // was replayed, no checkpoint follows, so advance the position here.
+    // Part of the log is lost, and new appends will continue after that gap. The log position
+    // stored in the table must therefore move past the gap, too. Normally the checkpoint after the
+    // replay moves it. If nothing was replayed, no checkpoint follows, so move it here.
     const auto position = data.active().is_empty() ? replayed->end.last : *table;
     auto note = record_damage(parts, options, *replayed, position);
     if (!note) return std::unexpected(std::move(note).error());

@@ -23,10 +23,10 @@ class Table {
     std::optional<BytesView> value;  // the value to store; nullopt erases the key
   };
 
-  /// Stores all entries and the log position that they reach durably, or changes nothing. Entries
-  /// are sorted by (space, key) and have no duplicate keys. If `position` is nullopt, the table
-  /// keeps its old position. Called on the checkpoint thread. Errors: read_only (map or disk full;
-  /// may be tried again), io.
+  /// Writes `entries` and `position` to the table, atomically and durably. `position` says how much
+  /// of the log the table then contains; nullopt keeps the old position. The entries must be sorted
+  /// by (space, key), without duplicates. Called on the checkpoint thread. Errors: read_only (map
+  /// or disk full; may be tried again), io.
   [[nodiscard]] virtual Result<void> commit(std::span<const Entry> entries,
                                             std::optional<LogPosition> position) = 0;
   /// Returns the log position that commit() last stored, or 0 for a new table.

@@ -17,8 +17,8 @@ std::size_t cells_at(unsigned level) {
   return std::size_t{1} << (bits_a_level * level);
 }
 
-/// Returns the right shift that turns a token into the index of its cell at `level`. Cells are
-/// numbered across the whole ring.
+/// Returns the shift for which `token >> shift` is the index of the token's cell at `level`. Cells
+/// are numbered across the whole ring.
 int shift_at(int partition_bits, unsigned level) {
   return token_bits - partition_bits - bits_a_level * static_cast<int>(level);
 }

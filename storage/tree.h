@@ -80,7 +80,8 @@ class PartitionTree {
   bool is_changed_ = false;
 };
 
-/// Returns the indexes at which two levels of equal length differ, in order.
+/// Compares the same level of two Merkle trees, and returns the indexes of the cells that differ,
+/// in ascending order. `a` and `b` must have the same length.
 [[nodiscard]] std::vector<std::size_t> differing(std::span<const TreeCell> a,
                                                  std::span<const TreeCell> b);
 

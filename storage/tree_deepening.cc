@@ -19,8 +19,9 @@ void TreeDeepening::step() {
   fetch(*std::move(page));
 }
 
-/// Asks the worker threads to load the next records for the deeper Merkle tree into memory. If they
-/// reject the request or it times out, a timer retries after limits::request_deadline_default.
+/// Has worker threads load the next records from disk, and then continues to rebuild the Merkle
+/// tree with them. If the workers refuse or take too long, the step is tried again after
+/// limits::request_deadline_default.
 void TreeDeepening::fetch(Wanted page) {
   constexpr Duration patience = limits::request_deadline_default;
   patience_.start(patience);

@@ -7,10 +7,13 @@
 
 namespace coterie {
 
-/// Versions of records: dotted version vectors as a container of siblings (docs/architecture.md,
-/// Versions), after Almeida, Baquero, Gonçalves, Preguiça, Fonte, "Scalable and Accurate Causality
-/// Tracking for Eventually Consistent Stores" (2014). All functions are pure. They do not copy
-/// values: the values in a result point to the same bytes as those in the arguments.
+/// These functions update and merge records, and decide which values are overwritten and which
+/// remain as siblings. They use dotted version vectors (docs/architecture.md, Versions), after
+/// Almeida, Baquero, Gonçalves, Preguiça, Fonte, "Scalable and Accurate Causality Tracking for
+/// Eventually Consistent Stores" (2014).
+///
+/// All functions are pure. They do not copy values: the values in a result point to the same bytes
+/// as those in the arguments.
 
 /// Returns the record after a put: `write` replaces the siblings that `seen` covers. Requirements:
 /// - The write's dot is new.
@@ -57,10 +60,12 @@ namespace coterie {
 /// and optional fields.
 [[nodiscard]] bool descends(const Record& a, const Record& b);
 
-/// Returns the record with its context reduced to the actors of its siblings. Equal records give
-/// equal results. Store the result only if the record is identical on all owners
-/// (docs/architecture.md, Deletes and expiry). Every owner then knows that the dots dropped from
-/// the context are overwritten, and refuses late messages that still carry them.
+/// Returns the record with a smaller context: actors that wrote none of its current siblings are
+/// dropped. Equal records give equal results.
+///
+/// Store the result only if the record is identical on all owners (docs/architecture.md, Deletes
+/// and expiry). Every owner then knows that the dropped dots are overwritten, and refuses late
+/// messages that still carry them.
 [[nodiscard]] Record trimmed(const Record& record);
 
 /// The greatest timestamp among the siblings.
@@ -75,9 +80,9 @@ struct ClientContext {
   bool operator==(const ClientContext&) const = default;
 };
 
-/// Returns the context for the reply to a put or remove whose result is `after`. If `after` has no
-/// sibling but the client's own write, the client gets the whole context of `after`, because
-/// everything before was overwritten.
+/// Returns the context to send to the client after its put or remove. `after` is the resulting
+/// record. If no sibling of another write remains in it, the client gets the record's whole
+/// context.
 ///
 /// Otherwise the client gets back the context that it sent, so that its next put cannot silently
 /// drop siblings that it never saw. The client's own write cannot be added to that context: a

@@ -14,8 +14,8 @@ namespace coterie {
 void occupy_standard_streams() {
   for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     if (::fcntl(stream, F_GETFD) >= 0) continue;
-    // open() returns the lowest free file descriptor. That is `stream`, because all lower ones are
-    // in use.
+    // Put /dev/null in the place of the closed stream. open() picks the lowest free descriptor, and
+    // that is `stream`, because all lower ones are open by now.
     const int flags = stream == STDIN_FILENO ? O_WRONLY : O_RDONLY;
     [[maybe_unused]] const int opened = ::open("/dev/null", flags);
   }

@@ -61,8 +61,9 @@ class FrameReader {
   std::size_t frame_bytes_most_;
   std::unique_ptr<char[]> own_;
   std::size_t own_bytes_ = 0;
-  // True if own_ is small and completely full. The next read then copies these bytes to the shared
-  // scratch space and continues there.
+  // True if the private buffer holds only a few bytes, typically the start of a frame, and has no
+  // room for more. Instead of growing that buffer, space() then copies the bytes to the shared
+  // scratch space, where the next read appends to them.
   bool is_beginning_ = false;
   char* data_ = nullptr;  // points to the received bytes, in own_ or in the shared scratch space
   // Points to the shared scratch space if the private buffer's bytes were copied there, so that the

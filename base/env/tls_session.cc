@@ -60,9 +60,9 @@ struct TlsSession::Callbacks {
     return 1;
   }
 
-  /// Fails the session if the other side sends too many TLS records without data. Every received
-  /// record is first counted as empty. decrypt() reduces the count again when it finds application
-  /// data.
+  /// Fails the session if the other side floods it with empty TLS records. OpenSSL calls this
+  /// before a record's content is known, so every received record counts as empty at first.
+  /// decrypt() lowers the count again when it finds data.
   static void count_record(int is_sent, int /*version*/, int kind, const void* /*bytes*/,
                            std::size_t /*size*/, SSL* ssl, void* /*argument*/) {
     if (is_sent == 1 || kind != SSL3_RT_HEADER) return;
@@ -219,8 +219,9 @@ Remote TlsSession::remote(Address from) const {
   Remote out{.from = std::move(from), .is_encrypted = true};
   const X509* certificate = SSL_get0_peer_certificate(ssl_.get());
   if (!is_established_ || certificate == nullptr) return out;
-  // Treat the other side as a node only if this session required a node certificate. Client doors
-  // also trust certificate authorities that are allowed to certify only users.
+  // Believe that the other side is a node only if this session demanded a node certificate. At a
+  // client door, the certificate may come from an authority that is trusted for users but not for
+  // nodes.
   out.is_node = demands_.is_node;
   if (auto holder = holder_of(certificate); holder.kind == "user") {
     out.certificate_user = std::move(holder.name);

@@ -67,9 +67,9 @@ class TlsSession {
   struct Callbacks;
 
   void shake_hands();
-  /// Handles an OpenSSL call that returned `result` and did not succeed. Does nothing if OpenSSL
-  /// only needs more input. Otherwise the input has ended, and the session fails unless the other
-  /// side closed it cleanly.
+  /// Call this when an OpenSSL function did not succeed; `result` is its return value. If OpenSSL
+  /// only needs more input, nothing happens. A clean close by the other side ends the input.
+  /// Anything else fails the session.
   void note_stop(int result);
   void fail_with(std::string why);
 

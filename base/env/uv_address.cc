@@ -44,10 +44,11 @@ Error error(ErrorCode code, int status, const std::string& what) {
   return Error{.code = code, .message = what + ": " + uv_strerror(status)};
 }
 
-// libuv closes a descriptor with a raw system call, which the thread sanitizer does not see. If
-// another thread then opens a file and gets the same number, the sanitizer reports a race. So this
-// function tells the sanitizer of the close before another thread can get the number. After that,
-// the sanitizer must ignore what uv_close() itself reads.
+// Calls uv_close() in a way that avoids false reports from the thread sanitizer.
+//
+// libuv closes a descriptor with a raw system call, which the sanitizer does not see. If another
+// thread then reuses the descriptor's number, the sanitizer reports a race. So this function
+// announces the close to the sanitizer first, and has it ignore the reads in uv_close().
 void close(uv_handle_t* of, uv_close_cb on_closed) {
 #ifdef COTERIE_THREAD_SANITIZER
   uv_os_fd_t fd = -1;

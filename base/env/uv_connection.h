@@ -38,8 +38,8 @@ class Connections {
  private:
   friend class Connection;
 
-  /// A ConnectionId consists of a serial number and, in this many low bits, an index into slots_.
-  /// This lets send() find the connection without a search.
+  /// How many low bits of a ConnectionId hold the connection's index in slots_. The other bits are
+  /// a serial number. The index lets send() find the connection without a search.
   static constexpr unsigned slot_bits = 24;
 
   std::shared_ptr<Connection> add();

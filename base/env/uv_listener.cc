@@ -331,9 +331,9 @@ class UvListener::Impl {
     return out;
   }
 
-  /// Tries to move `socket` out of the descriptor range reserved for files and other listeners
-  /// (Options::descriptors and above). A socket can end up in that range when release() duplicates
-  /// its descriptor.
+  /// Tries to give `socket` a lower file descriptor if it has a reserved one, which can happen when
+  /// release() duplicates it. Descriptors from Options::descriptors upwards are reserved for files
+  /// and other listeners.
   void leave_reserve(FileDescriptor& socket) const {
     if (socket.get() < options_.descriptors) return;
     FileDescriptor low = lowest(socket);

@@ -75,9 +75,10 @@ class UvListener final {
     /// For tests: called in place of accept() on the listening socket. Returns -1 and sets errno if
     /// it fails.
     int (*accept)(int socket) = nullptr;
-    /// Encodes the error sent to a refused connection. Set this only for a protocol without a
-    /// hello, such as Redis. If it is set, the listener hands over each socket as soon as it knows
-    /// whether the socket uses TLS.
+    /// Set this only for a protocol without a hello, such as Redis. It encodes the error for a
+    /// refused connection in that protocol's format. Setting it also stops the listener from
+    /// waiting for a hello: it hands over each socket as soon as it knows whether the socket uses
+    /// TLS.
     std::function<Bytes(const Error&)> foreign_refusal = {};
     /// The TLS setup for accepted connections, or null without TLS. With TLS, the listener has one
     /// thread for handshakes, so that they do not delay the loop or other listeners. A handshake

@@ -134,8 +134,8 @@ class LoopTurns final : public Turns {
     return woke() > polls_since_ ? woke() : last_began_;
   }
 
-  /// Remembers when the current turn began, because the next turn's events may have been waiting
-  /// since then. Call this when the loop has handled the current turn's events.
+  /// Call this when the loop has handled all events of a turn. Saves the turn's start time for
+  /// waits_since(): an event that arrived while the loop was busy may have been waiting since then.
   void served() { last_began_ = began(); }
   /// Records the time of the current turn's first event. Call this before the loop handles any
   /// event.

@@ -26,8 +26,8 @@ enum class Kind : std::uint16_t {
   apply = 18,
   apply_reply = 19,
 
-  epoch_prepare = 20,  // answered by epoch_vote
-  epoch_accept = 21,   // answered by epoch_vote
+  epoch_prepare = 20,  // Paxos phase 1 for the next epoch; the reply is an epoch_vote
+  epoch_accept = 21,   // Paxos phase 2 for the next epoch; the reply is an epoch_vote
   epoch_vote = 22,
 
   replica_write = 30,
@@ -56,7 +56,7 @@ enum class Kind : std::uint16_t {
   push_pull_reply = 51,
   birth_info = 52,
   birth_info_reply = 53,
-  birth_accept = 54,  // answered by epoch_reply
+  birth_accept = 54,  // asks a node to store the first epoch; the reply is an epoch_reply
   epoch_fetch = 56,
   epoch_reply = 57,
   gossip_keys = 58,

@@ -42,7 +42,7 @@ struct ErrorReply {
   ErrorCode code = ErrorCode::internal;
   std::uint32_t retry_after_ms = 0;
   BytesView message;
-  /// Why a request was stale: a later purge's generation, or else the refusing node's epoch.
+  /// These two fields give details of a `stale_configuration` error. See Error in base/error.h.
   std::uint64_t generation = 0;
   EpochNumber epoch = {};
 };
@@ -102,7 +102,7 @@ struct Evidence {
 };
 
 struct GetReply {
-  /// The versions read. A put with this context replaces them. Empty if the key was never written.
+  /// Pass this to a put to replace the values that were read. Empty if the key was never written.
   BytesView context;
   /// The key's concurrent values. Empty if the record is absent, deleted or expired.
   SiblingViews siblings;
@@ -251,7 +251,7 @@ struct ReplicaScan {
   std::uint32_t limit_records = 0;  // the maximum number of records; 0 means a full page
   bool stands_in = false;           // asks a fallback for the records in its hints
   BucketId bucket;                  // send only this bucket's records; 0 means all
-  std::uint64_t known_hash = 0;     // the sender's page hash, or 0; an equal page is not sent
+  std::uint64_t known_hash = 0;     // omit the records if the page has this hash; 0: never omit
 };
 
 struct ReplicaScanEntry {
@@ -304,7 +304,7 @@ struct TreeRoots {
 enum class TreeState : std::uint8_t {
   equal = 0,
   differing = 1,
-  /// The roots are equal or differ, as above, but the answering node's copy may lack data.
+  /// The next two are like `equal` and `differing`, but the responder's copy may lack data.
   equal_unsure = 2,
   differing_unsure = 3,
   /// The node has no copy of the partition under the requested configuration.
@@ -362,7 +362,7 @@ struct RangeDigestsReply {
   std::vector<std::uint16_t> missing;
   /// The answer covers only keys below this one. Empty means the whole range.
   BytesView covered_to;
-  /// Reveals hash collisions: the XOR of the full hashes of the covered records not in `unknown`.
+  /// XOR of the full hashes of records that seemed equal, so the requester can verify they are.
   std::uint64_t rest = 0;
 };
 
@@ -432,7 +432,7 @@ struct PurgeList {
 };
 
 struct PurgeListReply {
-  std::vector<PurgeEntry> entries;  // the records that could be purged, in key order
+  std::vector<PurgeEntry> entries;  // the records that are ready to be purged, in key order
   /// The key at which this page ends (exclusive). Empty if this is the last page.
   BytesView reach;
   Generation generation;  // the copy's generation when the records were listed

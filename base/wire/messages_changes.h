@@ -56,8 +56,8 @@ struct PartitionEvidence {
   /// The old owners whose records this node has copied completely. "Completely" means all records
   /// that the old owner held when it set its fence for the configuration `covered_at`.
   std::vector<NodeId> covered;
-  /// The configuration that opened the change of owners during which this node copied the records
-  /// of the nodes in `covered`. 0 if there was no such change.
+  /// Says which change of owners `covered` refers to: the number of the configuration that opened
+  /// the change. 0 if there is no such change.
   ConfigurationNumber covered_at;
 };
 

@@ -34,9 +34,9 @@ std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
   const auto is_older = [age_s](const Json& target) {
     return target.at("kind") == "record" && target.at("oldest_s") >= age_s;
   };
-  // For each node id: whether the node may still hold undelivered writes. The id comes from the
-  // node's answer, because a request to a member that advertises a loopback address may reach a
-  // different node.
+  // For each node id: whether the node may still hold undelivered writes. Use the id in the answer,
+  // not the id of the member that was asked. If that member advertises a loopback address, another
+  // node may have answered.
   std::map<std::string, bool> holds_writes;
   for (const auto& answer : fetch_all(members.access, members.doors, "/v1/handoff")) {
     if (!answer || answer->status != 200) continue;

@@ -47,9 +47,9 @@ void add_keys(Table& table, const Json& node) {
   }
 }
 
-/// Says how many copies are known to equal all other copies of their partition. A node knows this
-/// only for partitions that it has compared with all other owners. In routine comparisons, only the
-/// owner with the lowest id does that. During `repair` or `verify`, every owner does.
+/// Returns a text that says how many copies are verified. A copy is verified if its node has
+/// compared it with all other copies of the partition and found them equal. Normally only the owner
+/// with the lowest id does that. During `repair` or `verify`, every owner does.
 std::string verified_text(const Json& merged) {
   std::uint64_t copies = 0;
   std::uint64_t oldest_ms = 0;

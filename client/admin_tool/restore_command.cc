@@ -32,8 +32,8 @@ struct RestoreOptions {
 constexpr const char* restore_again = "No bucket was replaced. You can run the command again.";
 
 /// Returns a revision higher than any that the backed-up cluster has given to clients. That cluster
-/// may have kept running after the backup. So the estimate adds one purge generation per second,
-/// from the start of the backup until an hour from now.
+/// may have kept running after the backup, and each purge there makes revisions jump. To be safe,
+/// this assumes one purge per second, from the start of the backup until an hour from now.
 std::uint64_t revisions_used(const Json& description) {
   const std::int64_t age_ms = wall_clock_ms() - description.at("began_ms").get<std::int64_t>();
   const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(age_ms, 0) / 1000 + 3600);

@@ -31,9 +31,9 @@ EpochNumbers epoch_of(const Json& node) {
 /// The changes of owners in progress, keyed by change number.
 using Changes = std::map<std::uint64_t, Json>;
 
-/// Collects the changes that the nodes report. If several nodes report the same change, the report
-/// with the most progress is used. Only nodes with the newest epoch count, because the others may
-/// report changes that have already ended.
+/// Returns the changes of owners that are in progress, according to the nodes' reports. If several
+/// nodes report the same change, the report with the most progress is used. Nodes with an outdated
+/// epoch are ignored, because they may report changes that have already ended.
 Changes changes_of(const Json& merged) {
   EpochNumbers newest{0, 0};
   for (const auto& node : merged.at("nodes")) newest = std::max(newest, epoch_of(node));
@@ -55,9 +55,9 @@ std::string rate_text(std::uint64_t bytes, bool is_moving) {
   return is_moving ? "measuring" : "";
 }
 
-/// Returns the phase to display for a stream. Nodes report "held" while the source is not sending.
-/// That is shown as "starting" if the source merely has yet to learn of the change or store its
-/// fence.
+/// Returns the phase to display for a stream. This is the phase that the node reports, with one
+/// exception: a "held" (blocked) stream is shown as "starting" if it only waits for its source to
+/// learn of the change of owners or to store its fence.
 std::string phase_of(const Json& stream) {
   const auto phase = stream.at("phase").get<std::string>();
   const auto why = stream.at("why").get<std::string>();

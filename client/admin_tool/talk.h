@@ -21,8 +21,7 @@ inline constexpr int exit_unreachable = 5;
 struct Options {
   std::string command;  ///< the name of the command being run
   std::string node = "127.0.0.1:7403";
-  /// The node that is asked if the user did not type --node: the value of COTERIE_ADMIN, or the
-  /// initial value of `node` if that variable is not set.
+  /// The default for --node. The environment variable COTERIE_ADMIN replaces it, if set.
   std::string usual_node = node;
   bool json = false;
   tool::Access access = {};
@@ -33,8 +32,9 @@ using View = Result<Rendered> (*)(const std::string&, bool);
 /// Prints an error on standard error. With --json, also prints it as JSON on standard output,
 /// unless `code` is exit_well. Returns `code`.
 int complain(const Options& options, int code, const Error& error);
-/// Prints `text` as an error on standard error. With --json, also prints it as JSON on standard
-/// output; the error code in the JSON depends on the exit code `code`. Returns `code`.
+/// Prints the error message `text` on standard error, and returns the exit code `code`. With
+/// --json, also prints the message as JSON on standard output, with an ErrorCode that fits the exit
+/// code.
 int complain(const Options& options, int code, const std::string& text);
 /// Prints what is wrong with the command line, and which --help explains it. Returns exit_usage.
 int usage_error(const Options& options, const std::string& text);
@@ -57,9 +57,9 @@ int not_understood(const Options& options, const std::string& why);
 [[nodiscard]] std::expected<std::string, int> tell_one(const Options& options, const Address& door,
                                                        const std::string& path,
                                                        const std::string& order);
-/// The result of a command, as an action and a count. With --json, show_done() prints {"format": 1,
-/// "action": <action>, <what>: <count>}. Without --json, show_done() prints the text `words`
-/// instead.
+/// What a command has done. With --json, show_done() prints it like this: {"format": 1, "action":
+/// "cancel", "shards": 4}, where `what` is "shards" and `count` is 4. Without --json, it prints
+/// only `words`.
 struct Done {
   std::string action;
   std::string what;
@@ -85,12 +85,12 @@ struct Members {
 /// Sends GET `path` to all members. Returns their answers, merged into one document by
 /// merge_answers().
 [[nodiscard]] std::string answers_of(const Members& members, const std::string& path);
-/// The result of tell(), which sends an order (a JSON object) to every member and prints the
-/// members that did not carry it out. tell() reads one number from each answer, from the JSON field
-/// named by `what`.
+/// The result of tell(), which sends a JSON order to every member and prints the members that
+/// failed. Each member answers with a count, such as how many partitions it will repair. The
+/// parameter `what` names the JSON field with that count.
 struct Told {
-  std::vector<std::string> ids;  // the members that reported a count other than 0
-  // The sum of the counts that the members reported in the JSON field `what`.
+  std::vector<std::string> ids;  // the members whose count was not 0
+  // The counts of all members, added up.
   std::uint64_t sum = 0;
   int code = exit_well;  // the exit code for the command
 };

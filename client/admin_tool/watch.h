@@ -9,8 +9,8 @@ namespace coterie::admin_tool {
 /// Whether a command shows its result once or keeps refreshing it.
 struct Watch {
   int every_s = 0;  ///< the refresh interval in seconds; 0 if --watch was not given
-  /// True if the command repeats only while it returns exit_degraded, which then means "not done
-  /// yet".
+  /// If true, the command is repeated until the work that it shows is done. The command returns
+  /// exit_degraded to say "not done yet".
   bool until_done = false;
 };
 

@@ -17,8 +17,8 @@ bool is_register_record(const std::optional<Item>& item) {
   return item && wire::has_kind(item->value, wire::ItemKind::register_record);
 }
 
-/// Reads the items of the previous backup. It can read ahead, because a scan request lists the
-/// hashes of the next items, so that the node need not send unchanged ones.
+/// Reads the items of the previous backup, and can look ahead without consuming them. The hashes of
+/// the upcoming items go into each scan request, so that the node can leave out unchanged items.
 class KnownItems final : public Items {
  public:
   explicit KnownItems(Items& source) : source_(source) {}
@@ -107,8 +107,8 @@ class Copier {
       asked.buckets.push_back({.id = bucket.id, .is_lww = bucket.resolver == Resolver::lww});
     }
     copy_.pace.wait();
-    // The request must name a bucket. Any bucket will do, because the node does not use it to
-    // decide how many owners to ask.
+    // Every request must name a bucket, but for a backup scan any bucket will do: the node always
+    // uses the highest R of all buckets.
     return ask({.bucket = copy_.buckets.front().name,
                 .partition = partition,
                 .arguments = wire::encode(asked)},

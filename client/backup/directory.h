@@ -35,7 +35,7 @@ class Directory {
  public:
   explicit Directory(FileSystem& files) : files_(files) {}
 
-  /// Returns the numbers of all backups, ascending.
+  /// Lists the backups in the directory by their sequence numbers, in ascending order.
   [[nodiscard]] Result<std::vector<std::uint64_t>> numbers() const;
   /// Opens a backup together with the backups that it builds on. Errors: not_found, corrupt,
   /// unsupported_version, io.

@@ -8,8 +8,8 @@
 namespace coterie::backup {
 namespace {
 
-/// One complete read of a register, which may take several requests. Holds the register's head as
-/// the first and the last request saw it.
+/// The register's head at the start and at the end of one pass. A pass reads through the register,
+/// which may take several requests. If the two revisions differ, the register changed meanwhile.
 struct Pass {
   wire::RegisterHead first;
   wire::RegisterHead last;
@@ -70,9 +70,9 @@ Result<void> copy_register(const RegisterCopy& copy, const ItemSink& sink) {
   std::vector<Blocks> patches;
   for (Blocks patch = copy.scratch; patches.size() < limits::backup_passes;
        patch.begin = patch.end) {
-    // Only the first pass over the register is rate-limited, because later passes must catch up
-    // with concurrent writes. Later passes are still charged against the limit, so the backup
-    // pauses longer afterwards.
+    // Only the first pass over the register waits for the rate limit. Later passes run at full
+    // speed, to catch up with concurrent writes. What they read still counts towards the limit, so
+    // the backup pauses longer afterwards.
     const auto pass = read_pass(copy, read, patches.empty(), patch);
     if (!pass) return std::unexpected(pass.error());
     patches.push_back(patch);

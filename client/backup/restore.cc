@@ -63,8 +63,9 @@ class Restorer {
   [[nodiscard]] std::uint64_t records() const { return tally_.records; }
 
  private:
-  /// Returns the patch of the queued write that collects the records of `key`'s register. Queues a
-  /// new write if the last one is full or belongs to another register.
+  /// Returns the patch to which the record with `key` must be appended. Records of one register are
+  /// collected in one write. A new write is queued if the last one is full or is for another
+  /// register.
   Bytes& change_of(const std::string& bucket, const ItemKey& key) {
     if (changes_.empty() || changes_.back().bucket != bucket ||
         changes_.back().partition_key != key.partition_key ||

@@ -39,8 +39,9 @@ void BucketReader::on_page(std::vector<Place>& places, client::ScanPage page) {
   if (page.is_last) places.pop_back();
   for (auto& record : page.records) {
     if (is_partition && record.siblings.empty()) {
-      // A record without a value stands for a register that is large or is being changed. Such a
-      // register must be scanned separately (see Client::scan).
+      // This record is only a placeholder. The scan of a partition returns one for a register that
+      // is large or is being changed (see Client::scan). Fetch that register with a scan of its
+      // own.
       places.push_back({.range = {.bucket = options_.range.bucket,
                                   .partition_key = std::move(record.partition_key)}});
     } else {

@@ -24,9 +24,8 @@ client::PutOptions put_options(const Arguments& arguments) {
           .time_to_live = std::chrono::milliseconds(arguments.time_to_live_ms)};
 }
 
-/// Returns the context for a write: the one that the user supplied, or an empty one for a blind
-/// put. Otherwise reads the key and returns its current context. For a delete, fails with
-/// `not_found` if the key has no value.
+/// Returns the context to send with a put or delete. Reads the key to get it, unless the user gave
+/// a context or asked for a blind put. A delete fails with `not_found` if that read finds no value.
 Result<client::Context> context_for(const Arguments& arguments, client::Client& client) {
   if (arguments.context) return client::Context::from_bytes(*arguments.context);
   if (arguments.is_blind) return client::Context();

@@ -40,9 +40,9 @@ void on_signal(int signal, siginfo_t* info, void*) {
   note_event(static_cast<char>(signal));
 }
 
-/// While an object of this class exists, signals are written to the `events` pipe instead of
-/// terminating this process. No such object exists while the process is waiting for the lock, so a
-/// signal can still terminate the process during that wait.
+/// Catches signals for as long as it exists, and writes them to the `events` pipe. It is created
+/// only after the lock is acquired, so that a signal can still terminate a process that waits for
+/// the lock.
 class SignalEvents {
  public:
   SignalEvents() {

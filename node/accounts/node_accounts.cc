@@ -28,8 +28,9 @@ struct ShardAccounts final : NativeGuard {
              .epoch = [&shard = parts.shard]() -> const Epoch& { return *shard.view().epoch; }}),
         requests(parts) {}
 
-  // Sends the requests that read and change the users in the system bucket. Only shard 0 sends
-  // them, but any shard may have to encode their answers.
+  // Sends the requests that read and change user accounts in the system bucket. Only shard 0 sends
+  // such requests. The other shards need this object, too, because they may have to encode the
+  // answers.
   redis::ServiceRequests requests;
 };
 

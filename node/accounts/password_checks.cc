@@ -22,8 +22,8 @@ Result<std::string> too_many_log_ins() {
 
 Bytes counted_host(const std::string& address) {
   Bytes bits(16, '\0');
-  // An IPv4 address counts as a host of its own. So does an IPv4-mapped IPv6 address, which starts
-  // with "::".
+  // Only IPv6 addresses are grouped by network. Return an IPv4 address unchanged, even in its IPv6
+  // form, such as "::ffff:10.0.0.1".
   if (address.starts_with("::") || inet_pton(AF_INET6, address.c_str(), bits.data()) != 1)
     return address;
   return bits.substr(0, 8) + "/64";

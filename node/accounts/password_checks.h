@@ -78,9 +78,9 @@ class PasswordChecks {
   std::list<Job> jobs_;
   // Caches correct passwords: maps a stored hash to a fast keyed hash of its password.
   std::map<std::string, Bytes> proven_;
-  // For each user, the hosts that were refused during the current second because the queue was
-  // full. These hosts may not use the cache `proven_`, which would let them test passwords without
-  // waiting in the queue.
+  // For each user, the hosts whose login could not be queued during the current second. These hosts
+  // may not use the password cache (proven_). Otherwise they could try guesses against the cache at
+  // full speed.
   std::map<std::string, std::set<std::string>> paused_;
   Instant paused_until_;
   bool is_stopping_ = false;

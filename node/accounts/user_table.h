@@ -12,9 +12,9 @@ namespace coterie::accounts {
 /// The content of the system bucket.
 struct UserTable {
   std::map<std::string, User, std::less<>> users = {};
-  /// The buckets that any node has served as Redis databases. If such a bucket is linearizable, one
-  /// partition key can hold Redis keys with any prefix. So a grant's prefix cannot be checked
-  /// against the partition key.
+  /// The buckets that any node has served as Redis databases. They matter for grants that are
+  /// limited to a key prefix. If such a bucket is linearizable, Redis keys with different prefixes
+  /// can share a partition key, so checking the partition key's prefix is not enough.
   std::set<std::string, std::less<>> redis_buckets = {};
 
   /// Returns the user with this name, or null if there is none.

@@ -36,8 +36,8 @@ Visitor::Loss Visitor::accept(Proof proof) {
 
 Visitor::Loss Visitor::look_up() {
   const bool was_logged_in = is_logged_in();
-  // Read the version before the user table. If the table is replaced between the two reads,
-  // version_ is then out of date, so the update is not missed.
+  // Read the version first, then the user table. In the other order, an update between the two
+  // reads would leave us with the old table and the new version, and we would miss the update.
   version_ = accounts_.version();
   const auto former_table = std::exchange(table_, accounts_.table());
   const User* former = std::exchange(user_, proven_user(table_.get(), proof_));

@@ -8,8 +8,8 @@
 namespace coterie::activity {
 namespace {
 
-/// Maps the bit width of a duration in microseconds to the first histogram entry that such a
-/// duration can fall into.
+/// A lookup table for finding a duration's histogram entry quickly. Element n is the lowest entry
+/// that an n-bit number of microseconds can fall into. For example, element 4 is for 8 to 15 us.
 constexpr auto first_bounds = [] {
   std::array<std::uint8_t, 64> out{};
   for (std::size_t bits = 1; bits < out.size(); ++bits) {

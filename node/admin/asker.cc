@@ -7,9 +7,9 @@
 
 namespace coterie::admin {
 
-/// An answer that a thread waits for. The task that computes the answer holds a shared pointer to
-/// this object. If the task is dropped before it has run, this object is destroyed, and the thread
-/// stops waiting.
+/// Holds an answer that one thread waits for and a task on another thread computes. The task owns a
+/// Promise. If the task is dropped without running, the Promise's destructor wakes the waiting
+/// thread.
 template <class T>
 struct Asker::Slot {
   std::shared_ptr<Waiting> waiting;
@@ -132,7 +132,8 @@ Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardTask&
   for (std::size_t shard = 0; shard < known->shards_total; ++shard) {
     slots.push_back(std::make_shared<Slot<Outcome>>(Slot<Outcome>{.waiting = waiting_}));
     auto promise = std::make_shared<Slot<Outcome>::Promise>(slots.back());
-    // Partition i always belongs to shard i, so each shard gets the task exactly once.
+    // post_to() takes a partition, not a shard. Partition 0 is on shard 0, partition 1 on shard 1,
+    // and so on, so the shard's index can serve as the partition.
     (void)node_.post_to(PartitionId{static_cast<std::uint32_t>(shard)},
                         [promise, task](Shard& there) { promise->set(task(there)); });
   }

@@ -20,15 +20,18 @@ struct ThinPartitions {
   /// How many more nodes each of the most endangered partitions can lose and still have a quorum.
   /// Empty if the quorum is already lost.
   std::optional<std::uint32_t> spare;
-  /// The first limits::partitions_named of the partitions that are closest to losing their quorum.
+  /// The ids of the partitions that are closest to losing their quorum. The list is cut off after
+  /// limits::partitions_named entries.
   std::vector<PartitionId> first;
   struct Lacking {
     NodeId node;
     std::uint32_t partitions = 0;
   };
-  /// The unreachable owners of the most endangered partitions, ordered by id.
+  /// The unavailable owners of the partitions that are closest to losing their quorum, ordered by
+  /// id. An owner is unavailable if it is unreachable or its copy is unsure.
   std::vector<Lacking> lacking;
-  /// The reachable owners of the most endangered partitions, ordered by id.
+  /// The owners that still serve the partitions that are closest to losing their quorum, ordered by
+  /// id.
   std::vector<NodeId> resting_on;
 };
 

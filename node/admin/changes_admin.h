@@ -27,8 +27,9 @@ namespace coterie::admin {
 [[nodiscard]] Result<std::string> drain(const NodeStatus& status, const HttpRequest& request,
                                         const Source& source);
 
-/// Starts a background check that logs a warning if any partition will lose its quorum without this
-/// node. Call it, from any thread, before a shutdown that the node cannot refuse.
+/// Logs a warning if stopping this node will leave a partition without a quorum. Call it when the
+/// node must stop anyway, such as on a signal. Any thread may call it; the check runs in the
+/// background.
 void warn_of_stop(Node& node, Log& log);
 
 /// Explains why `node` should not stop or leave now: partitions would lose their quorum, because

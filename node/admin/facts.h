@@ -25,7 +25,7 @@ struct Totals {
   std::uint64_t scans = 0;
   std::uint64_t failed = 0;
   std::uint64_t refused = 0;
-  std::uint64_t hints_left = 0;     // hints that were written since the process started
+  std::uint64_t hints_left = 0;     // how many hints were written since the process started
   std::uint64_t hints_waiting = 0;  // hints whose records have not been delivered yet
   std::uint64_t repairs = 0;
   std::uint64_t damaged_records = 0;

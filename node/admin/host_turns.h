@@ -14,9 +14,9 @@ class HostTurns {
  public:
   using Task = std::function<void()>;
 
-  /// Runs `task` on this thread, unless the host already uses limits::admin_threads_a_host threads.
-  /// In that case the call returns at once, and one of those threads runs the task later. Returns
-  /// false and drops the task if the host's queue is full.
+  /// Runs `task` for the client at `host`, normally on the calling thread. If that host already
+  /// occupies limits::admin_threads_a_host threads, the task is queued for one of them instead, and
+  /// the call returns at once. Returns false and drops the task if that queue is full.
   [[nodiscard]] bool run(const std::string& host, Task task);
 
  private:

@@ -56,8 +56,8 @@ struct ShardFacts {
 struct ClockFacts {
   std::int64_t ahead_ms = 0;  // how far this clock is ahead of the median; negative if it is behind
   bool is_clamped = false;
-  // How much the nodes disagree on the time: the gap between the two middle clocks when all clocks
-  // are sorted. It is 0 if a majority of the nodes agree.
+  // If half of the cluster's clocks are far ahead of the other half, nobody can tell which half is
+  // right. This is the gap between the halves, or 0 if it is within limits::max_clock_skew.
   std::int64_t disputed_by_ms = 0;
 };
 

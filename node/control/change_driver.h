@@ -23,7 +23,7 @@ struct ChangeProgress {
   Stage stage = Stage::open;
   bool is_paused = false;
   std::size_t partitions = 0;
-  std::size_t ready = 0;  ///< partitions that are ready for the next stage
+  std::size_t ready = 0;  ///< how many partitions are ready for the next stage
   /// The reasons why the next stage cannot begin yet, one line of text each. Empty if the stage can
   /// begin.
   std::vector<std::string> missing;
@@ -44,11 +44,12 @@ class ChangeDriver {
   /// Adds a report from `node` about its durable progress on one partition. Returns false if the
   /// report contains nothing new or does not belong to a running change.
   bool note(NodeId node, const wire::PartitionEvidence& evidence);
-  /// Records that the leaving `node` holds no more writes for other nodes and accepts no new ones,
-  /// so that no data is lost when it leaves. Returns false if this was already known, or if
-  /// `change` is not running.
+  /// Records that the leaving `node` has finished its handoff: it holds no writes for other nodes,
+  /// and accepts no new ones. Returns false if this was already known, or if `change` is not
+  /// running.
   ///
-  /// A change waits for this report from each leaving node, except nodes that were removed as dead.
+  /// A change waits for this report from each leaving node, so that no data is lost. It does not
+  /// wait for nodes that were removed as dead.
   bool note_free(NodeId node, std::uint64_t change);
 
   /// Returns true if no change of owners is running.
@@ -59,8 +60,8 @@ class ChangeDriver {
 
     auto operator<=>(const Question&) const = default;
   };
-  /// Returns, sorted, the nodes that have yet to report their durable progress in a change of
-  /// owners. Each entry names the node and the change.
+  /// Returns which nodes to ask for a progress report, and about which change of owners. These are
+  /// the nodes that the change's next stage is waiting for. The list is sorted.
   [[nodiscard]] std::vector<Question> questions();
   /// Returns a new epoch that advances every ready change by one stage, or nullptr if no change is
   /// ready. If a change finishes, the epoch drops that change's leaving nodes from the members, and
@@ -91,13 +92,12 @@ class ChangeDriver {
   // What each node has reported about the partitions whose owners are changing.
   std::map<PartitionId, std::map<NodeId, Known>> known_;
   std::map<std::uint64_t, Moving> changes_;
-  // The leaving nodes that have handed off all writes that they held for other nodes, as pairs of
-  // change id and node.
+  // The leaving nodes that have finished their handoff, each with the id of its change of owners.
   std::set<std::pair<std::uint64_t, NodeId>> free_;
 };
 
-/// Returns the rank of `self`, from 0, in the order in which live nodes may propose the next stage
-/// of a change: first the voters by id, then the other members. This order keeps several nodes from
+/// Returns how many live members come before `self` in line to propose the next stage of a change.
+/// Voters come first, ordered by id, then the other members. The order keeps several nodes from
 /// proposing at the same time.
 [[nodiscard]] std::size_t driving_rank(const Epoch& epoch, NodeId self,
                                        const std::vector<NodeId>& alive);

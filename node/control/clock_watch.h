@@ -21,8 +21,8 @@ class ClockWatch {
   /// Starts the wait for other nodes' clock readings, which ends after limits::clock_patience. Call
   /// this when the node starts talking to other nodes.
   void start() { started_ = clock_.now(); }
-  /// Compares the clocks again if gossip has a new clock reading. Returns true if this changed the
-  /// range within which this node's clock is considered correct.
+  /// Compares this node's clock with the other members' clocks, if gossip has new readings of them.
+  /// Returns true if bounds() has changed.
   bool judge();
 
   /// Returns the range within which this node's clock is considered correct, or nullopt if no other
@@ -38,8 +38,8 @@ class ClockWatch {
   const gossip::Gossip& gossip_;
   const EpochLog& epochs_;
   ClusterClock cluster_clock_;
-  // The revision of gossip's clock readings when the clocks were last compared. The revision
-  // changes whenever a reading does, so it shows whether another comparison is needed.
+  // The value of gossip_.clocks().revision() when the clocks were last compared. While it stays the
+  // same, there are no new readings to compare.
   std::uint64_t judged_ = 0;
   Instant started_;
 };

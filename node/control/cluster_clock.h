@@ -15,12 +15,11 @@ struct ClockStatus {
   /// How far this clock is ahead of the median of all clocks, including itself. Negative if it is
   /// behind.
   Duration ahead{0};
-  /// This node's clock minus the time that it uses for timestamps. Positive if the clock is too far
-  /// ahead of the others, negative if it is too far behind, and zero if it is right.
+  /// How much this node subtracts from its wall clock when it makes timestamps. Zero if the clock
+  /// is right, positive if it is too far ahead of the others, negative if it is too far behind.
   Duration clamped_by{0};
-  /// With an even number of clocks, two of them share the median. This is the difference between
-  /// those two. It is set only if it exceeds limits::max_clock_skew; there is then no majority to
-  /// tell which clock is right.
+  /// Set if the clocks are split into two equally large groups, so that no majority says which time
+  /// is right. The value is the gap between the groups, and always exceeds limits::max_clock_skew.
   std::optional<Duration> disputed_by;
   /// The offset of a peer's clock from this node's clock. `peers` is sorted by node id.
   struct Peer {
@@ -45,9 +44,9 @@ struct ClockStatus {
 /// This class does no I/O.
 class ClusterClock {
  public:
-  /// Computes from this node's clock and the peers' readings the range within which the wall clock
-  /// counts as correct. If the range has moved by limits::clock_step or more, stores it as bounds()
-  /// and returns true.
+  /// Recomputes the range within which the wall clock counts as correct, using this node's clock
+  /// and those of its peers. If the range has moved by at least limits::clock_step, updates
+  /// bounds() and returns true.
   bool judge(Instant now, WallTime wall, const std::vector<gossip::ClockReading>& peers);
   /// Returns the range within which the wall clock counts as correct, or nullopt before the first
   /// successful comparison with other clocks.

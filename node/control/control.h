@@ -64,8 +64,7 @@ class Control final : public TransportHandler, public DatagramHandler {
     /// Asks each shard how far its log has advanced. The answers arrive shortly afterwards through
     /// note_log().
     std::function<void()> look_at_logs = {};
-    /// Called once, when the check that the data directory is not an old copy has ended and this
-    /// node may begin to serve.
+    /// Called once, when this node may begin to serve. See is_compared() for what it checks first.
     std::function<void()> on_compared = {};
     /// Called once if this node must stop serving immediately, because its data directory is an old
     /// copy or is in use by another process. The call may come from inside a member function of
@@ -150,9 +149,9 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// Records a shard's report of how far its log has advanced. Until is_compared() is true, the
   /// shard must not serve its records or send them to other nodes.
   void note_log(ShardIndex shard, const OwnLog& log) { restore_.note_log(shard, log); }
-  /// Returns true once this node may serve. At startup, the node asks the other nodes how far they
-  /// remember its logs and votes having advanced. If its data directory is behind that, the
-  /// directory is an old copy and the node must not serve.
+  /// Returns true once this node may serve. At startup, it first checks that its data directory is
+  /// not an old copy. Other nodes remember how far its logs and votes had come, so it asks them. If
+  /// the directory holds less than they remember, the node must not serve.
   ///
   /// The node waits at most limits::marks_patience for the answers, but still checks any that
   /// arrive later.

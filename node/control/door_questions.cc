@@ -10,8 +10,9 @@
 
 namespace coterie {
 
-/// Returns a gossip header without a sender. If the header named this node and the message reached
-/// this node itself, the node would conclude that another process is using its id.
+/// Returns a gossip header with an empty sender. This node may happen to send the message to
+/// itself. If it then saw its own id as the sender, it would think that another process uses that
+/// id.
 gossip::Header DoorQuestions::header() const {
   const auto& epoch = seams_.epochs.newest();
   const bool is_born = epoch != nullptr && !epoch->cluster().is_zero();

@@ -16,8 +16,8 @@
 
 namespace coterie {
 
-/// Builds gossip messages for nodes that this node's gossip packets may not be reaching. The
-/// messages go over TCP to those nodes' gossip doors.
+/// Contacts another node's gossip door over TCP, for cases in which gossip packets may not get
+/// through. For example, it asks whether that node would accept this node's gossip at all.
 class DoorQuestions {
  public:
   struct Seams {

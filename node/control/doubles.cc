@@ -52,9 +52,9 @@ void Doubles::wait_for_end(const Address& known_at, std::function<void()> go_on)
     if (found == Found::no_other_process) return go_on();
     if (found == Found::nothing) {
       if (!silent_since_) silent_since_ = now;
-      // Nothing answers at `known_at`. If that is this node's own address, continue the startup at
-      // once. Some nodes cannot reach their own advertised address, so they would otherwise be
-      // delayed at every startup.
+      // No process answers at `known_at`, so continue the startup after `silence_patience`. Skip
+      // that wait if `known_at` is this node's own address: some nodes cannot reach their own
+      // advertised address, and would wait at every startup.
       if (is_known_here_ || now - *silent_since_ >= silence_patience) return go_on();
     } else {
       silent_since_.reset();

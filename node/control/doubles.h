@@ -76,7 +76,8 @@ class Doubles {
   // The time at which begin() started looking for a duplicate process. Before that, the time of
   // construction.
   Instant started_ = seams_.clock.now();
-  // The time at which probes of this node's address in the epoch started going unanswered.
+  // At startup, this process checks whether a duplicate answers at the node's known address. This
+  // is the time since which nothing has answered there.
   std::optional<Instant> silent_since_;
   bool has_warned_ = false;
   TimerId timer_;

@@ -105,9 +105,9 @@ Result<void> Founding::take_first(Epoch epoch) {
   }
   if (auto admitted = birth_.admits(epoch); !admitted) return admitted;
   if (birth_.is_proposer()) {
-    // This node is proposing a first epoch, and also receives its own proposal. Accept that
-    // proposal, but do not adopt the epoch until all members have agreed. Refuse any other node's
-    // proposal.
+    // A node that proposes the first epoch also receives its own proposal. It agrees to that one,
+    // but adopts the epoch only after all members have agreed. It refuses the proposals of other
+    // nodes.
     const auto& own = birth_.proposal();
     if (own != nullptr && own->cluster() == epoch.cluster()) return {};
     return fail(ErrorCode::refused, "this node proposes another first epoch itself");

@@ -18,9 +18,8 @@
 
 namespace coterie {
 
-/// Agrees with the other nodes on the first epoch of a new cluster. Birth makes the decisions, and
-/// this class does the I/O: it queries the other nodes, stores the proposed epoch and answers their
-/// queries.
+/// Forms a new cluster by agreeing with the other nodes on its first epoch. The class Birth makes
+/// the decisions. This class does the I/O: it exchanges the messages and stores the proposed epoch.
 class Founding {
  public:
   struct Seams {

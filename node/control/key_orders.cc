@@ -18,8 +18,8 @@ KeyReport report_of(const GossipKeys& keys) {
   return out;
 }
 
-/// Applies an order to this node's gossip keys. Returns the id of the new key, or of the key that
-/// the order names. For `retire`, that is the key that stays.
+/// Carries out an operator's order on this node's gossip keys. Returns the id of the key that was
+/// added (`add`), put to use (`use`), or kept as the only key (`retire`).
 Result<std::uint32_t> change_keys(const KeyOrder& order, GossipKeys& keys) {
   if (!keys.encrypts()) {
     return fail(ErrorCode::refused,

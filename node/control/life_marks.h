@@ -12,10 +12,9 @@
 
 namespace coterie {
 
-/// Compares a node's current mark, `own`, with a mark that it reported earlier, `known`. Returns a
-/// description of what the node has lost since then, or nullopt if nothing is missing. A loss means
-/// that its disk was restored to an older state. Logs that were not open when either mark was made
-/// are skipped.
+/// Checks whether a node's disk was restored to an older state. `own` says how far the node's logs
+/// and votes have come now, and `known` is what it reported earlier. Returns a description of what
+/// was lost, or nullopt if nothing is missing. A log is compared only if it was open both times.
 [[nodiscard]] std::optional<std::string> what_is_missing(const wire::LifeMark& own,
                                                          const wire::LifeMark& known);
 
@@ -31,8 +30,9 @@ class LifeMarks {
   [[nodiscard]] const wire::LifeMark* find(NodeId node) const;
   void forget_others(const std::set<NodeId>& members);
   [[nodiscard]] bool has_changed() const { return has_changed_; }
-  /// Returns true if a mark has changed in anything other than its log lengths, for example because
-  /// of a new vote. Such changes are rare and must be saved immediately.
+  /// Returns true if a node's mark has changed in a way that must be saved immediately, for example
+  /// because the node has voted. Such changes are rare. The usual change, that a node's logs have
+  /// grown, does not count.
   [[nodiscard]] bool has_weighty_change() const { return has_weighty_change_; }
 
   /// Returns the contents of the file "marks" (docs/storage-formats.md). Afterwards, has_changed()

@@ -69,8 +69,8 @@ class Orders {
   void carry_out(const topology::ForceLineage& order, Answered done);
   void carry_out(const topology::CreateBucket& order, Answered done);
   void carry_out(const topology::DeleteBucket& order, Answered done);
-  /// Executes any order that has no overload of its own, such as SetBucket, Abort or Pause.
-  /// Proposes a next epoch that contains the order's edit, and answers with the result.
+  /// Executes all other orders, such as SetBucket, Abort and Pause. Proposes a new epoch with the
+  /// change that the order asks for, and answers with the result.
   template <class Entry>
   void carry_out(const Entry& order, Answered done);
   void answer_after(Result<void> result, Answered done);

@@ -50,8 +50,9 @@ wire::LifeMark OwnMark::mark(bool with_unsynced) const {
 
 wire::LifeMark OwnMark::written() const {
   auto out = mark(true);
-  // A damaged vote file must not make this node look as if it was restored from an old disk, so
-  // report the highest possible vote slot. The class Voting deals with the damage.
+  // If the vote file is damaged, act as if this node had voted on the highest possible epoch.
+  // Otherwise the missing votes would look like a disk that was restored to an older state. The
+  // class Voting deals with the damage.
   if (voting_.kept() == nullptr) out.vote_slot.lineage = ~std::uint32_t{0};
   return out;
 }

@@ -22,9 +22,9 @@ class OwnMark {
   OwnMark(const Identity& identity, RunId run, FileSystem& files, Voting& voting)
       : identity_(identity), run_(run), files_(files), voting_(voting), logs_(identity.shards) {}
 
-  /// Loads the progress of this node's recovery (--recover-as), if any, and keeps the node from
-  /// voting while the recovery forbids that. Call this after Voting::open(). Errors: those of
-  /// load_recovery().
+  /// Loads the progress of this node's recovery (--recover-as), if any. A recovering node has
+  /// forgotten its votes, so this also turns voting off until it is safe again. Call this after
+  /// Voting::open(). Errors: those of load_recovery().
   [[nodiscard]] Result<void> open();
 
   /// Returns true if a node has been started with this data directory before.

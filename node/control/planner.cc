@@ -42,9 +42,8 @@ std::string too_many_away(std::span<const NodeId> voters, const FactsByAddress& 
          " voters do not answer (" + names + ")";
 }
 
-/// Returns true if the plan is not worth committing. A plan that has no staged changes and moves no
-/// partitions can only change the voters, and that is pointless unless all the planned voters are
-/// reachable.
+/// Returns true if the plan is not worth committing: it could only change the voters, and one of
+/// the planned voters is unreachable.
 bool has_nothing_to_do(const plan::Plan& plan, const FactsByAddress& answers) {
   return plan.staged.empty() && plan.handovers.empty() &&
          !std::ranges::all_of(plan.next.voters(),

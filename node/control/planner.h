@@ -67,7 +67,7 @@ class Planner {
   std::optional<Planned> planned_;  // the latest plan, cached because planning is slow
 };
 
-/// Returns true if the staged change would remove or replace `node` as dead.
+/// Returns true if the staged change assumes that `node` is dead, and removes or replaces it.
 [[nodiscard]] bool takes_for_dead(const plan::StagedChange& change, NodeId node);
 /// Returns the error message for an order that declares `node` dead although the node still
 /// answers.

@@ -49,8 +49,8 @@ void Proposal::ask_promises(const paxos::Prepare& message) {
       on_promise(voter, ballot, std::move(vote));
     });
   }
-  // Casting this node's own vote blocks, so do it last, once the requests to the other voters are
-  // in flight.
+  // This node votes last, because voting is a blocking call. The requests to the other voters are
+  // then already in flight.
   if (std::ranges::binary_search(proposer_.voters(), options_.self)) {
     on_promise(options_.self, ballot, env_.voting.on_prepare(message));
   }

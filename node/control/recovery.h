@@ -38,15 +38,13 @@ struct Recovery {
 /// The file explains the problem to operators.
 inline constexpr const char* restored_path = "restored";
 
-/// Decides on which epochs the node may vote, and writes that to `recovery`. `replies` has the
-/// latest answer of each node to this node's mark.
+/// Works out when a node that has lost its votes may vote again, and writes that to `recovery`. The
+/// node must not contradict a lost vote. `replies` has each node's latest answer to this node's
+/// mark.
 ///
-/// The node has forgotten its votes, but can work out the last epoch on which it may have voted:
-/// 1. Suppose that a majority of the voters neither knows nor has accepted an epoch after `newest`.
-/// 2. Then no epoch after `newest` was ever decided, because a decision needs a majority.
-/// 3. A node votes only on the successor of the newest epoch that it knows.
-/// So this node has voted at most on the successor of `newest`. It may vote again once that
-/// successor has been decided.
+/// For example, `newest` is epoch 7, and a majority of the voters reply that they neither know nor
+/// have accepted an epoch 8. Then epoch 8 was never decided, so nobody has voted on epoch 9 yet.
+/// The lost votes were on epoch 8 at the latest. The node may vote again once epoch 8 is decided.
 void further_votes(Recovery& recovery, const Epoch& newest,
                    const std::map<NodeId, wire::LifeMarkReply>& replies);
 

@@ -29,9 +29,9 @@ std::string what_to_do(const NodeId node, const std::string& what, NodeId from) 
 void RestoreCheck::begin(bool was_here_before) {
   is_comparing_ = true;
   compare_until_ = seams_.clock.now() + limits::marks_patience;
-  // On a node's very first start, other nodes have no mark for it, so there is no need to ask them.
-  // Having no epoch does not prove a first start: the data directory may be a copy that was made
-  // before the node received its first epoch.
+  // On a node's very first start, no other node has a mark for it, so it need not ask them.
+  // `was_here_before` alone is not enough to tell: it is also false for an old copy of the data
+  // directory that was made before the node got its first epoch.
   const bool may_be_old = was_here_before || own_.has_started_before();
   const bool is_remembered = may_be_old && witnesses_ > 0;
   if (seams_.members.is_named() && (is_remembered || own_.recovery())) {

@@ -43,8 +43,9 @@ class RestoreCheck {
     std::function<void()> on_compared;
     /// Called once if this node must stop serving immediately. restored() gives the reason.
     std::function<void(const Error&)> on_restored;
-    /// Does the periodic work, such as sending this node's mark to its witnesses. Called every
-    /// limits::marks_interval, starting limits::marks_patience after begin().
+    /// Does the periodic work, such as sending this node's mark to the members that remember it.
+    /// The first call comes limits::marks_patience after begin(), then one every
+    /// limits::marks_interval.
     std::function<void()> on_interval;
   };
   /// `witnesses` is the number of other nodes that remember how much this node has stored.
@@ -64,8 +65,8 @@ class RestoreCheck {
   /// begun, and continues a recovery (--recover-as). Call this whenever the node learns a newer
   /// epoch.
   void on_epoch();
-  /// Ends the check at startup and lets this node serve, if no restore was detected and the node
-  /// need not wait for more replies, a missed epoch or a new life number.
+  /// Lets this node begin to serve if the check at startup is complete and has found no restore.
+  /// Does nothing while the node still waits for replies, a missed epoch or its new life number.
   void look();
   /// Continues the recovery of a node that was started with --recover-as. Then checks whether this
   /// node may serve now, as look() does.
@@ -75,9 +76,8 @@ class RestoreCheck {
   /// Sends this node's mark to the members that remember it (its witnesses), unless they have the
   /// current mark already.
   void tell_witnesses();
-  /// Sends this node's mark to its witnesses, the members that remember it. After --recover-as,
-  /// this node may not know yet which epochs it may vote on. It then sends its mark to all members,
-  /// and learns those epochs from their replies.
+  /// Sends this node's mark to other members, normally only to its witnesses. After --recover-as,
+  /// it sends the mark to all members, until their replies show when this node may vote again.
   void tell_members();
   /// Fetches a newer epoch that another node has reported. Does nothing if this node is already
   /// serving requests.

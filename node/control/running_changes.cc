@@ -22,8 +22,8 @@ void RunningChanges::note(const ShardEvidence& evidence) {
   note_hints();
 }
 
-/// A leaving node must first hand over the writes that it keeps for other nodes. Once this node has
-/// done so, this function records that fact, so that the change of owners can advance.
+/// Tells the driver of the changes when this node no longer keeps writes (hints) for other nodes. A
+/// change that removes this node cannot finish before then.
 void RunningChanges::note_hints() {
   for (const Change& change : seams_.members.epoch()->changes()) {
     if (!holds_nothing_for_others(change.id)) continue;
@@ -131,8 +131,8 @@ void RunningChanges::take_further(std::size_t rank) {
   const auto number = next->number().number;
   seams_.decisions.propose(std::move(next), [this, number](const Result<void>& result) {
     if (result) return;
-    // Proposing the epoch failed. If another node or an operator got there first, a newer epoch
-    // already exists.
+    // The proposal failed. This is harmless if another node or an operator has already created an
+    // epoch with this number. Otherwise, try again after a pause.
     seams_.log.info("changes",
                     "epoch " + std::to_string(number) +
                         " was not decided by this node's proposal: " + result.error().message);

@@ -55,9 +55,8 @@ class RunningChanges {
  private:
   void note_partition(const wire::PartitionEvidence& evidence);
   void note_hints();
-  /// Returns true if every shard has reported that it keeps no records for other nodes in its
-  /// hints. Reports from before the epoch that opened `change` do not count. Used while this node
-  /// is leaving the cluster.
+  /// Returns true if this node has no hints with records left to hand off. Used while the node is
+  /// leaving the cluster. Every shard must have reported this since `change` was opened.
   [[nodiscard]] bool holds_nothing_for_others(std::uint64_t change) const;
   void drive_in(Duration pause);
   void drive();
@@ -67,15 +66,16 @@ class RunningChanges {
   Seams seams_;
   std::uint16_t shards_;
   ChangeDriver driver_;
-  // What this node's own shards have stored durably for each moving partition.
+  // This node's durable progress on each partition that is changing owners: its fence, and the old
+  // owners whose records it has copied.
   std::map<PartitionId, wire::PartitionEvidence> held_;
   // The hints that each shard still holds for other nodes. Used while this node is leaving the
   // cluster.
   std::map<ShardIndex, ShardEvidence::Keeps> kept_hints_;
   std::set<ChangeDriver::Question> asking_;
   ChangeDriver::Question last_asked_;
-  // The start of the pause that this node waits before it proposes a change's next stage. The pause
-  // starts when the change becomes ready for that stage, and again after each failed proposal.
+  // When a change became ready for its next stage, or when proposing that stage last failed. This
+  // node's delay before it proposes the stage is measured from this time.
   std::optional<Instant> ready_since_;
   unsigned failures_ = 0;  // consecutive failed attempts to propose an epoch
   TimerId timer_;

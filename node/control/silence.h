@@ -7,7 +7,7 @@
 
 namespace coterie {
 
-/// The reasons why no gossip may arrive from a node even though it is running.
+/// Why this node receives no gossip from another node that is running.
 enum class Silence : std::uint8_t {
   other_key,      ///< the node uses another gossip key
   other_cluster,  ///< the node has another cluster.name or belongs to another cluster

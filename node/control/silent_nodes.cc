@@ -46,8 +46,8 @@ void SilentNodes::ask_next() {
   if (next == silent.end()) next = silent.begin();
   last_asked_ = next->address;
   seams_.calls.call(next->address, seams_.question, patience, [this, door = *next](auto reply) {
-    // This call probes over TCP a node from which no gossip arrives. The expected answer is an
-    // error, which tells whether that node would accept our gossip. Any other reply is ignored.
+    // We asked the silent node over TCP whether it would accept our gossip. Both yes and no come
+    // back as errors, so a successful reply tells us nothing.
     if (reply) return;
     const NodeId there = seams_.calls.node_at(door.address);
     const bool is_other = !there.is_zero() && !door.node.is_zero() && there != door.node;

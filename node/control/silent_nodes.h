@@ -55,9 +55,9 @@ class SilentNodes {
   std::map<Address, unsigned> well_;
 };
 
-/// Returns the reason why no gossip arrives from a node. `answer` is the error that the node sent
-/// when asked whether it would accept this node's gossip packets. Returns nullopt if the node would
-/// accept them or is not running.
+/// Works out why a node ignores our gossip: it has another gossip key, or it belongs to another
+/// cluster. `answer` is the error that came back when we asked the node over TCP. Returns nullopt
+/// if the error shows neither cause.
 [[nodiscard]] std::optional<Silence> silence_in(const Error& answer);
 
 }  // namespace coterie

@@ -72,8 +72,9 @@ Result<Member> StageOrders::newcomer(const FactsByAddress& facts, const Newcomer
   return member_of(*answer, wanted, *seams_.epochs.newest(), cluster_name_);
 }
 
-/// Removes a dead node from the running changes, so that they no longer wait for it. If none of
-/// these changes removes the node from the cluster, this function also stages its removal.
+/// Handles an operator's order to remove a dead node. First, it tells the running changes of owners
+/// to stop waiting for the node. Then it stages the node's removal from the cluster, unless the
+/// node is already leaving.
 void StageOrders::remove(const plan::Remove& order, Done done) {
   std::vector<Address> whom;
   if (const auto address = seams_.members.address_of(order.node)) whom.push_back(*address);

@@ -63,7 +63,7 @@ std::vector<std::string> Standing::blockers() const {
 }
 
 /// Returns a message for the operator if this node has left the cluster, was removed, or is being
-/// removed. Returns an empty list for a member. The node must have an epoch.
+/// removed. Otherwise returns an empty list. Call this only once the node has an epoch.
 std::vector<std::string> Standing::blockers_of_member() const {
   if (seams_.members.is_member()) return {};
   const auto epoch = std::to_string(seams_.members.epoch()->number().number);

@@ -39,8 +39,9 @@ struct ReplaceBy {
   bool is_dead = false;  ///< true if `node` is lost for good, so the change does not wait for it
 };
 
-/// Stages a change. Use JoinAt and ReplaceBy instead of plan::Join and plan::Replace, because the
-/// new node must first be asked whether it can become a member.
+/// An order to stage a change of the ring. To add or replace a node, use JoinAt or ReplaceBy rather
+/// than plan::Join or plan::Replace: the new node must first be asked whether it can become a
+/// member.
 struct Stage {
   std::variant<JoinAt, ReplaceBy, plan::StagedChange> what;
 };
@@ -96,8 +97,9 @@ struct FinishRestore {
   std::vector<std::string> names;
 };
 
-/// Begins a change in which every partition keeps its owners, but gets a new configuration
-/// (transition::open_fence). When this change has finished, the W of a bucket may be lowered.
+/// An order to shut out all requests that still use old bucket settings, such as a lower R.
+/// Afterwards a bucket's W may be lowered. It runs as a change in which every partition keeps its
+/// owners but gets a new configuration (transition::open_fence).
 struct FenceBuckets {};
 
 /// Starts a new lineage after a majority of the voters is permanently lost. The node that receives

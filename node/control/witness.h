@@ -31,9 +31,9 @@ class Witness {
   /// Loads the marks of other nodes from disk. A damaged file is treated as empty. Errors:
   /// unsupported_version, io.
   [[nodiscard]] Result<void> open();
-  /// Records the mark that another node has reported, unless that node only asks which mark is
-  /// remembered (`told.is_recovering`) or a higher mark is already known. Returns the mark now
-  /// recorded for the node, or nullopt if there is none.
+  /// Remembers the mark that another node reports, unless a higher one is already known. Returns
+  /// the mark now remembered for that node, or nullopt if there is none. If `told.is_recovering` is
+  /// set, the node is only asking, and its mark is not stored.
   [[nodiscard]] std::optional<wire::LifeMark> take(const wire::LifeMark& told);
   void forget_others(const std::set<NodeId>& members) { marks_.forget_others(members); }
 

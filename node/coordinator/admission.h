@@ -44,12 +44,13 @@ class Admission {
   Admission() : Admission(Limits{}) {}
   explicit Admission(const Limits& limits) : limits_(limits) {}
 
-  /// Admits a request of size `bytes`, or returns `overloaded` with a suggested retry delay. The
-  /// size limit of a connection or shard does not apply while it has no other request in flight.
+  /// Admits a request of size `bytes`, or returns `overloaded` with a suggested retry delay. A
+  /// request may exceed the size limit of its connection or shard if it is the only one in flight
+  /// there.
   ///
-  /// To detect overload, the queueing delay is measured from Arrival::earliest. To decide whether
-  /// to refuse this request, it is measured from Arrival::latest. So only requests that have
-  /// definitely waited too long are refused, and even a slow event loop still serves some requests.
+  /// How long the request has been queued is known only as a range (see Arrival). The longest
+  /// possible wait is used to detect overload. But the request is refused for its delay only if
+  /// even the shortest possible wait is too long, so a slow event loop still serves some requests.
   [[nodiscard]] Result<void> start(Connection& connection, std::size_t bytes,
                                    const Arrival& arrived, Instant now);
   /// Releases the capacity that start() reserved for a request. Call this when the reply is sent.

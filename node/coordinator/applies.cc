@@ -357,10 +357,9 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
     parts_.outbox.seek_epoch(from, error.epoch);
   }
-  // An owner refuses a request whose generation is older than the owner's last purge, and reports
-  // that purge's generation in the error. Remember this generation for the retry, which reads the
-  // register again. If this node cannot read its own copy, it has no other way to learn the
-  // generation.
+  // The owner may have refused because it has seen a newer purge than this request has. The error
+  // then holds that purge's generation, which the retry must use. Remember it: if this node cannot
+  // read its own copy, it has no other way to learn the generation.
   if (error.code == ErrorCode::stale_configuration) {
     active->heard = std::max(active->heard, Generation{error.generation});
   }

@@ -96,14 +96,15 @@ class Applies {
     unsigned rounds_lost = 0;  // how many Paxos rounds have failed since the last success
     std::string last_error;
 
-    /// Notes that the owner with index `place` has answered. Each request on this register records
-    /// the time up to `now` as spent waiting for that owner.
+    /// Notes that the owner with index `place` has answered. In the timing statistics (Waits) of
+    /// each request on this register, the wait up to `now` is blamed on that owner.
     void note_answer(std::size_t place, Instant now) {
       awaited &= ~(transition::Places{1} << place);
       for (Waiting& call : calls) owners.waited_for(place, call.waits, now);
     }
-    /// Each request on this register records the time up to `now` as spent waiting for an owner
-    /// that has not answered. A pause between two Paxos rounds is not recorded.
+    /// Updates the timing statistics (Waits) of each request on this register: blames the wait up
+    /// to `now` on one of the owners that have not answered. Pauses between Paxos rounds do not
+    /// count.
     void note_silence(Instant now) {
       const auto is_awaited = [this](std::size_t place) { return (awaited >> place & 1) != 0; };
       for (Waiting& call : calls) {

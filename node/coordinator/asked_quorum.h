@@ -15,15 +15,18 @@ namespace coterie::coordinator {
 
 using transition::Needed;
 
-/// Returns the bucket's R and W as they apply to the new owners during a change of owners. A resize
-/// may alter both.
+/// Returns the R and W that a request needs from the new owners during a change of owners. These
+/// are the bucket's own values, unless the number of copies changes. For example, a resize from 3
+/// to 5 copies turns R = W = 2 into R = W = 3.
 [[nodiscard]] inline transition::Quorums among_new(transition::Quorums bucket,
                                                    const Owners& owners) {
   if (!owners.is_resizing()) return bucket;
   return transition::resized(bucket, {owners.replicas, owners.new_replicas});
 }
 
-/// Returns the bucket's R and W as they apply to the owners that currently answer reads.
+/// Returns the R and W for the owners that currently answer reads. These are the bucket's own
+/// values until the cut-over. From then on the new owners answer, so the result is that of
+/// among_new().
 [[nodiscard]] inline transition::Quorums among_readers(transition::Quorums bucket,
                                                        const Owners& owners) {
   return owners.groups.stage == Stage::cut_over ? among_new(bucket, owners) : bucket;

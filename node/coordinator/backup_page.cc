@@ -59,7 +59,8 @@ ItemValue item_of(const wire::BackupScan& scan, BytesView key, std::span<const B
   if (!is_register(records.front())) {
     return siblings_item(key, records, bucket->is_lww ? Resolver::lww : Resolver::siblings, now);
   }
-  // A key with a sort key holds a page of a register's B-tree, which is not a backup item.
+  // Skip the B-tree pages of large registers, which are not backup items. Unlike the register
+  // itself, they are stored under a non-empty sort key.
   if (!parts->sort_key.empty()) return std::nullopt;
   return register_item(key, records, owners);
 }

@@ -48,8 +48,8 @@ void Gets::Operation::note_silence(Instant now) {
 
 bool Gets::Operation::holds_result(std::size_t owner) const {
   const Answer& answer = answers[owner];
-  // A read never repairs a fallback. So a fallback counts as up to date once its record has been
-  // merged into the read's result.
+  // Read repair never writes to a fallback, so do not expect a fallback to hold the merged result.
+  // It is enough that the result includes the fallback's record.
   if (owners.is_fallback(owner)) return answer.read == Read::answered && answer.is_settled;
   return answer.repair == Repair::done ||
          (answer.read == Read::answered && answer.is_settled && answer.digest == result.digest);
@@ -139,9 +139,9 @@ void Gets::fetch_unsettled(std::uint64_t id, Operation& operation, const Now& no
     return std::any_of(operation.answers.begin(),
                        operation.answers.begin() + operation.owners.total, [&](const Answer& a) {
                          if (a.read != Read::full) return false;
-                         // The digest is 0 if the owner was asked for the full record right away
-                         // and has not replied yet. Assume that this owner will send the wanted
-                         // version, unless its reply is overdue.
+                         // Do not ask twice for the same version. A digest of 0 means that we do
+                         // not know yet which version this owner will send. Assume that it is the
+                         // wanted one, unless the reply is overdue.
                          return a.digest == digest || (a.digest == 0 && !operation.is_hedged);
                        });
   };
@@ -201,8 +201,8 @@ void Gets::read_local(std::uint64_t id, Operation& operation) {
   if (!local) return drop(operation, operation.owners.self, local.error());
   note_generations(operation, answer, local->generation, local->purged);
   if (operation.result.record.empty() && !local->record.empty()) {
-    // The store has already validated this record. The get holds the record until it finishes, so a
-    // small record is copied out of its buffer, which can then be reused at once.
+    // Use the local record as the result; the store has already validated it. Copy a small record,
+    // so that its buffer can go back to the pool now instead of when the get finishes.
     const bool is_large = local->record.size() > limits::spare_buffer_bytes;
     if (is_large) {
       operation.result.record = std::move(local->record);

@@ -15,12 +15,13 @@ namespace coterie::coordinator {
 
 /// Runs the get requests that this shard coordinates; see Coordinator.
 ///
-/// A get asks one owner for its record and R-1 others for a digest. An answer is *settled* once a
-/// record with that digest has been merged into the result, or if the owner has no record. An owner
-/// that reports a different digest is asked for its full record. The result is complete when R
-/// answers are settled. The get then repairs any of those R owners that lack part of the result,
-/// and answers the client. Finally, if the answers differed, it also repairs the owners that it did
-/// not ask.
+/// A get asks one owner for its record and R-1 others for only a digest. If an owner's digest
+/// differs, the get fetches that owner's record too, and merges it into the result. An owner's
+/// answer is *settled* once the result includes its version, or if it has no record.
+///
+/// When R answers are settled, the get repairs any of those R owners that lack part of the result,
+/// and answers the client. If the answers differed, it then also repairs the owners that it did not
+/// ask.
 ///
 /// If an owner fails or is slow, the get asks another one. A sloppy read that runs out of owners
 /// may also ask fallbacks. Fallbacks answer from their hints and are not repaired.
@@ -84,8 +85,8 @@ class Gets {
   /// The client's request. This part of an operation is copied when the read is retried.
   struct Asked : AskedRead {
     Bytes key;
-    // The bucket's W. A read may replace a damaged record only if the owners that answered overlap
-    // with every possible write quorum.
+    // The bucket's W. A read may replace a damaged record only if more than N - W owners have
+    // answered. Fewer answers could miss an acknowledged write.
     std::uint8_t w = 0;
     Durability durability = Durability::commit;
     bool wants_evidence = false;

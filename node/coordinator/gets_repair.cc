@@ -21,9 +21,11 @@ bool Gets::mixes_purges(const Operation& operation) const {
 }
 
 /// Retries a read that overlapped with a purge. The retry is a new operation, so late answers to
-/// the old one are ignored. If an owner answers even a retry with a generation below the purge's,
-/// the next retry leaves it out. Such an owner must have been restored to an older state, because
-/// all owners reach that generation before any of them purges.
+/// the old one are ignored.
+///
+/// A purge begins only after all owners have reached its generation. So an owner that still reports
+/// a lower generation during a retry must have been restored to an older state. The next retry does
+/// not ask that owner.
 void Gets::restart(std::uint64_t id, Operation& operation, const Now& now) {
   if (operation.restarts >= limits::restarts_a_read) {
     return fail(id, operation, ErrorCode::unavailable,
@@ -55,9 +57,10 @@ void Gets::restart(std::uint64_t id, Operation& operation, const Now& now) {
 bool Gets::move_on(std::uint64_t id, Operation& operation, const Now& now) {
   const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
     again.renew_r(parts_.outbox, later.owners);
-    // A read may replace a damaged record only if the owners that it asked overlap every write
-    // quorum. The bucket's W may have been lowered since the read began. A normal read raises its R
-    // to make up for that. A weak read does not, so it must assume the lowest possible W.
+    // For a weak read, assume the lowest possible W, because the bucket's W may have been lowered
+    // since the read began. With an outdated W, may_replace_damaged() could wrongly conclude that
+    // the read has seen every acknowledged write. A normal read is safe, because it raises its R to
+    // match the new W.
     if (again.is_weak) again.w = 1;
     again.plan(later.placement, later.owners, again.r, parts_.load);
     release(id, operation);

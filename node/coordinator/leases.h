@@ -26,9 +26,9 @@ class Leases {
     place.key = key;
     place.ballot = ballot;
   }
-  /// Forgets a register's last ballot. Call this before proposing a change with the next ballot.
-  /// Otherwise, if the attempt fails and leaves this node's copy unchanged, a retry could propose
-  /// different contents with the same ballot.
+  /// Forgets a register's last ballot. Call this before proposing a change, so that no ballot is
+  /// used twice. The next ballot is derived from the last one, so a retry after a failure could
+  /// otherwise propose different contents with the same ballot.
   void forget(BytesView key) {
     if (!of(key).is_none()) note(key, {});
   }

@@ -20,10 +20,11 @@ namespace coterie::coordinator {
 /// frame's request id. Tags are unique among this coordinator's requests in flight.
 using Tag = Id<struct OperationTag, std::uint64_t>;
 
-/// The result of LocalReplica::mint(). Like the other Local* results, it says whether its data is
-/// already durable, as defined by the durability setting of the bucket or the put. If not, the
-/// shard calls Coordinator::on_local_durable(tag) later, but never before the LocalReplica call has
-/// returned.
+/// The result of LocalReplica::mint().
+///
+/// Every Local* result says whether its data is durable yet; the durability setting of the bucket
+/// or the put defines what counts as durable. If the data becomes durable later, the shard then
+/// calls Coordinator::on_local_durable(tag), but never from inside the LocalReplica call.
 struct LocalMinted {
   /// The record to send to the other owners, including the new dot. If the put is a retry and
   /// already has a dot, this is the currently stored record. Valid until the next call on this
@@ -132,9 +133,11 @@ class LocalReplica {
     return fail(ErrorCode::not_owner,
                 "this node has left partition " + std::to_string(partition.value));
   }
-  /// Checks this node's copy against the news that an owner has applied a purge of generation
-  /// `purged`. All owners reach that generation before any of them purges, so a complete copy with
-  /// a lower generation must have been restored to an older state. Such a copy becomes unsure.
+  /// Call this on learning that an owner has purged at generation `purged`. It detects whether this
+  /// node's copy has lost data.
+  ///
+  /// All owners reach a generation before any of them purges at it. So a complete copy with a lower
+  /// generation must have been restored to an older state, and it becomes unsure.
   virtual void heard_of_purge(PartitionId partition, Generation purged) = 0;
 };
 

@@ -52,8 +52,8 @@ class Outbox {
   virtual void reply(ClientHandle client, const wire::ApplyReply& reply) = 0;
   virtual void fail(ClientHandle client, const Error& error) = 0;
 
-  /// Reports that node `from` refused a request because it knows a later configuration, from
-  /// `epoch`. The shard fetches that epoch, and then calls Coordinator::on_ring().
+  /// Asks the shard to fetch `epoch` and then call Coordinator::on_ring(). The coordinator calls
+  /// this when node `from` has refused a request because that epoch has a later configuration.
   virtual void seek_epoch(NodeId from, EpochNumber epoch) = 0;
   /// Returns the partition's current owners and configuration, for a request that continues after a
   /// change of owners. The result is valid until the next call.

@@ -77,8 +77,8 @@ struct Parts {
   /// records, so no new read starts once this reaches Options::held_bytes.
   std::size_t held_bytes = 0;
   OwnerTimes owner_times;
-  /// Where the request that is now being answered spent its time waiting. Set by the `Answering`
-  /// class.
+  /// While a request is being answered, this says how long it waited for the disk and for other
+  /// nodes. Set by the `Answering` class.
   const Waits* answered_waits = nullptr;
 
   [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
@@ -86,8 +86,9 @@ struct Parts {
   /// is far away, the timer fires earlier, and the operation calls watch() again. Most operations
   /// finish long before their deadline, so long timers would only pile up in the timer wheel.
   void watch(Tag tag, Instant deadline, Instant now);
-  /// Returns the partition's owners in a later configuration than `known`, for a request that an
-  /// owner refused. Returns nullopt if this node does not know a later one yet.
+  /// Returns the partition's current owners, so that a refused request can be sent again. `known`
+  /// is the configuration that the request used. Returns nullopt if this node knows no later one
+  /// yet.
   [[nodiscard]] std::optional<Later> later(PartitionId partition, ConfigurationNumber known,
                                            bool is_sloppy, bool is_put);
 };

@@ -4,8 +4,8 @@
 
 namespace coterie::coordinator {
 
-/// Returns true if the write can still get W acknowledgements. Sends the write to fallbacks only if
-/// the owners alone might not provide that many.
+/// Sends the write to as many fallbacks as are needed to make up for nodes that have failed or are
+/// late. Returns true if the write can still get W acknowledgements.
 bool Puts::can_reach_w(std::uint64_t id, Operation& operation) {
   while (!operation.quorum.is_reached(operation.hoped_for(false)) && stand_in(id, operation)) {
   }

@@ -37,8 +37,8 @@ std::size_t RequestMemory::next(std::size_t bucket) const {
   return (bucket + 1) & (index_.size() - 1);
 }
 
-/// Returns the bits of a request id's hash that the hash table stores in a slot. Other bits of the
-/// hash choose where in the table the id goes.
+/// Returns a fingerprint of a request id: the top bits of its hash. The hash table stores it in the
+/// id's slot, so that a lookup can skip most other ids without loading their entries.
 std::uint32_t RequestMemory::mark(std::size_t hash) const {
   return static_cast<std::uint32_t>(hash >> 32) >> place_bits_ << place_bits_;
 }

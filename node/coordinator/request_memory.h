@@ -75,8 +75,9 @@ class RequestMemory {
   std::vector<Entry> ring_;  // a ring buffer; the oldest entry is at first_
   std::size_t first_ = 0;
   std::size_t count_ = 0;
-  /// A hash table from request id to entry, with linear probing: if an id's home bucket is full,
-  /// the id goes into the next bucket with room. Invariant: all buckets in between are full.
+  /// A hash table that finds the entry for a request id. If the bucket that an id hashes to is
+  /// full, the id goes into the next bucket with room (linear probing). Invariant: all buckets that
+  /// an id has skipped in this way are full.
   std::vector<Bucket> index_;
   // How many low bits of each hash table slot hold the entry's position in ring_. The other bits
   // hold a part of the request id's hash.

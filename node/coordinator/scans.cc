@@ -176,13 +176,13 @@ void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
   }
 }
 
-/// If some owners read their pages before a purge and others after it, requests the earlier pages
-/// again and returns true. Merging pages from before and after a purge could bring back deleted
-/// values.
+/// Handles a purge that happened during the scan: owners that read their page before the purge are
+/// asked again, because merging their pages with newer ones could bring back deleted values.
+/// Returns true if it found such a page.
 ///
-/// The scan ignores an owner whose second answer still has a generation below the purge's. All
-/// owners reach that generation before any of them purges, so such an owner must have been restored
-/// from old data.
+/// If an owner's second page is still older than the purge, the scan ignores that owner. It must
+/// have been restored from old data, because all owners reach a purge's generation before any of
+/// them purges.
 bool Scans::ask_again(std::uint64_t id, Operation& operation) {
   Generation purged;
   for (const Page& page : operation.pages) {
@@ -320,8 +320,8 @@ void Scans::on_error(const TagParts& tag, NodeId from, const Error& error, const
   operation->owners.waited_for(tag.owner, operation->waits, now.time);
   if (error.code == ErrorCode::stale_configuration) {
     if (!operation->backup.empty()) {
-      // A backup scan reads with the highest R of all buckets. In the new configuration, another
-      // bucket may have the highest R. So the scan fails, and the client must retry.
+      // A backup scan cannot continue under a new configuration, so the client must retry. The scan
+      // uses the R of the bucket with the highest R, and that may now be another bucket.
       parts_.outbox.seek_epoch(from, error.epoch);
       return fail(tag.operation, *operation, ErrorCode::unavailable, "the owners are changing");
     }
@@ -431,8 +431,9 @@ void Scans::drop(Operation& operation, std::uint8_t owner, const Error& error) {
   operation.last_error = error.message;
 }
 
-/// Returns true if the scan is still waiting for the answer that carries `tag`: the owner's page is
-/// in the state `read`, and `tag` belongs to the latest request for that page.
+/// Returns true if the scan still waits for the answer with this `tag`. `read` is the state that
+/// the page must be in. If the page was requested twice, only the answer to the second request
+/// counts.
 bool Scans::awaits(const Page& page, Read read, const TagParts& tag) {
   return page.read == read && tag.purpose == (page.is_second ? Purpose::full : Purpose::request);
 }

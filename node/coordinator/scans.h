@@ -60,8 +60,8 @@ class Scans {
     // (PeerLoad).
     bool is_counted = false;
     bool is_truncated = false;
-    // True if the owner was asked for its page a second time, because it had read the first page
-    // before a purge that another owner has applied.
+    // True if this owner was asked a second time. That happens if its first answer predates a
+    // purge, and so may contain records that another owner has already erased.
     bool is_second = false;
     Generation generation;
     Generation purged;
@@ -92,7 +92,8 @@ class Scans {
     std::string last_error;
 
     void reset();
-    /// Records the time up to `now` as spent waiting for a node that has not answered.
+    /// Updates the scan's timing statistics (Waits): blames the wait up to `now` on one of the
+    /// nodes that have not answered.
     void note_silence(Instant now);
     /// Returns the nodes that have answered.
     [[nodiscard]] transition::Places answered() const;

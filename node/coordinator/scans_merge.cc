@@ -15,9 +15,9 @@ namespace coterie::coordinator {
 
 namespace {
 
-/// The approximate overhead of one entry or sibling in a frame: offsets, lengths, numbers and
-/// padding. Even empty siblings add this much to a scan page's size, which keeps their number below
-/// limits::siblings_a_frame.
+/// About how many bytes an entry or a sibling takes in a frame, apart from its keys, context and
+/// value. Counting these bytes keeps a scan page below limits::siblings_a_frame siblings, even if
+/// all their values are empty.
 constexpr std::size_t table_bytes = 48;
 static_assert(limits::scan_page_bytes / table_bytes < limits::siblings_a_frame);
 
@@ -73,9 +73,11 @@ bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merg
   return true;
 }
 
-/// Adds the records of the register at the key `merged.last` to the client's page. Adds only the
-/// partition key if the register is undecided, is too large or has expired records. Returns false
-/// if an owner's record was damaged.
+/// Adds the records of the register at the key `merged.last` to the client's page. Returns false if
+/// an owner's record was damaged.
+///
+/// A scan cannot return a register that is too large, has expired records, or may still be
+/// undecided among its owners. The page then gets an entry with only the partition key.
 bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& merged,
                          const Now& now) {
   std::optional<Register> shown;
@@ -134,8 +136,8 @@ void Scans::pass(Operation& operation, BytesView key) {
 /// Merges the scan pages from all owners into `merged`. If a page is damaged, discards that page
 /// and returns false; `merged` must not be used in that case.
 bool Scans::merge(Operation& operation, Merged& merged, const Now& now) {
-  // If an owner's page was truncated, that owner may have more keys that we have not seen. The
-  // merged page must therefore stop where the earliest-ending truncated page stops.
+  // The last key that the merged page may contain. If one owner's page was cut off after "f" and
+  // another's after "k", we must stop at "f": we have not seen the first owner's later keys.
   std::optional<BytesView> reach;
   for (Page& page : operation.pages) {
     page.next = 0;

@@ -51,7 +51,8 @@ void TimerWheel::leap(std::int64_t target) {
   }
   // A stable sort keeps timers with the same tick in the order in which they were added.
   std::ranges::stable_sort(all, {}, &Entry::tick);
-  // Timers that are due already go into the slot after current_, which advance() empties next.
+  // Stop one tick short of `target`. put() then places all overdue timers at tick `target`, which
+  // advance() handles next.
   current_ = target - 1;
   next_.reset();
   for (const Entry& entry : all) put(entry);

@@ -18,8 +18,8 @@ class TimerWheel {
   /// Adds a timer, identified by `tag`, that expires at `when` or up to a millisecond later, but
   /// never earlier. A time in the past is due at once.
   void add(Instant when, Tag tag);
-  /// Returns the next time at which a timer may expire, so that advance() must be called. Returns
-  /// nullopt if there are no timers.
+  /// Returns when advance() must be called next: the earliest time at which a timer may expire.
+  /// Returns nullopt if there are no timers.
   [[nodiscard]] std::optional<Instant> next() const;
   /// Advances the time to `now`, and appends the tags of all expired timers to `due`. The tags are
   /// ordered by expiry millisecond, and then by when their timers were added.
@@ -42,7 +42,7 @@ class TimerWheel {
 
   std::array<std::vector<Entry>, slots> slots_;
   std::array<std::uint64_t, slots / 64> occupied_{};
-  // The timers of the slot that advance() is emptying. A member only so that its memory is reused.
+  // The timers of the slot that advance() is emptying. Kept between calls only to reuse the memory.
   std::vector<Entry> moved_;
   std::int64_t current_ = 0;  // the millisecond up to which due timers have been returned
   // The next millisecond whose slot has timers, or nullopt if the wheel is empty. Cached because it

@@ -58,9 +58,9 @@ class OwnerTimes {
     until_sample_ = sample_distance;
     (find(node).*kind).add({.count = 1, .time = time});
   }
-  /// Call this when a register update is proposed to the owners. Remembers the send time for a
-  /// sample of proposals. This allows timing the slower owners too, although the coordinator
-  /// forgets a proposal once a majority has answered.
+  /// Call this when a change of a register is proposed to the owners. For a sample of proposals, it
+  /// saves the send time, so that on_accepted() can time each owner's answer. The time is kept here
+  /// because the coordinator forgets a proposal once a majority has answered.
   void on_proposed(std::uint64_t order, Instant now) {
     Proposal& slot = slot_of(order);
     if (slot.sent + limits::owner_timing_patience <= now) slot = {.order = order, .sent = now};

@@ -32,8 +32,9 @@ class Watches {
   [[nodiscard]] bool is_full() const { return size_ >= limits::register_watches; }
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  /// Adds a request that waits for `key` to change. Even without a change, the request is due again
-  /// after limits::register_watch_pause or shortly before its deadline, whichever comes first.
+  /// Adds a request that waits for `key` to change. Even without a change, the request is executed
+  /// again after limits::register_watch_pause or shortly before its deadline, whichever comes
+  /// first.
   void add(BytesView key, Watch watch, Instant now) {
     const Instant soon = now + limits::register_watch_pause;
     const Instant last = std::max(now, watch.deadline - limits::register_watch_margin);
@@ -41,8 +42,8 @@ class Watches {
     by_key_[Bytes(key)].push_back(std::move(watch));
     ++size_;
   }
-  /// Makes all watches on `key` due at once. Call this when this node's copy of the key has
-  /// changed.
+  /// Wakes the requests that wait for `key` to change: the next take() returns them. Call this when
+  /// this node's copy of the key has changed.
   void on_changed(BytesView key) {
     if (size_ != 0 && by_key_.contains(Bytes(key))) due_.insert({Instant::min(), Bytes(key)});
   }

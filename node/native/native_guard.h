@@ -46,8 +46,9 @@ class NativeGuard : public ClientGuard {
 
   void log_in(ConnectionId id, std::uint64_t request_id, BytesView body);
   void on_checked(ConnectionId id, std::uint64_t request_id, const Result<accounts::Proof>& proof);
-  /// Closes the connection or adjusts its frame size limit after the client's login or rights have
-  /// changed. Returns false if it has closed the connection.
+  /// Rechecks a connection after the client's login or rights have changed. If the client may not
+  /// stay connected, closes the connection and returns false. Otherwise updates its frame size
+  /// limit, which is small while the client has yet to log in.
   bool survives(ConnectionId id, Client& client, accounts::Visitor::Loss loss);
   void refuse(ConnectionId id, std::uint64_t request_id, const Error& why);
   void review_all();

@@ -18,8 +18,8 @@ class Access : public std::enable_shared_from_this<Access> {
   /// `caller` must outlive this object.
   Access(Context& context, Caller& caller);
 
-  /// Applies any changes to the user's account. Returns whether the connection has lost permissions
-  /// or been logged out since the last call.
+  /// Updates the connection's permissions if the user's account has changed. Returns what the
+  /// connection has lost since the last call: nothing, some permissions, or its login.
   [[nodiscard]] Loss refresh();
   /// Returns an error message if the client may not use the command; otherwise an empty string.
   [[nodiscard]] BytesView objection(const Command& command, Words words);

@@ -73,8 +73,9 @@ class RuleReader {
     return {};
   }
 
-  /// Reduces the user's grants to what the command categories, such as +@read, allow. A grant needs
-  /// both a category and a pattern of keys or channels.
+  /// Finishes the update after the last rule. Removes the grants that the user's command categories
+  /// do not allow, and makes key grants read-only if +@write is missing. Fails if a new grant lacks
+  /// either a category (such as +@read) or a pattern (such as ~app:*).
   Result<void> finish() {
     const Categories had = categories_of(before_, databases_);
     const bool gains_keys = (may_.reads && !had.reads) || (may_.writes && !had.writes);

@@ -150,8 +150,9 @@ void Batch::end_request(Lane& lane) {
   on_progress_();
 }
 
-/// Fails the remaining commands of each partition key that has no request in flight. Otherwise a
-/// long pipeline would time out on unreachable owners again and again.
+/// Fails the commands that are waiting to be sent, after another request of the pipeline has
+/// failed. Otherwise a long pipeline would time out on unreachable owners again and again.
+/// Partition keys with a request in flight are handled when that request ends.
 void Batch::refuse_ready_lanes() {
   const Bytes error = error_reply(
       "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "

@@ -52,7 +52,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
     std::size_t first = none;  // the index of this Lane's first unanswered Part
     std::size_t last = none;
     std::size_t sent = 0;     // the number of this Lane's Parts in the request in flight
-    std::size_t most = none;  // the maximum number of Parts in this Lane's next request
+    std::size_t most = none;  // how many commands one request may carry at most
   };
 
   void add_part(BytesView key, Words words, Part part);
@@ -71,13 +71,14 @@ class Batch : public std::enable_shared_from_this<Batch> {
   Bytes commands_;  // the encoded commands of all Parts, one after the other
   std::vector<Part> parts_;
   std::map<Bytes, Lane> lanes_;
-  // The Lanes that can send a request, as a heap. The top one has the oldest unanswered command.
+  // The lanes (one per partition key) that are waiting to send a request. This is a heap, with the
+  // lane of the oldest unanswered command on top.
   std::vector<Lane*> ready_;
   std::size_t in_flight_ = 0;
   std::size_t answered_ = 0;  // the number of Parts at the start of parts_ that have their reply
   std::size_t written_ = 0;   // the first part whose answer advance() has not output yet
   std::size_t reply_bytes_ = 0;
-  bool has_given_up_ = false;  // true once the retries of any request have timed out
+  bool has_given_up_ = false;  // true once a request has failed despite its retries
 };
 
 }  // namespace coterie::redis

@@ -25,8 +25,8 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   /// Stops waiting. The callback passed to start() receives an empty reply, unless a request that
   /// is already in flight finds data.
   void interrupt();
-  /// Like interrupt(), but for a client that has disconnected. If a request that is still in flight
-  /// pops an element from a list, the element is pushed back.
+  /// Stops waiting because the client has disconnected. A request that is still in flight may pop
+  /// an element from a list. Nobody would receive that element, so it is pushed back.
   void abandon();
   [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
 

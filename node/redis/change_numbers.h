@@ -11,15 +11,17 @@
 
 namespace coterie::redis {
 
-/// Numbers the register changes that a shard sends. Registers treat all connections of a shard as
-/// one client. A register stores a change's answer until the client has received it and all answers
-/// with lower numbers. With a single counter, one slow change would make all registers keep their
-/// answers. So the partition keys are divided into groups, each with its own counter.
+/// Gives a sequence number to each register change that this shard sends for its Redis clients.
+///
+/// A register keeps its answer to a change in case of a retry. It may forget the answer once the
+/// shard has received that answer and all with lower sequence numbers. If the shard had one
+/// counter, one slow change would make all registers keep their answers. So the partition keys are
+/// divided into groups, each with its own counter.
 class ChangeNumbers {
  public:
-  /// Returns the number for a new change, or nullopt if the counter of the key's group is too far
-  /// ahead of the group's oldest unfinished change. Without this limit, the stored answers to newer
-  /// changes could fill the register and leave no room to retry the old one.
+  /// Returns the sequence number for a new change of a register. Returns nullopt if an old change
+  /// in the same group of keys is still unfinished and too many have started since. Their stored
+  /// answers could otherwise fill the register, and leave no room to retry the old change.
   [[nodiscard]] std::optional<std::uint64_t> take(BytesView partition_key) {
     const std::size_t index = hash64(partition_key) % group_count;
     Group& group = groups_[index];
@@ -28,8 +30,9 @@ class ChangeNumbers {
     }
     return group.open.emplace_back(group.next++ * group_count + index);
   }
-  /// Returns the number up to which all changes in the group of the pending change `number` have
-  /// been answered. The change carries this value, so that its register can forget those answers.
+  /// Returns the sequence number up to which a register may forget its stored answers, because this
+  /// shard has received them all. `number` identifies the unfinished change that will carry this
+  /// value to the register.
   [[nodiscard]] std::uint64_t answered_through(std::uint64_t number) const {
     return groups_[number % group_count].open.front() - 1;
   }
@@ -41,7 +44,7 @@ class ChangeNumbers {
 
   struct Group {
     std::uint64_t next = 1;
-    std::vector<std::uint64_t> open;  // the numbers of the unfinished changes, ascending
+    std::vector<std::uint64_t> open;  // the sequence numbers of unfinished changes, ascending
   };
   std::vector<Group> groups_{group_count};
 };

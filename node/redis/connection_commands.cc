@@ -99,7 +99,8 @@ void hello(Call& call) {
   call.caller.version = static_cast<Version>(*version);
   reply = Reply(call.caller.version);
   reply.map(7);
-  // Clients use the server name and version to decide which commands they can send.
+  // Claim to be Redis 7.0.0, because clients decide by the server's name and version which commands
+  // they can send.
   for (const char* text : {"server", "redis", "version", "7.0.0", "proto"}) reply.bulk(text);
   reply.integer(*version);
   reply.bulk("id");

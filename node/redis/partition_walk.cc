@@ -85,9 +85,9 @@ void PartitionWalk::go_on() {
   page_cursor_ && !gives_up ? read_page() : end();
 }
 
-/// Returns true if the scan must stop before the tokens whose upper 32 bits equal `stretch`. The
-/// scan never stops between registers whose tokens share these bits, because a cursor cannot tell
-/// them apart.
+/// Returns true if the scan has collected enough and must stop before `stretch`. A stretch is a
+/// part of the ring in which all tokens have the same upper 32 bits. The scan never stops between
+/// two registers of one stretch, because a cursor cannot tell them apart.
 bool PartitionWalk::stops_before(std::uint64_t stretch) const {
   if (stretch == current_.stretch) return false;
   if (outcome_.is_too_large()) return true;

@@ -11,10 +11,11 @@
 
 namespace coterie::redis {
 
-/// A cursor of SCAN names a place on the ring, so it works at any node. Its first part is the upper
-/// 32 bits of a token; all tokens with these bits form a *stretch*. Its second part is a position
-/// within the registers of that stretch. Both take 53 bits together, so a cursor fits into a
-/// JavaScript number.
+/// The layout of a SCAN cursor. A cursor names a place on the ring, so it works at any node.
+///
+/// The ring is divided into *stretches*: ranges of tokens that have the same upper 32 bits. A
+/// cursor's high bits select a stretch, and its low bits a position within the registers of that
+/// stretch. The whole cursor has 53 bits, so that it fits into a JavaScript number.
 inline constexpr unsigned stretch_bits = 32;
 inline constexpr unsigned cursor_bits = stretch_bits + register_cursor_bits;
 

@@ -174,8 +174,9 @@ void Server::push(ConnectionId id, BytesView bytes) {
   if (connection == nullptr || connection->session == nullptr || connection->has_lost_message)
     return;
   serve_later(id);
-  // Drop the message if the shard's connections would hold more than twice their memory limit. The
-  // usual check comes too late, because one message may first be queued for thousands of clients.
+  // Drop the message if it would take the shard's connections above twice their memory limit. This
+  // cannot wait for the regular memory check: by then, one published message may have been copied
+  // for thousands of clients.
   connection->has_lost_message = held_bytes_ + bytes.size() > 2 * limits::redis_shard_bytes;
   if (connection->has_lost_message) return;
   connection->session->output() += bytes;

@@ -44,8 +44,8 @@ class ServiceRequests final : public Requests, public service::ClientProtocol {
     Call call;
     Then<BytesView> then;  // called with the body of the reply frame
     Instant began;
-    // The number by which owners recognise a retry of this change of a register. It is 0 for other
-    // requests, and until numbers_ has assigned one.
+    // The sequence number of a request that changes a register. Owners use it to recognise retries.
+    // It is 0 until numbers_ assigns it, and stays 0 for other requests.
     std::uint64_t number = 0;
     unsigned tries = 0;
     bool may_have_run = false;

@@ -29,8 +29,8 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   /// Returns `error` encoded as a Redis reply, and makes the later EXEC fail.
   [[nodiscard]] Bytes refuse(BytesView error);
 
-  /// Executes the queued commands that access data. Then calls `done` with an empty reply, possibly
-  /// before returning.
+  /// Executes the queued commands that access data. Then calls `done`, possibly before returning.
+  /// `done` gets an empty reply; use answer() for the results.
   void execute(const Database& database, Version version, Done done);
   /// Returns the next queued command that does not access data, such as PUBLISH. The connection
   /// must execute that command itself. Returns an empty vector if none is left.

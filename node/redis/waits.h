@@ -9,8 +9,9 @@
 
 namespace coterie::redis {
 
-/// Wakes a shard's blocked clients when a register changes. All clients that wait for the same
-/// register share one request to its owner, because such a request cannot be cancelled.
+/// Wakes clients that are blocked in a command such as BLPOP when their register changes. To learn
+/// of the change, the shard asks the register's owner to watch it. Such a request cannot be
+/// cancelled, so all clients that wait for the same register share one.
 class Waits {
  public:
   using Register = std::pair<BucketId, Bytes>;  ///< the bucket and the partition key
@@ -34,7 +35,7 @@ class Waits {
     // Identifies the latest request that asked the owner to watch the register. Replies to earlier
     // requests are ignored.
     std::uint64_t request = 0;
-    // The owner was last asked to reply when the register's revision rises above this number.
+    // The revision sent with that request. The owner replies when the register has a higher one.
     std::uint64_t seen = 0;
     std::map<std::uint64_t, Waiter> waiters;
   };

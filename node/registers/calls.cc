@@ -70,10 +70,10 @@ bool Calls::run(Draft& draft) {
   std::size_t answer_bytes = 0;
   for (std::size_t i = 0; i < in_round_ && !draft.is_stuck(); ++i) {
     const Call& call = calls_[i];
-    // Changed pages are stored inside the register's record until the owners have accepted that
-    // record. Once these pages exceed the size limit, the remaining changes wait for the next round
-    // of voting. If this round has already changed the register, reads wait too, because a read can
-    // remove expired records and so change more pages.
+    // Limit how much one Paxos round changes, because all changed pages travel inside the
+    // register's record. Above the limit, further writes wait for the next round. Reads can change
+    // pages too, by removing expired records, so they also wait if this round has already changed
+    // the register.
     const bool holds_too_much = draft.pages().held_bytes() > limits::register_round_bytes &&
                                 (!call.only_reads || draft.is_changed());
     must_propose = must_propose || holds_too_much || call.repairs;

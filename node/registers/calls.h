@@ -25,8 +25,9 @@ struct Call {
   std::uint64_t default_time_to_live_ms = 0;
   std::uint64_t revision_base = 0;  ///< all revisions in the bucket are above this number
   bool only_reads = false;
-  /// True if an earlier attempt may have been executed. The answer is then stored even if this
-  /// attempt modifies no record, so that the earlier attempt cannot take effect later.
+  /// True if an earlier attempt of this call may have been executed. The register then stores the
+  /// answer even if the call writes nothing. If the earlier attempt turns up later, it gets that
+  /// stored answer instead of being executed.
   bool is_retry = false;
   /// If true, the register's newest contents are sent to all owners even if nothing changes.
   /// `function` may then be null.

@@ -26,8 +26,8 @@ class Draft {
     /// The bucket's default time to live; 0 if values do not expire by default.
     std::uint64_t default_time_to_live_ms = 0;
     std::size_t page_bytes = limits::register_page_bytes;
-    // The next three fields give the register's stored key, the version up to which its pages are
-    // stored as separate records, and the source of these pages (see Pages::Options).
+    // The key under which the register is stored. This field and the next two are needed to load
+    // and store the pages of a large register (see Pages::Options).
     BytesView key;
     std::uint64_t stored_through = 0;
     PageSource source;
@@ -77,14 +77,15 @@ class Draft {
   [[nodiscard]] std::uint64_t next_revision() const;
   /// The revision after the last finished change.
   [[nodiscard]] std::uint64_t revision() const { return register_.revision; }
-  /// Any page modified by this draft or a later one gets a version greater than this counter.
+  /// Returns the counter from which the register's pages get their versions. A page that this draft
+  /// or a later one modifies gets a higher version, which is how a backup finds changed pages.
   [[nodiscard]] std::uint64_t page_counter() const { return register_.page_counter; }
 
   // The methods below are for the code that runs a register function (`Function`) on this draft.
   // The function itself does not call them.
 
-  /// Sets the number above which all revisions in this bucket lie (Bucket::revision_base). New
-  /// revisions are greater than `base` plus Options::floor.
+  /// Tells the draft where its bucket's revisions begin (Bucket::revision_base). Writes get
+  /// revisions greater than `base` + Options::floor.
   void set_revision_base(std::uint64_t base) { revision_base_ = base; }
   /// Returns true if a record was written or removed, or if the register must remember a new answer
   /// so that a retried change is not executed twice.

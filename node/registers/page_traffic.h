@@ -52,9 +52,9 @@ class PageFetch {
   std::set<PageName> gone_;
 };
 
-/// Makes the owners store a register's changed pages as separate records. Until then, these pages
-/// are kept inside the register's own record (Register::held). Each page overwrites its earlier
-/// version, so a majority must already have accepted the register's new contents.
+/// Moves a register's changed pages out of its main record (Register::held), by asking the owners
+/// to store each page as a record of its own. This overwrites the old version of the page, so use
+/// this class only after a majority has accepted the register's new contents.
 class PageStoring {
  public:
   PageStoring() = default;

@@ -39,8 +39,8 @@ Orders Proposer::begin(Situation situation) {
   auto ours = contents_of(key_, base_);
   base_ballot_ = ours ? ours->accepted : Ballot{};
   ballot_ = base_ballot_.successor();
-  // An owner that accepts a ballot also promises the following ballot (`ballot_`) to the same
-  // coordinator. So prepare() must choose a ballot above `ballot_`.
+  // Make sure that prepare() chooses a ballot above `ballot_`, which is already taken: owners that
+  // accepted `base_ballot_` have also promised `ballot_` to that ballot's coordinator.
   highest_ = std::max({highest_, ballot_.counter, situation_.floor});
   if (!ours) return prepare();
   if (ours->promised.configuration == situation_.configuration) {
@@ -167,10 +167,12 @@ Orders Proposer::propose(const Register& contents, std::uint64_t now_ms) {
   std::size_t held_bytes = 0;
   for (const HeldPage& held : contents.held) held_bytes += held.record.size();
   storing_.reset();
-  // `contents.held` has the changed pages that are still inside the register's record. Store them
-  // as separate records if they are too large in total, or if expired records or unused pages must
-  // be removed. If there are no such pages, the removal stops here: this proposal removed nothing,
-  // and the next one would do no better.
+  // Decide whether to move the changed pages (`contents.held`) out of the register's record into
+  // records of their own. Normally this happens only once they are too large in total.
+  //
+  // While expired records or unused pages remain, even one changed page is enough, because storing
+  // pages also triggers the next round of cleanup. With no changed page, the cleanup has made no
+  // progress, so it stops.
   if (held_bytes > (needs_tidying(contents, now_ms) ? 0 : situation_.held_bytes)) {
     storing_.emplace(key_, contents);
   }

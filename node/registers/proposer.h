@@ -103,9 +103,9 @@ class Proposer {
   /// Returns true if client calls are pending, or if a cleanup of the register's records or pages
   /// is unfinished.
   [[nodiscard]] bool has_work() const { return !calls_.empty() || is_tidying_; }
-  /// Returns the ballot of the last change if a majority accepted it, else none. The next begin()
-  /// for this key needs it as Situation::last, even if the coordinator has made a new Proposer by
-  /// then.
+  /// Returns the ballot of the last change, or an empty ballot if no majority is known to have
+  /// accepted it. The coordinator must remember the result, even after destroying this Proposer,
+  /// and pass it to the next begin() for this key as Situation::last.
   [[nodiscard]] const Ballot& chosen() const { return chosen_; }
   /// Returns a compact encoding of this proposer's state. Proposers with equal fingerprints behave
   /// identically from now on. Tests that explore all states use it to skip states already visited.
@@ -122,9 +122,11 @@ class Proposer {
     /// coordinator may therefore use the next ballot without asking for promises. Owners with newer
     /// contents will refuse that ballot.
     leased,
-    read,      ///< a majority of the owners has these contents, so they are decided
-    agreed,    ///< a majority of the owners has these contents and has promised the ballot
-    promised,  ///< the newest contents among the owners that promised; perhaps not decided yet
+    read,    ///< a majority of the owners has these contents, so they are decided
+    agreed,  ///< a majority of the owners has these contents and has promised the ballot
+    /// The contents are the newest that the owners sent with their promises. A majority may not
+    /// have accepted them yet.
+    promised,
   };
 
   [[nodiscard]] Orders decide(Basis basis);
@@ -157,13 +159,13 @@ class Proposer {
   // Their replies can be sent once the owners confirm that these contents are the newest.
   bool has_answers_ = false;
   PageFetch fetch_;
-  // Tracks the storing of changed pages as separate records, which follows once the proposed
-  // contents are accepted. Empty if no pages must be stored.
+  // The changed pages that the owners must store as separate records after they accept the
+  // proposal, and how far that work has come. Empty if there are no such pages.
   std::optional<PageStoring> storing_;
   // A majority of the owners has stored the pages up to this version as separate records.
   std::uint64_t stored_through_ = 0;
-  // True if cleaning up the register's records or pages takes another change, even if no client
-  // call modifies anything.
+  // True while the cleanup of the register's records or pages is unfinished. The proposer then
+  // proposes another change, even if no client call modifies anything.
   bool is_tidying_ = false;
   Ballot chosen_;
 };

@@ -24,8 +24,8 @@ struct MintRequest {
   std::uint64_t expires_ms = 0;
   Resolver resolver = Resolver::siblings;
   WallTime now;
-  /// The sequence number of the last dot that the copy's actor is known to have minted for this
-  /// key. mint() stops the process if the stored record's context does not include that dot.
+  /// The sequence number of the last dot that this copy is known to have minted for the key. It is
+  /// a safety check: if the stored record has forgotten that dot, mint() stops the process.
   std::uint64_t minted_before = 0;
   /// True if the value comes from a backup. `context` is then a wire::RestoredSibling.
   bool is_restore = false;
@@ -35,9 +35,9 @@ struct Minted {
   /// The record to store, and to send to the other owners unchanged. Empty for a retry of a write
   /// that already has a dot (`is_known`), because the local record then stays as it is.
   Bytes record;
-  /// The context that the client gets back, for its next put of this key. If the record has other
-  /// siblings, this is only the context that the client sent (context_after() in
-  /// storage/versions.h).
+  /// The context for the client's next put of this key. Normally it covers the new value. But if
+  /// the key has other siblings, the client just gets back the context that it sent.
+  /// context_after() in storage/versions.h explains why.
   Bytes context;
   Dot dot;
   Timestamp timestamp;

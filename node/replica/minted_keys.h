@@ -9,9 +9,9 @@
 
 namespace coterie::replica {
 
-/// Remembers the last dot minted for each recently written key. Before minting another dot for a
-/// key, the caller checks that the local record covers the previous one (docs/architecture.md,
-/// Versions: the invariant of minting). Memory use is bounded: a key is forgotten when another key
+/// Remembers the last dot minted for each recently written key, for a safety check: a new dot may
+/// be minted only if the local record already reflects the previous one (docs/architecture.md,
+/// Versions: the invariant of minting). To bound memory use, a key is forgotten when another key
 /// hashes to the same slot.
 class MintedKeys {
  public:
@@ -21,8 +21,8 @@ class MintedKeys {
   /// or 0 if none is known.
   [[nodiscard]] std::uint64_t sequence(BytesView key, ActorId actor) const;
   void note(BytesView key, const Dot& dot);
-  /// Forgets the last dot minted for a key. Call this after the key is purged, because the key's
-  /// next record need not cover earlier dots.
+  /// Forgets the last dot minted for a key. Call this after the key is purged: its next record
+  /// starts afresh, so it is no error if that record does not know the earlier dots.
   void forget(BytesView key);
 
  private:

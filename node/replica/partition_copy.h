@@ -45,10 +45,11 @@ class PartitionCopy {
   /// Returns the purge generation. Every message that carries a record of this copy also carries
   /// this number.
   [[nodiscard]] Generation generation() const { return generation_; }
-  /// Returns the generation of the last purge applied to this copy, which never exceeds
-  /// generation(). All owners stored this generation durably before the purge. So a message with a
-  /// lower generation either carries a record read before the purge, or comes from an owner
-  /// restored to an old state.
+  /// Returns the generation of the last purge applied to this copy. It never exceeds generation().
+  ///
+  /// A message with a lower generation is outdated, because all owners had stored this generation
+  /// before the purge. Either its record was read before the purge, or its sender was restored to
+  /// an old state.
   [[nodiscard]] Generation purged() const { return purged_; }
   [[nodiscard]] CopyState state() const { return state_; }
   /// Returns true if a power loss may have cost this copy some writes to buckets with `interval`
@@ -82,32 +83,33 @@ class PartitionCopy {
 /// Says what a request needs from the copy.
 enum class Use : std::uint8_t {
   mint,   ///< this node coordinates a put and creates its dot
-  write,  ///< A record is merged into the copy, unless it was read before the copy's last purge.
+  write,  ///< a record is merged into the copy; refused if the sender read it before the last purge
   read,   ///< a record is read, and the answer counts towards R
 };
 
-/// Checks whether `copy` may serve a request with this scope. `copy` is null if this node does not
-/// own the partition. `of` is the durability setting of the buckets that a read is about. Errors:
-/// - not_owner: this node has no such copy.
-/// - stale_configuration: the copy has a fence for a later configuration than the sender's. Or a
-///   write has a record that was read before the last purge here; the error names the generation of
-///   that purge. The sender must fetch the ring, read the record again and send that.
-/// - unsure: the copy may lack data. Or the copy does not know the sender's newer configuration
-///   yet; the caller then fetches the epoch. If `of` is `interval`, a copy that may have lost
-///   unsynced writes in a power loss also refuses reads with this error.
-/// If a write was refused only because the copy is unsure, the copy may still store the record: see
-/// may_keep().
+/// Checks whether `copy` may serve a request. For a read, `of` is the durability setting of the
+/// buckets that are read. Errors:
+/// - not_owner: `copy` is null, which means that this node does not own the partition.
+/// - stale_configuration, in two cases:
+///   - The sender's configuration is older than the copy's. The sender must fetch the ring.
+///   - A write carries a record that was read before the copy's last purge. The error names that
+///     purge's generation. The sender must read the record again and send that.
+/// - unsure, in three cases:
+///   - The sender's configuration is newer than the copy's. The caller then fetches the epoch.
+///   - The copy may lack data. It may still store the record of a write: see may_keep().
+///   - The request reads `interval` buckets, and the copy may have lost writes in a power loss.
 [[nodiscard]] Result<void> check_scope(const PartitionCopy* copy, const wire::ReplicaScope& scope,
                                        Use use, Durability of = Durability::commit);
 
-/// A purge starts by asking each copy to list the records that may be erased. `listed` is the actor
-/// that the copy had at that time. Returns `unsure` if the actor has changed since, as it does on a
-/// restart. The copy may then have been restored to an old state, so it must not raise its
-/// generation for this purge.
+/// Checks that the copy is still the one that listed its records at the start of a purge. `listed`
+/// is the actor that it had then. Returns `unsure` if the actor has changed, as it does on a
+/// restart. Such a copy may have been restored to an old state, so it must not raise its generation
+/// for this purge.
 [[nodiscard]] Result<void> check_listed(const PartitionCopy& copy, ActorId listed);
 
-/// Returns true if a copy that is unsure may store a record that it was sent. The sender still gets
-/// the answer `unsure`.
+/// Returns true if the copy may store a record even though check_scope() has refused the write.
+/// That is allowed if the only obstacle is that the copy may lack data. The sender still gets the
+/// answer `unsure`.
 [[nodiscard]] bool may_keep(const PartitionCopy& copy, const wire::ReplicaScope& scope);
 
 }  // namespace coterie::replica

@@ -14,9 +14,9 @@
 /// CASPaxos (D. Rystsov, 2018). docs/architecture.md, Linearizable buckets, explains the rules.
 namespace coterie::replica {
 
-/// Returns the base for the ballot counters and revisions of new registers. Purges up to
-/// `generation` have erased only registers whose numbers were below this base. So a re-created
-/// register never reuses a number, even though the erased one left no trace.
+/// Returns the value from which a new register counts its ballots and revisions. Purges up to
+/// `generation` have erased only registers that had not counted this far. So a register that is
+/// erased and created again never reuses a ballot or a revision.
 [[nodiscard]] constexpr std::uint64_t register_floor(Generation generation) {
   return generation.value << 32;
 }
@@ -66,8 +66,9 @@ enum class Source : std::uint8_t {
 
 /// Accepts `incoming`, an encoded register, if it is newer than the local one. Errors:
 /// - corrupt, unsupported_version: `incoming` is bad and must be refused.
-/// - outbid: this owner has promised a higher ballot. For Source::proposal, this error also means
-///   that it has accepted a higher one, or that the register may have forgotten a promise.
+/// - outbid: this owner has promised a higher ballot, or may have done so before a purge. A
+///   proposal (Source::proposal) also gets this error if this owner has accepted a higher ballot,
+///   or may have lost a promise when it replaced a damaged register.
 /// - unsure: the local register is damaged.
 [[nodiscard]] Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
                                            std::optional<BytesView> local, BytesView incoming,

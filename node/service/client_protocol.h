@@ -13,7 +13,7 @@
 
 namespace coterie::service {
 
-/// The number of a client protocol. A protocol has the same number on every shard of a node.
+/// Identifies a client protocol. A protocol has the same id on every shard of a node.
 using ProtocolId = Id<struct ProtocolTag, std::uint8_t>;
 
 /// One client protocol on one shard. It reads requests from its connections, hands them to the

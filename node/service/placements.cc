@@ -89,8 +89,8 @@ void Placements::note_hints_full(NodeId fallback) {
 /// started yet.
 coordinator::Reach Placements::reach_of(NodeId node, PartitionId partition) {
   const auto target = links_.shard_of(node, partition);
-  // If no message can be sent to the node now, the coordinator must know that before it creates a
-  // dot for the write.
+  // Even a live node counts as unreachable if nothing can be sent to it right now. The coordinator
+  // must learn this before it mints a dot for a write.
   if (!target || !links_.can_send(*target)) return coordinator::Reach::none;
   if (links_.is_alive(node)) return coordinator::Reach::good;
   return links_.is_connected(node) ? coordinator::Reach::doubtful : coordinator::Reach::none;

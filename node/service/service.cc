@@ -153,7 +153,7 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
 
 void Service::execute(const Incoming& in, const wire::Scan& scan) {
   // A scan without a partition key reads a whole partition, and works in a bucket of any kind. A
-  // scan with a partition key needs an eventual bucket.
+  // scan with a partition key is refused in a linearizable bucket.
   const Bucket* bucket = scan.partition_key.empty() ? view_->epoch->bucket(scan.bucket) : nullptr;
   auto place = find({.bucket = scan.bucket, .partition_key = scan.partition_key, .sort_key = {}},
                     scan.sloppy, bucket != nullptr ? bucket->kind : BucketKind::eventual);
@@ -259,8 +259,8 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
   const PartitionId partition = place.asked.partition;
   RequestId put;
   if constexpr (std::is_same_v<Request, wire::Put>) put = request.id;
-  // This put may be a retry. Before this node became an owner, it may have forwarded the first
-  // attempt to another node, and only that node can detect the duplicate.
+  // If this node has forwarded this put before, it must not execute the retry itself, even if it
+  // has become an owner since. Only the node that got the first attempt can detect the duplicate.
   const bool is_elsewhere =
       place.asked.is_put && !request.forwarded && forwards_.has_passed_on(put);
   const bool is_owner = std::is_same_v<Request, wire::Apply>

@@ -44,9 +44,9 @@ class Service {
     Placements& placements;
     coordinator::Coordinator& coordinator;
     Log& log;
-    /// Lets the shard report lost links and set its wake-up timer, as it must after each event
-    /// (Shard::settle()). The service calls this after it has handled a request that had to wait or
-    /// came from another shard.
+    /// Calls Shard::settle(), which must run after each event to report lost links and set the
+    /// shard's timer. The service uses it after handling a request that had to wait or came from
+    /// another shard.
     std::function<void()> settle;
   };
   struct Options {

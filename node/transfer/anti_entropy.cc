@@ -85,8 +85,9 @@ void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<
   pump();
 }
 
-/// Only a partition's owner with the lowest node id stores when all copies were last known to be
-/// equal. Erases that time for each partition of which this node is no longer that owner.
+/// Erases the entries of verified_ that this node is no longer responsible for. An entry says when
+/// all copies of a partition were last known to be equal. Only the owner with the lowest node id
+/// keeps it.
 void AntiEntropy::forget_verified() {
   std::vector<PartitionId> stale;
   for (const auto& [partition, through] : verified_.all()) {

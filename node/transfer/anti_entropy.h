@@ -51,9 +51,9 @@ class AntiEntropy {
     /// Returns the owners that are known to lack writes at the time `now`. May be left unset, which
     /// is the same as returning an empty list.
     std::function<std::vector<NeedsRepair>(Instant now)> marks;
-    /// Notes that the owner `other` may lack writes, so that its copy is compared soon. If this
-    /// node receives new writes while it compares with a marked copy, the remaining owners may lack
-    /// those writes too, so this callback runs for each of them.
+    /// Marks the copy of the owner `other` to be compared soon, because it may lack writes. For
+    /// example, if repairing owner A's marked copy brings this node new writes, owner B may lack
+    /// them too, so this is called for B.
     std::function<void(PartitionId, NodeId other)> may_lack;
   };
   struct Options {
@@ -122,13 +122,14 @@ class AntiEntropy {
     bool is_alive = false;
     Instant due;
     RepairReason reason = RepairReason::started;
-    /// The earliest time at which this peer's marked copies may be compared again. The delay equals
-    /// the duration of their last comparison, clamped to a fixed range.
+    /// Copies that are marked for repair are not compared with this peer again before this time.
+    /// The pause is as long as the last such comparison took, but between 2 and 30 seconds.
     Instant marks_rest;
   };
   struct Refill {
-    // The number of completed comparisons with each other owner. A copy that has lost data needs
-    // two comparisons with an owner to refill from it. One is enough if it finds the copies equal.
+    // How many comparisons with each other owner have completed. Refilling from an owner takes two,
+    // because a hash collision could hide a difference in the first. A comparison that finds the
+    // copies equal counts as two.
     std::map<NodeId, unsigned> passes;
     std::set<NodeId> unsure;
   };

@@ -34,16 +34,18 @@ class RepairedCopies {
                                           bool replaces_damaged) = 0;
   /// Removes a damaged local record that no owner can replace.
   [[nodiscard]] virtual Result<void> drop_damaged(PartitionId partition, BytesView key) = 0;
-  /// Declares a copy complete again, which lasts across restarts. Call this when a copy that may
-  /// have lacked data has been repaired from the other owners.
+  /// Records on disk that a copy is complete again. Call this when a copy that may have lacked data
+  /// has been repaired from the other owners.
   [[nodiscard]] virtual Result<void> refilled(PartitionId partition) = 0;
-  /// Checks the local copy against the news that another owner has applied the purge of generation
-  /// `purged`. A purge starts only after all owners have reached its generation. So if the local
-  /// copy has a lower generation and is not filling, it has lost data and becomes unsure.
+  /// Call this on learning that another owner has purged at generation `purged`. It detects whether
+  /// the local copy has lost data.
+  ///
+  /// All owners reach a generation before any of them purges at it. So a copy with a lower
+  /// generation has lost data and becomes unsure, unless it is new and still filling.
   virtual void heard_of_purge(PartitionId partition, Generation purged) = 0;
-  /// Call this when another owner has refused a record of a linearizable bucket because that owner
-  /// has promised a higher ballot. The coordinator of that ballot may never finish its change, so
-  /// this function starts a new vote that brings all owners up to date.
+  /// Starts a new vote on a register, to bring all its owners up to date. Call this when an owner
+  /// has refused the register's record because it has promised a higher ballot. Waiting would not
+  /// be enough: the coordinator of that ballot may never finish its change.
   virtual void settle(PartitionId /*partition*/, BytesView /*key*/) {}
   /// Reports that a record has a bad checksum, so that the shard counts the damage and has the
   /// record repaired.

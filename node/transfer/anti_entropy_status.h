@@ -95,9 +95,9 @@ struct AntiEntropyStatus {
   /// The most recent repair or verify, whether running or finished.
   std::optional<RepairCommand> command;
   std::size_t waiting_rounds = 0;
-  /// For each partition, the time up to which it is verified: all owners have every write that any
-  /// of them held then. Only the owner with the lowest node id knows this time, because it compares
-  /// its copy with all others.
+  /// For each partition, the time at which its copies were last known to agree: all owners have
+  /// every write that any of them held at that time. Only the owner with the lowest node id knows
+  /// this time, because it compares its copy with all others.
   std::map<PartitionId, WallTime> verified;
   std::vector<PartitionId> refilling;  ///< partitions whose copy on this node may lack data
   std::size_t damaged_waiting = 0;     ///< records with a bad checksum that are not repaired yet

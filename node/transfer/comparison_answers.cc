@@ -150,9 +150,10 @@ Result<Bytes> ComparisonAnswers::answer(const wire::RangeDigests& message,
   };
   std::vector<std::uint32_t> sent = message.hashes;
   if (is_short) sent.assign(message.short_hashes.begin(), message.short_hashes.end());
-  // The other owner sent a shortened hash of each of its records in the range. For each hash, count
-  // how often it was sent, minus how often it occurs in this copy. If several records have the same
-  // shortened hash, any of them may be the one that differs, so all their keys are returned.
+  // Find the records in which the two copies differ. The other owner sent a short hash of each of
+  // its records in the range. Add 1 for each of its hashes and subtract 1 for each of ours: a total
+  // other than 0 shows a difference. If several records share such a hash, report them all, because
+  // any of them may be the one that differs.
   std::map<std::uint32_t, std::int64_t> surplus;
   for (const auto hash : sent) ++surplus[hash];
   for (const auto& entry : contents->entries) --surplus[fold(entry)];

@@ -165,8 +165,8 @@ void Handoff::tell_of_marks() {
 void Handoff::mark(PartitionId partition, NodeId target) {
   const std::size_t before = book_.marks().size();
   book_.marks().add(partition, target, env_.clock.wall_now());
-  // A new mark normally means that hints were dropped, and causes a warning in the log. No hints
-  // were dropped here, so suppress the warning by counting this mark as already reported.
+  // Handoff normally logs a warning about dropped hints when a copy gets marked for repair. No
+  // hints were dropped here, so count this mark as already reported to avoid the warning.
   marks_told_ += book_.marks().size() - before;
   wake_at(env_.clock.now());
 }

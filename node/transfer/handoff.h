@@ -92,8 +92,8 @@ class Handoff {
     RecordHints& records;
     HandoffPort& port;
     Log& log;
-    /// Called when a copy is marked for anti-entropy, or marked again, because no hints cover the
-    /// writes that it missed.
+    /// Called each time a copy is marked for anti-entropy, even if it already had a mark. A copy is
+    /// marked when it has missed writes for which there are no hints.
     std::function<void()> on_marks = {};
   };
   struct Options {

@@ -22,10 +22,11 @@ class HandoffPort {
   };
   [[nodiscard]] virtual Reach reach(NodeId node) const = 0;
 
-  /// The result of current(): this node's record for a key. `scope` holds the copy's configuration
-  /// and generation at the time of the read. current() fails with the same errors as a replica
-  /// read. The error `unsure` means that this copy may lack data, so none of its records may be
-  /// sent.
+  /// This node's record for a key, as current() returns it. `scope` holds the copy's configuration
+  /// and generation at the time of the read.
+  ///
+  /// current() has the same errors as any read of a copy. After the error `unsure`, do not send any
+  /// of the copy's records, because the copy may lack data.
   struct Current {
     wire::ReplicaScope scope;
     Bytes record;  // the encoded record; empty if the key has none

@@ -26,7 +26,7 @@ class HintBook {
  public:
   using Limits = HintLimits;
   struct Counters {
-    std::uint64_t left = 0;       // hints that were stored
+    std::uint64_t left = 0;       // how many hints have been stored
     std::uint64_t coalesced = 0;  // hints that were not stored because the key had one already
     std::uint64_t dropped = 0;    // hints that were dropped because of a limit or by an operator
     // Hints that were not stored, because there was no room, because the store returned an error,
@@ -56,8 +56,8 @@ class HintBook {
   /// Drops the hints for this target and partition after a change of owners has made them obsolete.
   /// Unlike give_up(), this does not mark the partition for anti-entropy.
   void forget(NodeId target, PartitionId partition);
-  /// Drops a target's hints for a partition if the oldest of them is too old. Marks such
-  /// partitions, so that anti-entropy finds the missed writes.
+  /// Enforces the age limit for hints. If one hint is too old, all hints with the same target and
+  /// partition are dropped, and anti-entropy must find the missed writes (see give_up()).
   void check_age(WallTime now);
   [[nodiscard]] bool is_dropping(NodeId target, PartitionId partition) const;
 

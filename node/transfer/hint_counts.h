@@ -53,8 +53,8 @@ class HintCounts {
   /// Counts the next batch of hints stored before the last restart. If the store returns an error,
   /// retry later.
   [[nodiscard]] Result<void> count_page();
-  /// Returns true if the count of stored hints that runs after a restart has not reached this hint
-  /// yet. In that case, calling add() would count the hint twice.
+  /// Returns true if a later call of count_page() will count this hint. In that case do not call
+  /// add(), or the hint would be counted twice.
   [[nodiscard]] bool will_count(BytesView hint_key) const {
     return !is_complete_ && hint_key >= counted_to_;
   }

@@ -96,7 +96,8 @@ Result<MarkKey> decode_mark_key(BytesView bytes) {
 
 HintRange all_marks() {
   auto range = beginning_with(Bytes(1, mark_prefix));
-  // Exclude the key that is just the prefix. It is not a mark, but says that handoff is paused.
+  // Skip pause_key(), which consists of the prefix alone. That key is not a mark; it records that
+  // handoff is paused.
   range.from += '\0';
   return range;
 }

@@ -21,8 +21,8 @@ PurgeStatus Purge::status() const {
   return out;
 }
 
-/// Starts the timer for the next purge pass over all partitions. During a pass, the same timer
-/// schedules the individual steps.
+/// Schedules the next purge pass over all partitions. This cancels any pending step of the current
+/// pass, because both use the same timer.
 void Purge::arm(Duration after) {
   timers_.cancel(timer_);
   timer_ = timers_.start(after, [this] { begin_pass(); });

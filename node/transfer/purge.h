@@ -26,10 +26,12 @@ class PurgePort {
   using Done = std::move_only_function<void(Result<T>)>;
   virtual void list(NodeId owner, PartitionId partition, BytesView from,
                     Done<PurgeListing> done) = 0;
-  /// Asks a node to raise its generation to `generation`. An owner must refuse if its generation is
-  /// below `purged`, the last purge that any owner has applied: its disk was then restored. An
-  /// owner must also refuse if its copy's actor is no longer `actor`, which it had when it listed
-  /// its records.
+  /// Asks a node to raise its generation to `generation`. The other two fields let an owner notice
+  /// that it may have lost data. It must refuse in these cases:
+  /// - Its generation is below `purged`, the latest purge that any owner has applied. This means
+  ///   that its disk was restored.
+  /// - Its copy's actor is no longer `actor`. The copy may then have been emptied or restored since
+  ///   it listed its records for this purge.
   struct Raise {
     Generation generation;
     Generation purged;

@@ -85,10 +85,10 @@ void PurgeRound::advance() {
   if (std::ranges::find(answers_, Answer::waiting) != answers_.end()) return;
   if (step_ == Step::list) {
     compare();
-    // If one owner's generation is behind the others', raise the generations even when there is
-    // nothing to purge. An owner that was restored from an old disk refuses, which reveals the
-    // restore. An owner that only missed a purge catches up, as it must before its records can
-    // replace damaged records on other owners.
+    // If one owner has a lower generation than the others, ask the owners to raise theirs even if
+    // there is nothing to purge. If that owner was restored from an old disk, it refuses, which
+    // reveals the restore. If it only missed a purge, it catches up. Until then, its records cannot
+    // be used to replace damaged ones on other owners.
     if (!batch_.empty() || is_one_behind_) return ask(Step::raise);
   } else if (step_ == Step::raise && bystanders_ > 0) {
     return ask(Step::clear);

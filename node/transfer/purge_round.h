@@ -31,8 +31,8 @@ struct PurgeListing {
   ActorId actor;          // the actor that the owner's copy had when it made the list
 };
 
-/// The purge of one partition (docs/architecture.md, Deletes and expiry). It handles the records
-/// in batches, with three steps per batch:
+/// Coordinates the erasing of one partition's tombstones and expired values (docs/architecture.md,
+/// Deletes and expiry). It handles the records in batches, with three steps per batch:
 /// 1. All N owners list the records that could be purged, and report their copy's generation.
 /// 2. All owners durably raise their generation above every reported one. An owner must refuse if
 ///    its copy is not the one that made the list: the current copy may have been restored to an
@@ -40,13 +40,14 @@ struct PurgeListing {
 /// 3. Each owner purges the records that all owners listed with identical content, unless they have
 ///    changed since.
 ///
-/// Data older than a purged record cannot reappear. Let P be the generation of the purge. Every
-/// owner already held the record when it raised its generation to P. From then on, the owner either
-/// holds that version or a newer one, or has purged the record. An owner that has purged it refuses
-/// all records that were read under a generation below P, and so never accepts older data. Slow
-/// owners are not refused by mistake, because all owners had reached P before any of them purged.
-/// An owner that later reports a lower generation has lost data. A round that ends early only
-/// leaves some generations raised, which is harmless.
+/// The generations keep deleted data from coming back. Suppose that step 2 raises them to 7. Every
+/// owner already holds the tombstone by then, so any older version of the record was read under
+/// generation 6 or lower. After purging the tombstone, an owner refuses all records that were read
+/// under those generations.
+///
+/// Slow owners are not refused by mistake, because all owners reach 7 before any of them purges. An
+/// owner that later reports a lower generation has lost data. A round that ends early only leaves
+/// some generations raised, which is harmless.
 ///
 /// If there are sloppy buckets, members that are not owners may hold hints for the partition. These
 /// members are called bystanders. Between steps 2 and 3, each bystander is asked to raise its own
@@ -73,16 +74,17 @@ class PurgeRound {
   /// Returns the requests to send now, and removes them from the queue. step() gives their kind.
   [[nodiscard]] std::vector<Question> take_questions();
   [[nodiscard]] Step step() const { return step_; }
-  /// For the step `list`: returns the key at which the owners must start listing their records.
+  /// Returns the key at which the owners must start listing their records. Valid while step() is
+  /// `list`.
   [[nodiscard]] const Bytes& from() const { return from_; }
-  /// For the steps `raise`, `clear` and `apply`: returns the generation of the purge.
+  /// Returns the generation of this purge. Valid while step() is `raise`, `clear` or `apply`.
   [[nodiscard]] Generation generation() const { return generation_; }
-  /// For the step `raise`: returns the generation of the last purge that any owner has applied. An
-  /// owner with a lower generation has had its disk restored to an older state. It must reply with
-  /// an error instead of raising its generation.
+  /// Returns the generation of the last purge that any owner has applied. An owner whose generation
+  /// is lower has been restored to an older state. In the step `raise`, such an owner must reply
+  /// with an error instead of raising its generation.
   [[nodiscard]] Generation purged() const { return purged_; }
-  /// For the step `raise`: returns the actor that this owner's copy had when it listed its records.
-  /// If the copy's actor has changed since, the owner must reply with an error.
+  /// Returns the actor that this owner's copy had when it listed its records. In the step `raise`,
+  /// the owner must reply with an error if its actor has changed since.
   [[nodiscard]] ActorId actor(std::size_t owner) const {
     return owner < owners_ ? listings_[owner].actor : ActorId{};
   }
@@ -95,7 +97,8 @@ class PurgeRound {
   void on_applied(std::uint64_t id);
   void on_failed(std::uint64_t id, const Error& error);
 
-  /// For the step `abandoned`: returns the owner that made the purge fail. reason() says why.
+  /// Returns the index of the node that made the purge fail; reason() says why. Valid once step()
+  /// is `abandoned`.
   [[nodiscard]] std::size_t blamed() const { return blamed_; }
   [[nodiscard]] const std::string& reason() const { return reason_; }
   /// Returns the number of tombstones and expired values that still differ between the owners.

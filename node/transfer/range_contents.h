@@ -30,8 +30,8 @@ struct RangeBounds {
   std::size_t bytes = limits::range_scan_bytes;
 };
 
-/// Returns the keys and hashes of the records in a key range. Stops at the record or byte limit in
-/// `bounds`, but not before the first record. An empty `range.to` means that the range has no end.
+/// Returns the keys and hashes of the records in a key range. Stops early when it reaches a limit
+/// in `bounds`, but reads at least one record. An empty `range.to` means that the range has no end.
 /// Errors from the store are passed on.
 [[nodiscard]] Result<RangeContents> read_range(const Store& store, const KeyRange& range,
                                                const RangeBounds& bounds);

@@ -63,8 +63,8 @@ class RecordRepair {
   /// Does one small piece of work. Returns false if there is nothing to do until an answer arrives
   /// or due() is reached.
   bool step(Instant now);
-  /// Returns when the next queued key is due for its second comparison, or Instant::max() if the
-  /// queue is empty.
+  /// Returns when the next queued key may be handled, or Instant::max() if the queue is empty. Each
+  /// key waits a while, because its records may differ only until a write in flight arrives.
   [[nodiscard]] Instant due() const;
   /// Returns the number of keys that are queued or being repaired.
   [[nodiscard]] std::size_t size() const { return waiting_.size() + open_; }

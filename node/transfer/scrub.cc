@@ -216,8 +216,8 @@ bool Scrub::fetch_turn() {
                                             .records = std::numeric_limits<std::size_t>::max(),
                                             .bytes = turn_bytes()}},
                                           until, [this, until, alive = alive_] {
-                                            // If the wake-up time has changed, this disk read timed
-                                            // out and the scrub has already continued without it.
+                                            // Do nothing if the scrub has stopped waiting for this
+                                            // read. wake_at_ has then changed.
                                             const bool is_next = *alive && wake_at_ == until;
                                             if (is_next && state_.walk) take_turn();
                                           });
@@ -274,9 +274,9 @@ TreeCell Scrub::cell_of(PartitionId partition, const Leaf& leaf) const {
   return tree == nullptr ? TreeCell{} : tree->leaf(leaf.index);
 }
 
-/// Starts scrubbing the next leaf of the partition's Merkle tree. That is the leaf that begins at
-/// the key leaf_->range.from, or the first leaf if that key is empty. If the tree has grown deeper
-/// since the previous leaf, the new leaf covers a smaller range.
+/// Prepares to scrub one leaf of the partition's Merkle tree: the leaf that begins at the key
+/// leaf_->range.from. An empty key means the first leaf. Leaves are looked up by key because the
+/// tree may grow deeper during the scrub, which splits them.
 void Scrub::begin_leaf(PartitionId partition) {
   Leaf leaf{.depth = depth_of(partition)};
   if (const auto* tree = env_.store.tree(partition)) {
@@ -327,12 +327,13 @@ Result<bool> Scrub::read_leaf(PartitionId partition, Turn& turn) {
   return false;
 }
 
-/// Compares a leaf of the Merkle tree with the records that were read for it. Returns false if the
-/// records must be read again.
+/// Checks a leaf of the Merkle tree against the records just read, and corrects the leaf if it is
+/// wrong. Returns false if the records must be read again.
 ///
-/// A leaf with a damaged record is not compared, because repairing the record corrects the leaf. If
-/// reading the records took several turns, a mismatch counts only when two passes give the same
-/// result. A single pass may include a record that a client added and removed in the meantime.
+/// If the reading took several turns, a client may have added and removed a record meanwhile. The
+/// leaf is then corrected only after two readings agree.
+///
+/// A leaf with a damaged record is skipped, because repairing the record also corrects the leaf.
 bool Scrub::compare_leaf(PartitionId partition) {
   auto& leaf = *leaf_;
   if (leaf.found.damaged > 0) return true;

@@ -118,8 +118,9 @@ class Scrub {
   Throttle throttle_;
   ScrubState state_;
   std::optional<Leaf> leaf_;
-  // The contents of the current Merkle leaf as each earlier attempt computed them from the records.
-  // None of them matched the tree at the time.
+  // The results of earlier attempts to recompute the current Merkle leaf from its records. Each
+  // differed from the tree. Getting the same result twice suggests that the tree is wrong, rather
+  // than that a concurrent write disturbed the reading.
   std::vector<TreeCell> tries_;
   ScrubFindings in_partition_;
   std::size_t done_here_ = 0;  // partitions that this scrub has finished since the process started

@@ -205,8 +205,8 @@ bool Streams::further(PartitionId partition, Incoming& incoming, Instant now) {
   const auto own = incoming.sources.find(options_.self);
   if (own != incoming.sources.end() && !own->second.state.is_covered) {
     own->second.state.is_covered = true;
-    // A failed save is harmless: after a restart, this code again marks this node's own copy as a
-    // source that needs no streaming.
+    // Save that nothing has to be streamed from this node's own copy. A failed save is harmless,
+    // because this code runs again after a restart.
     (void)save(partition, options_.self, own->second.state);
     report(partition, incoming);
     if (is_enough(partition, incoming)) return false;
@@ -228,8 +228,8 @@ bool Streams::is_useful(const Source& source) {
   return !source.is_removed && !source.state.is_covered;
 }
 
-/// Returns true while this node must fetch the partition from the old owner that this node
-/// replaces. Other sources are allowed once that owner has failed limits::stream_tries times.
+/// Returns true while the partition may be fetched only from the old owner that is giving it up.
+/// Other owners may be asked once that one has failed limits::stream_tries times.
 bool Streams::waits_for_displaced(const Incoming& incoming) {
   if (!incoming.displaced) return false;
   const auto& first = incoming.sources.at(*incoming.displaced);
@@ -405,10 +405,11 @@ Result<void> Streams::save(PartitionId partition, NodeId source, const StreamSta
   return {};
 }
 
-/// Reports each source whose records have all arrived and are durable, through the callback
-/// on_covered. If enough sources are done, first marks the copy as complete and waits until that is
-/// durable too. The reason is that a report may trigger the cut-over, after which the copy must
-/// answer reads.
+/// Calls on_covered for each old owner whose records have all arrived and are durable here.
+///
+/// Such a report may trigger the cut-over, after which this copy must answer reads. So if enough
+/// old owners have been copied, the copy is first marked as complete, and the report waits until
+/// that mark is durable.
 void Streams::report(PartitionId partition, Incoming& incoming) {
   if (!incoming.is_filled && is_enough(partition, incoming)) {
     if (const auto filled = env_.port.filled(partition); !filled) {

@@ -10,8 +10,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration of_late = 2min;
-/// Pauses longer than this are excluded from the measured streaming rate. A stream never yields to
-/// client requests for this long, so such a pause means that no source was available.
+/// The longest pause that still counts as streaming time when the rate is measured. A stream never
+/// waits this long for client requests, so a longer pause means that no source was available.
 constexpr Duration pause_most = yields_most + 1s;
 
 }  // namespace

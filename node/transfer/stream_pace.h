@@ -24,8 +24,8 @@ class StreamPace {
   [[nodiscard]] std::uint64_t bytes_a_second() const;
 
  private:
-  // The start of the transfer time that has not been added to took_ yet. Empty while no stream is
-  // active.
+  // When the current measuring interval began. count() adds the interval to took_ and begins the
+  // next. Empty while no stream is active.
   std::optional<Instant> since_;
   Duration took_{0};
   std::uint64_t bytes_ = 0;

@@ -35,22 +35,25 @@ class StreamPort {
     /// restart are gone.
     bool began_empty = false;
   };
-  /// Returns the state of a filling copy. Returns nullopt if no change of owners assigns the
-  /// partition to this node, or if the copy cannot accept records right now. During a resize, also
-  /// returns nullopt if this node is already an owner but its copy may lack data.
+  /// Returns the state of the local copy if a stream may fill it now. Returns nullopt if this node
+  /// is not gaining the partition, or is still erasing the copy's old records.
+  ///
+  /// In a resize, nodes that already own the partition receive streams too. For them, the result is
+  /// nullopt while their own copy may lack data.
   [[nodiscard]] virtual std::optional<Filling> filling(PartitionId partition) const = 0;
-  /// Call this before a copy receives records from another owner. Raises the copy's generation to
-  /// at least `generation`, and the generation of its last purge to at least `purged`. Errors:
-  /// not_owner, or any error from the store.
+  /// Tells the local copy about the purges that the stream's source has seen. Call this before
+  /// storing the source's records. A new owner's copy raises its generation to at least
+  /// `generation`, and that of its last purge to at least `purged`. Errors: not_owner, or any error
+  /// from the store.
   [[nodiscard]] virtual Result<void> adopt_purges(PartitionId partition, Generation generation,
                                                   Generation purged) = 0;
   /// Merges another owner's record into the local copy. `generation` is the source copy's
   /// generation when the record was read. Passes on errors from RepairedCopies::keep().
   [[nodiscard]] virtual Result<void> keep(PartitionId partition, Generation generation,
                                           BytesView key, BytesView record) = 0;
-  /// Reports that the local copy of the partition has received all its records, so that an `unsure`
-  /// copy counts as refilled. Errors: not_owner; unsure (in a resize, the copy of a remaining owner
-  /// may still lack writes); any error from the store.
+  /// Call this when the local copy has received all its records. If the copy was unsure, it now
+  /// counts as refilled. Errors: not_owner; any error from the store; unsure (this node owned the
+  /// partition before a resize, and streams alone cannot refill its copy).
   [[nodiscard]] virtual Result<void> filled(PartitionId partition) = 0;
 
   /// Calls `then` once the store is synced up to `position`, possibly before this function returns.

@@ -25,8 +25,8 @@ namespace coterie::transfer {
 ///   stored. Writes only merge into a record, so the version read includes the version at the time
 ///   of the fence. No purge can remove the record, because a purge that began before the change has
 ///   an older configuration, which the fence refuses.
-/// - A write may add a key behind the receiver's cursor. This copy did not hold that key when the
-///   fence was stored, so the stream can safely miss it. If the write belongs to the new
+/// - A write may add a key that the stream has already passed. This copy did not hold that key when
+///   the fence was stored, so the stream can safely miss it. If the write belongs to the new
 ///   configuration, its coordinator has sent it to the new owners, and W of them hold it. If it
 ///   belongs to an older one, this copy never accepted it from a coordinator, so this copy did not
 ///   count towards W.

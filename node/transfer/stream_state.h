@@ -8,9 +8,9 @@
 
 namespace coterie::transfer {
 
-/// The progress of a new owner that copies the records of one old owner. It is stored in
-/// Space::meta:
-///   't' | partition u32, big-endian | source 16 -> format u8 | opened u64 | flags u8 |
+/// How far a new owner has come in copying a partition from one old owner, the source. It is stored
+/// in Space::meta, with this key -> value:
+///   't' | partition u32, big-endian | source id, 16 bytes -> format u8 | opened u64 | flags u8 |
 ///     records u64 | bytes u64 | records_total u64 | cursor
 struct StreamState {
   /// The partition's configuration when the change of owners began. This StreamState is valid only
@@ -42,7 +42,7 @@ inline constexpr BytesView stream_keys_end = "u";
 
 [[nodiscard]] Bytes encode_stream_key(const StreamKey& key);
 [[nodiscard]] Bytes encode_stream_state(const StreamState& state);
-/// Reads the key of a stored state. Errors: corrupt, unsupported_version.
+/// Decodes the key under which a StreamState is stored. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<StreamKey> decode_stream_key(BytesView bytes);
 [[nodiscard]] Result<StreamState> decode_stream_state(BytesView bytes);
 

@@ -6,7 +6,8 @@
 
 namespace coterie::transfer {
 
-/// The burst allowed after an idle period is the per-second rate limit divided by this number.
+/// Divide a rate in bytes per second by this to get a Throttle's burst size. After an idle period,
+/// a tenth of a second's worth of bytes may then be sent at once.
 inline constexpr std::uint64_t burst_part = 10;
 
 /// A token bucket that limits the bytes sent per second. It allows a short burst after an idle
@@ -20,8 +21,8 @@ class Throttle {
   /// Returns the earliest time at which more bytes may be sent, or `now` if there is no need to
   /// wait.
   [[nodiscard]] Instant ready(Instant now) const;
-  /// Charges `bytes` against the rate limit, and returns the time at which they may be sent. That
-  /// time is the same as ready(now): a large amount only delays later sends.
+  /// Counts `bytes` towards the rate limit, and returns the time at which they may be sent. That
+  /// time depends only on earlier calls. A large `bytes` delays the next send, not this one.
   Instant take(Instant now, std::uint64_t bytes);
 
  private:

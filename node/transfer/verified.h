@@ -13,9 +13,10 @@
 
 namespace coterie::transfer {
 
-/// Tracks each partition's verification time: every write that any owner held at that time is known
-/// to have reached all owners. This node has such a time only for partitions that it compares with
-/// all other owners. Times come from this node's wall clock.
+/// Tracks up to which time the copies of each partition are known to agree. For example, a
+/// verification time of 10:00 means that every write that any owner held at 10:00 has reached all
+/// owners. This node has such a time only for partitions that it compares with all other owners.
+/// Times come from this node's wall clock.
 ///
 /// A pass is a complete comparison with every other owner. If all copies were equal in a pass, the
 /// stored time is the beginning of that pass. Otherwise, two passes are needed: in the first one,

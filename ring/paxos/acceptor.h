@@ -54,9 +54,9 @@ class Acceptor {
   [[nodiscard]] const Value& newest() const { return newest_; }
 
  private:
-  /// Checks whether this node can vote on the epoch that `slot` names. If so, returns a `granted`
-  /// vote, but the caller must still compare the ballots. If not, returns the vote or error to send
-  /// back.
+  /// Checks whether this node can vote on the epoch that `slot` names. The result `granted` means
+  /// that it can, and the caller goes on to compare the ballots. Any other result is the answer to
+  /// send to the proposer.
   [[nodiscard]] Result<Vote> judge(const Slot& slot) const;
 
   NodeId self_;

@@ -6,7 +6,7 @@
 
 namespace coterie::paxos {
 
-/// Encodes a voter's state for the disk. Format 1 has these fields, with little-endian numbers:
+/// Encodes a voter's state for the disk. Integers are little-endian. The fields of format 1 are:
 ///   u16 format
 ///   slot: u32 lineage, u64 number
 ///   promised ballot: u64 round, u64 x 2 proposer (high, low)

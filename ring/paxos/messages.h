@@ -52,7 +52,8 @@ enum class Verdict : std::uint8_t {
 struct Vote {
   Verdict verdict = Verdict::granted;
   Ballot promised;  ///< the acceptor's highest promised ballot after handling the request
-  /// In a promise, the ballot under which the acceptor last accepted an epoch (the field `epoch`).
+  /// The ballot under which the acceptor accepted `epoch`. Used when the acceptor grants a
+  /// `Prepare`.
   Ballot accepted;
   /// In a promise, this is the epoch that the acceptor last accepted. If `verdict` is `decided`, it
   /// is the decided epoch. Otherwise it is null.

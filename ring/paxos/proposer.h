@@ -64,8 +64,9 @@ class Proposer {
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] std::span<const NodeId> voters() const { return options_.base->voters(); }
   [[nodiscard]] Slot slot() const { return slot_after(*options_.base); }
-  /// The decided epoch, or null if nothing is decided yet. It is newer than the epoch that this
-  /// proposer tried to decide if the voters have decided further epochs without this node.
+  /// Returns the decided epoch, or null if there is none yet. If this node has fallen behind, it
+  /// may be a later epoch: a proposer for epoch 8 may learn that the voters have already decided
+  /// epoch 10.
   [[nodiscard]] const Value& decided() const { return decided_; }
   /// Returns true if this proposer has asked voters to accept its own value. From then on the value
   /// may be decided, even if this node fails.

@@ -18,23 +18,23 @@ namespace coterie::plan {
 /// fences of these nodes, because the operator has made sure that they are dead.
 [[nodiscard]] std::vector<NodeId> removed_nodes(std::span<const StagedChange> staged);
 
-/// Returns a sorted list of the voters for the epochs after `next`. It compares two groups:
-/// - voters chosen from the members that are left when all changes have ended
-/// - voters chosen from the current owners that are not dead
+/// Returns the voters for the epochs after `next`, sorted.
 ///
-/// It returns the group that survives more failures, assuming that new nodes never answer. So a
-/// change can still be aborted if its new nodes cannot be reached.
+/// They are normally chosen from the nodes that will be members once all changes have ended. But it
+/// must be possible to abort a change even if its new nodes never answer. If voters chosen from the
+/// current owners would survive more failures in that case, those are returned instead. Nodes that
+/// are being removed as dead are never chosen.
 [[nodiscard]] std::vector<NodeId> voters_of(const EpochContents& next);
 
-/// Removes the nodes in `leaving` from the members, and chooses the voters again. Nodes that are
-/// not members are ignored.
+/// Removes the nodes in `leaving` from the members of `next`, and chooses the voters again. Nodes
+/// that are not members are ignored.
 ///
-/// A node must stay a member while it owns or is receiving a partition, and while a change lists it
-/// as removed. So call this on the epoch that finishes the change (after transition::take_step), or
-/// on a later epoch.
+/// A node must stay a member while it owns or is receiving a partition, or is in the `removed` list
+/// of a running change. So `next` must be the epoch that finishes the change (after
+/// transition::take_step), or a later one.
 ///
-/// Error: `refused` if a node must stay, or if fewer members than replicas would be left. In that
-/// case `next` is unchanged.
+/// Returns `refused` and leaves `next` unchanged if a node must stay, or if fewer members than
+/// replicas would be left.
 [[nodiscard]] Result<void> settle_members(EpochContents& next, std::span<const NodeId> leaving);
 
 }  // namespace coterie::plan

@@ -133,8 +133,8 @@ std::vector<NodeId> ids_of(const std::vector<Member>& members) {
   return out;
 }
 
-/// Rejects the plan if fewer than half of the copies that must move can move now. A copy cannot
-/// move while its partition is part of another running change.
+/// Rejects the plan if more than half of its moves would have to wait. A copy has to wait if its
+/// partition is part of another change that is still running.
 Result<void> check_worth(const Epoch& base, const Plan& plan) {
   std::size_t moves = 0;
   for (const Handover& handover : plan.handovers) {

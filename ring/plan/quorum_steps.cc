@@ -23,11 +23,12 @@ using transition::Places;
 constexpr std::array all_steps = {QuorumStep::before, QuorumStep::open, QuorumStep::cut_over,
                                   QuorumStep::finished, QuorumStep::aborting};
 
-/// The facts that decide a partition's quorums. Partitions with equal facts are counted together.
-/// In the sets of owners, bit i stands for the owner at index i in the partition's list.
+/// What is needed to tell whether a partition can reach its quorums: its old owners, its new
+/// owners, and which of them are lost. Each is a bit set, in which bit i stands for the partition's
+/// i-th owner. Partitions with the same Shape are counted together.
 struct Shape {
   Places old_owners = 0;
-  Places new_owners = 0;  // the owners after the change; 0 if they do not change
+  Places new_owners = 0;  // the set of owners after the change; empty if they stay the same
   Places lost = 0;
   // If the partition is part of an earlier change that is still in progress, the stage of that
   // change.
@@ -82,8 +83,8 @@ RequestQuorums quorums_at(QuorumStep step, const Groups& open, Numbers numbers) 
           .read = PlaceQuorum::of_read(groups, step == QuorumStep::cut_over ? after.r : numbers.r)};
 }
 
-/// Returns the stages of a change of owners in which a read quorum must overlap the quorum of a
-/// write made at `step`.
+/// A write made at `step` of a change of owners must be visible to later reads. Returns the steps
+/// whose read quorums must overlap that write's quorum.
 std::vector<QuorumStep> readers_of(QuorumStep step) {
   switch (step) {
     case QuorumStep::before:
@@ -110,9 +111,9 @@ bool meet(const PlaceQuorum& write, const PlaceQuorum& read, Places all) {
   return true;
 }
 
-/// Returns the stages (open, cut-over and so on) that a partition may be in while the planned
-/// change of owners is at `step`. There are several if the partition is part of another change of
-/// owners, which may advance or be aborted at any time.
+/// Returns the steps at which a partition may be while the planned change of owners is at `step`.
+/// Usually that is just `step`. But if an earlier change is still moving the partition, several
+/// steps are possible, because that change may advance or be aborted at any time.
 std::vector<QuorumStep> steps_of(const Shape& shape, QuorumStep step) {
   switch (shape.other) {
     case Stage::stable:
@@ -180,9 +181,9 @@ Shape shape_of(const Epoch& next, PartitionId partition, std::span<const NodeId>
   return out;
 }
 
-/// Returns each bucket's current R and W, and the lowest values that it has had, which nodes with
-/// an older epoch may still use. If there are no buckets, returns majority quorums, the usual
-/// setting.
+/// Returns all pairs of R and W that requests may be using. These are each bucket's current pair,
+/// and also its lowest pair, which nodes with an older epoch may still use. Without buckets,
+/// returns the usual setting: a majority for both.
 std::set<Numbers> numbers_of(const Epoch& epoch) {
   std::set<Numbers> out;
   for (const Bucket& bucket : epoch.buckets()) {

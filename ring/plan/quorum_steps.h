@@ -19,11 +19,12 @@ enum class QuorumStep : std::uint8_t { before, open, cut_over, finished, abortin
 /// Returns the name of a step, as used in text and JSON output.
 [[nodiscard]] std::string_view name(QuorumStep step);
 
-/// Checks that reads at `step` and at each possible next step see all writes acknowledged at
-/// `step`. They do if every write quorum for `w` shares an owner with every read quorum for `r`.
+/// Returns true if no read can miss a write that was acknowledged at `step`. For that, every write
+/// quorum must share an owner with every read quorum. Reads are checked at `step` and at each step
+/// that may come next.
 ///
-/// `open` contains the old owners and, if the partition is moving, the new ones. In a resize, `r`
-/// and `w` are the values for the old owners.
+/// `open` lists the partition's old owners and, if it is moving, its new ones. `r` and `w` are the
+/// bucket's R and W. During a resize, pass the R and W of the old owners.
 [[nodiscard]] bool reads_meet_writes(QuorumStep step, const transition::Groups& open,
                                      std::uint32_t r, std::uint32_t w);
 
@@ -46,10 +47,12 @@ struct StepQuorums {
   }
 };
 
-/// Returns the state of the quorums at each step of `plan`, in QuorumStep order. A plan that moves
-/// no partition has only the step `before`. A partition that is already part of another change is
-/// checked at every stage that the other change may still reach. Assumes that `lost` nodes never
-/// answer, and that `unsure` copies do not count towards any quorum.
+/// Checks, for each step of `plan`, whether all partitions keep their read and write quorums.
+/// Returns one result per step, in QuorumStep order. `lost` nodes and `unsure` copies count towards
+/// no quorum.
+///
+/// A plan that moves no partition has only the step `before`. A partition that is already part of
+/// another change is checked at every stage that the other change may still reach.
 [[nodiscard]] std::vector<StepQuorums> quorum_steps(const Plan& plan, std::span<const NodeId> lost,
                                                     const MarkedCopies& unsure);
 

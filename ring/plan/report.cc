@@ -126,8 +126,8 @@ class Reporter {
     }
   }
 
-  /// The earlier `change` may still be streaming copies. Adds their size to the disk space that
-  /// each receiver needs, but only if the receiver also gains partitions in this plan.
+  /// Adds the copies that an earlier `change` is still streaming to the disk space that their
+  /// receivers need. Skips nodes that gain no partitions in this plan.
   void count_room(const Change& change) {
     if (change.stage != Stage::open) return;
     for (const Handover& handover : change.handovers) {
@@ -231,7 +231,7 @@ class Reporter {
                               std::to_string(node.needs.spare_bytes) +
                               " in reserve), but only has " + std::to_string(*node.bytes_free));
     }
-    // Maps the text of each quorum problem to the names of the change's steps at which it occurs.
+    // Report each quorum problem only once, with a list of the steps at which it occurs.
     std::map<std::string, std::string> steps_with;
     for (const StepQuorums& step : out_.steps) {
       if (step.holds()) continue;

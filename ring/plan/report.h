@@ -56,9 +56,9 @@ struct NodeReport {
   double share_after = 0;
   std::uint32_t gained = 0;  ///< number of partitions that the node gets
   std::uint32_t lost = 0;
-  /// The disk space that the node needs for its new copies, which arrive before old ones are
-  /// deleted. If this plan gives the node any copies, this also includes the copies still due from
-  /// earlier changes.
+  /// The free disk space that the node needs, because its new copies arrive before old ones are
+  /// deleted. For a node that gains copies in this plan, it includes the copies that are still on
+  /// their way from earlier changes.
   Room needs;
   std::optional<std::uint64_t> bytes_free;  ///< free disk space; empty if unknown
   /// Size of the data that the node holds; empty if unknown.
@@ -91,11 +91,11 @@ struct PlanReport {
   std::optional<double> seconds;
   /// The time until all new owners have their copies, at the highest rate that the settings allow.
   std::optional<double> seconds_least;
-  /// The quorums at each step of the change. Removed nodes, unreachable nodes and unsure copies do
-  /// not count towards them.
+  /// For each step of the change, whether enough owners are available for reads and writes. Removed
+  /// nodes, unreachable nodes and unsure copies count as unavailable.
   std::vector<StepQuorums> steps;
-  /// How many more node and zone failures the cluster tolerates before the change. Unreachable
-  /// nodes count as already failed.
+  /// How many more nodes and zones may fail if the plan is not carried out. Unreachable nodes count
+  /// as already failed.
   Tolerance may_fail_before;
   /// How many more node and zone failures the cluster tolerates after the change.
   Tolerance may_fail_after;

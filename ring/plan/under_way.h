@@ -26,15 +26,16 @@ namespace coterie::plan {
 /// Returns, sorted, the members that an ongoing change of owners lists as dead.
 [[nodiscard]] std::vector<NodeId> already_removed(const Epoch& base);
 
-/// Returns how many copies a later plan must still move if the current plan results in `owners`.
-/// This counts the copies by which nodes fall short of their fair shares, and those that exceed a
-/// zone's limit. `owners` is ordered like EpochContents::owners. Returns 0 if no change is under
+/// Returns how many copies a later plan must still move. A plan cannot touch partitions that are
+/// already moving, so its result, `owners`, may leave nodes below their fair share or zones above
+/// their limit. `owners` is ordered like EpochContents::owners. Returns 0 if no change is under
 /// way.
 [[nodiscard]] std::size_t left_for_later(const Epoch& base, const std::vector<Member>& members,
                                          std::span<const NodeId> owners);
 
-/// Checks that no node that is staged to leave holds a partition whose owners are currently
-/// changing. Otherwise returns `refused`, with a message that names the change to wait for.
+/// Checks that the nodes that are staged to leave can do so now. A node cannot leave while one of
+/// its partitions is changing owners. In that case the error is `refused`, and names the change to
+/// wait for.
 [[nodiscard]] Result<void> check_free_to_go(const Epoch& base,
                                             std::span<const StagedChange> staged);
 

@@ -20,8 +20,8 @@ namespace coterie::transition {
 /// buckets, both are the number of replicas.
 [[nodiscard]] SmallestQuorums smallest_quorums(const Epoch& epoch);
 
-/// Returns the bucket with the R and W that apply to the new owners in a change. These values
-/// differ from the current R and W only during a resize.
+/// Returns `bucket` with its R and W recomputed for the number of copies after the running resize.
+/// Quorums of the new owners use these values. Without a resize, R and W are unchanged.
 [[nodiscard]] Bucket among_new(const Epoch& epoch, const Bucket& bucket);
 
 /// Returns the contents of `base` with the next epoch number.
@@ -35,10 +35,10 @@ namespace coterie::transition {
                                        std::vector<NodeId> removed,
                                        std::vector<NodeId> leaving = {});
 
-/// Opens a change in which every partition keeps its owners. Once it has finished, no quorum
-/// accepts a request of an earlier epoch. This has two effects:
-/// - Each bucket's lowest R becomes its current R. Its lowest W stays, because old values may still
-///   be on only that many owners.
+/// Shuts out requests of earlier epochs, by opening a change in which every partition keeps its
+/// owners. Once it has finished, no quorum accepts such a request. This has two effects:
+/// - If a bucket once had a lower R, that R can be forgotten. An earlier, lower W is still
+///   remembered, because old values may be on only that many owners.
 /// - In linearizable buckets, refilled copies vote again.
 ///
 /// The error is `refused` if a change is under way, or if no bucket is linearizable or ever had a

@@ -21,15 +21,18 @@ struct Resize {
   std::uint32_t to = 0;
 };
 
-/// Returns a bucket's R and W after a resize. A quorum that meant "a majority" or "all owners"
-/// keeps that meaning. Other values stay the same if they are valid for the new number of copies.
+/// Returns a bucket's R and W after a resize. "A majority" stays a majority, and "all owners" stays
+/// all owners: from 3 to 5 copies, 2 becomes 3 and 3 becomes 5. Any other value is capped at the
+/// new number of copies. If reads and writes would then not overlap, the greater of R and W is
+/// raised.
 ///
 /// Each node computes this independently, so changing these rules requires a new version of the
 /// epoch format.
 [[nodiscard]] Quorums resized(Quorums before, Resize resize);
 
-/// Returns the bucket with R and W adjusted for a resize. Also resets `least_r` and `least_w`: a
-/// resize copies all earlier writes to every new owner, so past values of R and W no longer matter.
+/// Returns the bucket with the R and W that it has after a resize. Its former lowest R and W
+/// (`least_r`, `least_w`) are forgotten. They no longer matter, because a resize copies all earlier
+/// writes to every new owner.
 [[nodiscard]] Bucket resized(Bucket bucket, Resize resize);
 
 }  // namespace coterie::transition

@@ -10,8 +10,9 @@
 
 namespace coterie::transition {
 
-/// The smallest R and W that any bucket has ever had. Requests that use these values may still be
-/// in flight, so a change of owners must allow for them before it moves to its next stage.
+/// The smallest R and W that any bucket has ever had. A change of owners uses them to compute how
+/// many owners it must wait for before its next stage. The current R and W would not be safe,
+/// because requests with earlier values may still be in flight.
 struct SmallestQuorums {
   std::uint32_t r = 1;
   std::uint32_t w = 1;
@@ -35,24 +36,25 @@ struct SmallestQuorums {
 [[nodiscard]] std::optional<NodeId> first_source(const Configuration& configuration,
                                                  NodeId receiver);
 
-/// Returns true if an old owner may send its copy to a new owner. Its fence for the configuration
-/// `opened` must be durable first. Otherwise it could send a record, and then accept a write to
-/// that record which never reaches the new owner.
+/// Returns true if an old owner may send its copy to a new owner. It must first have promised
+/// durably (its fence, `fenced`) to refuse requests from before the change of owners, which began
+/// with configuration `opened`. Otherwise it could send a record, and then accept a write to that
+/// record which never reaches the new owner.
 [[nodiscard]] bool may_serve_stream(ConfigurationNumber fenced, ConfigurationNumber opened);
 
 /// Returns true if a new owner has all writes that were acknowledged before the change. `covered`
-/// lists the old owners whose records it has copied completely, up to the fence that they made when
-/// the change opened. One of these conditions must hold:
+/// lists the old owners from which it has copied everything that they stored before they fenced the
+/// change. One of these conditions must hold:
 /// - The node was an owner before the change.
 /// - `covered` has the owner that the node replaces. Any other single owner may have missed a
 ///   write.
-/// - `covered` has at least N-W+1 old owners.
+/// - `covered` has at least N-W+1 old owners. Each write reached W owners, so one of these has it.
 ///
 /// In a resize, only the last condition counts. An owner that stays is then one of its own sources,
 /// if its copy is not unsure.
 ///
 /// If an operator has `removed` so many owners that fewer than N-W+1 are left, the remaining ones
-/// are enough. Writes that only removed owners had are lost; the plan has warned of that.
+/// are enough. Writes that only removed owners had are lost; the operator was warned of that.
 [[nodiscard]] bool is_covered(const Configuration& configuration, NodeId new_owner,
                               std::span<const NodeId> covered, std::span<const NodeId> removed,
                               SmallestQuorums smallest);

@@ -22,8 +22,8 @@ enum class Step : std::uint8_t { cut_over, finish, abort, end_abort };
 struct Evidence {
   struct Coverage {
     NodeId new_owner;
-    /// An old owner from which `new_owner` has copied every record written before that old owner
-    /// set its fence at the opening of this change.
+    /// An old owner whose records `new_owner` has finished copying. This covers every record that
+    /// the old owner stored before it set its first fence for this change.
     NodeId source;
   };
   std::vector<NodeId> fenced;  ///< owners with a durable fence for the current configuration
@@ -49,9 +49,10 @@ struct Missing {
   }
 };
 
-/// Returns how many of the old owners, or of the new owners, must have a fence before the next
-/// stage may begin. The remaining owners are then too few to form a read or write quorum for an
-/// earlier stage.
+/// Returns how many of `replicas` owners must have a fence before the next stage may begin. The
+/// owners without a fence must be too few to form a read or write quorum for an earlier stage. For
+/// example, with 3 owners and R = W = 2, two need a fence. Old and new owners are counted
+/// separately.
 [[nodiscard]] std::size_t fences_needed(std::size_t replicas, SmallestQuorums smallest);
 
 /// Returns the fences and record transfers that one partition still needs before its change of

@@ -71,7 +71,8 @@ void look_at(const Lines::Line& line, Findings& found) {
   if (!found.quoted && text.contains('"')) look(found.quoted, line, begins_quoted);
 }
 
-/// Decides how to read a TSV file, given the ambiguous fields that were found in it.
+/// Decides how to read the ambiguous parts of a TSV file, for example whether a backslash begins an
+/// escape. It may also warn the user or refuse the file.
 class Judge {
  public:
   Judge(const Text& text, const Findings& found, const TsvChoice& choice)

@@ -29,8 +29,8 @@ struct TsvChoice {
 };
 
 /// Scans the whole file to decide how to parse its lines. A file that `coterie export` could have
-/// written is parsed as an export. Any other file is refused if it contains an ambiguous backslash
-/// or byte.
+/// written is parsed as an export. Any other file is refused if its meaning is unclear, for example
+/// if it has a backslash that may or may not be an escape, or text that is not UTF-8.
 ///
 /// Errors: those of Text::read(); `invalid_argument`, whose message names the line and the option
 /// that resolves the ambiguity.

@@ -91,8 +91,9 @@ void bitop(Invocation& call) {
   }
   if (call.has_failed) return;
   const auto [shortest, longest] = std::ranges::minmax(sources, {}, &BytesView::size);
-  // NOT is computed as XOR with all bits set. The result of AND is zero beyond the end of the
-  // shortest input.
+  // Choose the value into which the inputs are combined. OR and XOR start with zeros. NOT starts
+  // with ones, and XORs its input into them. AND starts with ones as far as the shortest input
+  // reaches, and with zeros after that.
   Bytes result(is_and || is_not ? shortest.size() : 0, '\xff');
   result.resize(longest.size());
   for (const BytesView source : sources) {

@@ -83,16 +83,16 @@ struct Keys {
   int first = 0;  ///< the index of the first key; 0 if the command has no keys
   int last = 0;   ///< the index of the last key; -1 is the last word, -2 the one before it
   int step = 1;   ///< the distance from one key argument to the next
-  /// The index of the `numkeys` argument, which says how many keys follow it; 0 if the command has
-  /// no such argument. For a command with `numkeys`, `first` is the index of an extra key before
-  /// `numkeys`, or 0 if there is no extra key.
+  /// The index of the `numkeys` argument, which says how many keys follow it; 0 if there is none.
+  /// For example, `ZUNIONSTORE destination numkeys key...` has counted_at = 2, and first = 1 for
+  /// the destination.
   int counted_at = 0;
 };
 
 /// How the replies are combined when a command's keys have different partition keys. Such a command
 /// is split into one command per partition key.
 enum class Split : std::uint8_t {
-  never,   ///< the command cannot be split, so it is refused
+  never,   ///< all keys must share one partition key, or the command is refused
   sum,     ///< the replies are added up
   values,  ///< the replies are merged into an array with one value per key
   ok,      ///< the reply is OK if all the split commands succeed

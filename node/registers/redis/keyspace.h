@@ -29,12 +29,13 @@ struct Value {
   /// When the key expires, in wall-clock milliseconds since 1970; 0 means never.
   std::uint64_t expires_ms = 0;
   BytesView text;            ///< the key's value, if its type is string
-  std::uint64_t object = 0;  ///< a collection's number, used in its elements' sort keys
+  std::uint64_t object = 0;  ///< the collection's id, part of its elements' sort keys
 };
 
-/// The elements of one list, set, hash or sorted set, sorted by element key. Each type defines its
-/// own element keys and values. The collection's Redis key exists only while there are elements.
-/// Returned views are valid as long as the draft.
+/// The elements of one list, set, hash or sorted set. An element is a key and a value, whose
+/// meaning depends on the collection's type. Elements are sorted by key. Removing the last one also
+/// removes the collection's Redis key. Returned views are valid as long as the Draft that was
+/// passed to the constructor.
 class Elements {
  public:
   struct Element {

@@ -12,16 +12,16 @@ namespace {
 /// sequences of 64-bit digits. There is always a key in between, because no key ends with the digit
 /// 0.
 Bytes list_key_between(BytesView before, BytesView after) {
-  // Keys are sequences of 64-bit digits. If only one of `before` and `after` has a digit at some
-  // position, the new digit differs from that digit by at most this step. This leaves most of the
-  // range free for later insertions.
+  // The new digit normally lies halfway between the digits of `before` and `after`. If it is
+  // bounded on only one side, it stays within this distance of that bound. That leaves room for
+  // many more insertions on the open side.
   constexpr std::uint64_t short_step = 1ULL << 32;
   ByteReader lows(before);
   ByteReader highs(after);
   Bytes key;
   ByteWriter writer(key);
   for (bool has_high = true;;) {
-    const std::uint64_t low = lows.u64_sorted();  // 0 after the end of the key
+    const std::uint64_t low = lows.u64_sorted();  // 0 if `before` has no more digits
     const bool has_low = lows.ok();
     has_high = has_high && highs.left() >= 8;
     const std::uint64_t high =

@@ -69,8 +69,9 @@ struct Answer {
   /// channel, then message.
   BytesView published = {};
 
-  /// Fills `replies` by splitting the tail of `reply` into pieces of the given sizes. Returns false
-  /// if a size is 0 or `reply` is too short.
+  /// Splits `reply` into the replies to the individual commands, and stores them in `replies`.
+  /// `sizes` gives their lengths in bytes. Extra bytes at the start of `reply` are skipped. Returns
+  /// false if a size is 0 or `reply` is too short.
   [[nodiscard]] bool cut_replies(std::span<const std::size_t> sizes);
 };
 

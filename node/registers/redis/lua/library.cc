@@ -19,7 +19,8 @@ constexpr std::uint64_t steps_a_call = 8;
 constexpr std::uint64_t steps_a_number = 40;  // the cost, in script steps, of formatting one number
 constexpr std::uint64_t steps_an_error = 1000;
 
-// Returns how many Sandbox steps a library function will need for the arguments on the Lua stack.
+// A function that computes what a call of a Lua library function will cost, from the arguments on
+// the Lua stack. The cost is in steps, of which each script has a limited budget.
 using Price = std::uint64_t (*)(lua_State* state);
 
 /// Reads an integer argument and truncates it to 32 bits, as Lua's standard library does.
@@ -61,8 +62,9 @@ std::uint64_t by_moves(lua_State* state) {
       std::abs(static_cast<std::int64_t>(size) - int_at(state, 2, size)));
 }
 
-/// Returns the cost, in script steps, of processing an index range of a Lua table. A range large
-/// enough to overflow inside Lua exceeds the step limit, so it is refused.
+/// Returns how many steps to charge a script for unpack() or table.concat(), which process a range
+/// of table elements. A range large enough to cause an overflow inside Lua costs more than the
+/// script's step limit, so it is refused.
 template <int First>
 std::uint64_t by_range(lua_State* state) {
   const auto size = int_at(state, First + 1, size_at(state, 1)) - int_at(state, First, 1);
@@ -151,8 +153,9 @@ int limited_pcall(lua_State* state) {
   return lua_gettop(state);
 }
 
-/// Replaces Lua's xpcall. The original may run the script's error handler inside the debug hook
-/// that counts instructions, so the handler could run without limit.
+/// Replaces Lua's xpcall, so that a script's error handler cannot run forever. The original may
+/// call the handler from inside the hook that counts instructions, where the handler's own
+/// instructions would not be counted.
 int limited_xpcall(lua_State* state) {
   luaL_checkany(state, 2);
   lua_settop(state, 2);

@@ -12,8 +12,9 @@ namespace {
 
 constexpr int instructions_a_hook = 100;
 constexpr std::uint64_t steps_an_allocation = 8;
-/// One Lua instruction can compare or concatenate whole strings. So each instruction is charged
-/// (size of the largest value / this constant) extra steps against the script's budget.
+/// Scripts with large values use up their budget of steps faster, because a single Lua instruction
+/// can compare or concatenate whole strings. If a script's largest allocation is three times this
+/// size, each instruction costs three extra steps.
 constexpr std::size_t large_value_bytes = 32U << 10;
 
 }  // namespace

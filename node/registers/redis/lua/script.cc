@@ -142,8 +142,9 @@ int drop_log(lua_State* state) {
                                : 0;
 }
 
-/// Always returns true. Older scripts call this to ask Redis to replicate their writes instead of
-/// their source code. Coterie always does that.
+/// Implements redis.replicate_commands(), which just returns true. Older scripts call it to ask
+/// that their writes be replicated rather than their source code. Coterie always replicates the
+/// writes.
 int confirm_replication(lua_State* state) {
   lua_pushboolean(state, 1);
   return 1;
