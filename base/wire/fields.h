@@ -162,7 +162,7 @@ template <class Id>
 /// Returns the root table of `body`, or nullptr if the table is malformed or reaches beyond the
 /// body. `body` must be aligned to 8 bytes.
 template <class Table>
-[[nodiscard]] const Table* verified_root(BytesView body) {
+[[nodiscard, gnu::flatten]] const Table* verified_root(BytesView body) {
   check(reinterpret_cast<std::uintptr_t>(body.data()) % 8 == 0, "a frame's body is 8-byte aligned");
   const auto* start = reinterpret_cast<const std::uint8_t*>(body.data());
   if (body.size() > limits::frame_bytes) return nullptr;
