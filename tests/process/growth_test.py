@@ -94,7 +94,8 @@ class Growth(unittest.TestCase):
             self.assertIn("bucket redis: R=1 W=1 now, R=2 W=2 after", self.admin(first, "plan"))
             self.commit(first)
             self.wait_for_copies(cluster.peers, 3)
-            load.wait_for(100)
+            # This takes two seconds. The writer learns of new nodes only once a second.
+            load.wait_for(400)
 
             second = counter.peer = cluster.peers[1]
             first.kill()
