@@ -226,8 +226,8 @@ void Connection::append(Bytes frame) {
   give_back(std::move(frame));
 }
 
-/// Frees the buffers in waiting_ for reuse, after their frames were passed to the socket. One
-/// buffer is kept in spare_, to collect the next small frames.
+/// Gives the buffers in waiting_ back to the pool, after their frames were passed to the socket.
+/// One buffer is kept in spare_, to collect the next small frames.
 void Connection::recycle() {
   for (Bytes& buffer : waiting_) {
     if (buffer.capacity() > spare_.capacity() && buffer.capacity() <= 2 * shared_bytes_most) {

@@ -331,9 +331,8 @@ class UvListener::Impl {
     return out;
   }
 
-  /// Tries to give `socket` a lower file descriptor if it has a reserved one, which can happen when
-  /// release() duplicates it. Descriptors from Options::descriptors upwards are reserved for files
-  /// and other listeners.
+  /// Descriptors from Options::descriptors upwards are reserved for files and other listeners. If
+  /// release() has given `socket` such a descriptor, this tries to replace it by a lower one.
   void leave_reserve(FileDescriptor& socket) const {
     if (socket.get() < options_.descriptors) return;
     FileDescriptor low = lowest(socket);

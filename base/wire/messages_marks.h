@@ -7,8 +7,8 @@
 #include "base/ids.h"
 #include "base/wire/messages_epochs.h"
 
-/// Messages with which nodes tell each other how far their logs and votes are stored on disk. The
-/// receivers remember this, so they can detect a node that was restored from an old copy of its
+/// Messages with which nodes tell each other their synced log positions and latest votes. The
+/// receivers remember this, so they can detect a node that was restored from a snapshot of its
 /// data. The messages are sent to the gossip door.
 namespace coterie::wire {
 

@@ -294,7 +294,7 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
   return orders.ask == Ask::store ? proposer.on_stored(self, page) : proposer.on_accepted(self);
 }
 
-/// Returns the register that is waiting for this answer, or null if the answer came too late.
+/// Returns the state of the register that this answer is about, or null if it came too late.
 Applies::Active* Applies::find(const TagParts& tag, NodeId from) {
   const Order* order = orders_.find(tag.operation);
   if (order == nullptr) return nullptr;

@@ -21,7 +21,7 @@ struct RoundResult {
   bool is_equal = false;   ///< the roots of both hash trees were equal
   bool is_unsure = false;  ///< the other copy may lack data
   std::uint64_t repaired = 0;
-  std::uint64_t pulled = 0;  ///< the number of keys for which this node got a missing write
+  std::uint64_t pulled = 0;  ///< the number of keys that were outdated here and are now repaired
 };
 
 /// Compares this node's copies of some partitions with those of one other owner, and repairs what

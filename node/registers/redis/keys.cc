@@ -104,7 +104,7 @@ void copy(Invocation& call) {
   call.reply.integer(1);
 }
 
-/// Handles the subcommands that the command `name` does not handle itself: HELP gets a usage line,
+/// Answers a subcommand that has no handler of its own: HELP gets a usage line,
 /// and anything else gets an error.
 void other_subcommand(Invocation& call, const Bytes& name, const Bytes& usage) {
   if (!call.is(1, "help")) {
