@@ -86,7 +86,7 @@ test('unit explore registers', explore_registers, timeout: 900)
 replaced = 'an owner is replaced*'
 foreach plant : [
   ['forgotten promise', '../../node/replica/register_votes.cc', replaced],
-  ['streams keep promises', '../../node/replica/register_votes.cc', replaced],
+  ['streams keep promises', '../../node/replica/register_votes.cc', 'records in pages*'],
   ['no floor', '../../node/replica/register_votes.cc', '*purge*'],
   ['one group', '../../node/registers/proposer.cc', replaced],
   ['old votes', '../../node/registers/proposer.cc', replaced],

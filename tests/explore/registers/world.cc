@@ -251,7 +251,6 @@ void World::begin(std::size_t coordinator) {
   self.configuration = static_cast<std::uint8_t>(home.copy.configuration().value - 1);
   follow(coordinator, self.proposer.begin({.configuration = home.copy.configuration(),
                                            .groups = groups(self.configuration),
-
                                            .floor = replica::register_floor(home.copy.generation()),
                                            .now = now,
                                            .local = home.record.value_or(""),
