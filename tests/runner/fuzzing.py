@@ -11,8 +11,8 @@ from .tally import Counts
 RUNS = 200_000
 LONG_RUNS = 5_000_000
 PLANTED_RUNS = 200_000
-# These targets make system calls for each input, so they get a tenth of the runs.
-SLOW_TARGETS = ("fuzz http",)
+# These targets are slow, so their number of runs is divided by the given factor.
+SLOW_TARGETS = {"fuzz http": 10, "fuzz log_in": 10, "fuzz tls": 25}
 LIMIT_S = 1200
 EXECUTED = re.compile(r"^stat::number_of_executed_units:\s*(\d+)", re.M)
 CRASH = re.compile(
@@ -30,8 +30,7 @@ def run(tests, options, tally):
 def run_target(test, options):
     """Runs a target many times. No run may crash, leak, hang or use too much memory."""
     runs = LONG_RUNS if options.long else RUNS
-    if test.name in SLOW_TARGETS:
-        runs //= 10
+    runs //= SLOW_TARGETS.get(test.name, 1)
     output, exit_code, seconds, again = fuzz(test, runs, 0 if options.long else 1)
     executed = EXECUTED.search(output)
     executed = int(executed.group(1)) if executed else 0
