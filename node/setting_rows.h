@@ -18,13 +18,14 @@ namespace coterie::values {
 /// result in the Config, or returns the parser's error.
 template <class Parse, class Place>
 decltype(Setting::set) set_with(Parse parse, Place place) {
-  return [parse, place](Config& config, const SettingValue& value) -> Result<void> {
-    auto parsed = parse(value);
-    if (!parsed) return std::unexpected(parsed.error());
-    place(config) =
-        static_cast<std::remove_reference_t<decltype(place(config))>>(*std::move(parsed));
-    return {};
-  };
+  return
+      [parse = std::move(parse), place](Config& config, const SettingValue& value) -> Result<void> {
+        auto parsed = parse(value);
+        if (!parsed) return std::unexpected(parsed.error());
+        place(config) =
+            static_cast<std::remove_reference_t<decltype(place(config))>>(*std::move(parsed));
+        return {};
+      };
 }
 
 inline auto whole(std::int64_t least, std::int64_t most) {

@@ -100,7 +100,7 @@ void add_answer(Json& merged, const std::string& id, const Fetched& fetched,
     auto& taken = merged["problems"].emplace_back(problem);
     const auto text = taken.at("text").get<std::string>();
     const std::string who = "node " + id.substr(0, 8);
-    if (text.contains("this node")) taken["text"] = who + " says: " + text;
+    if (text.contains("this node")) taken["text"] = (who + " says: ").append(text);
     if (problem.at("code") == "not_a_member" && !is_member) {
       taken["text"] =
           who + " is no longer a member of the cluster, but still runs; you can stop it";
