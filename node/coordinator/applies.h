@@ -102,9 +102,8 @@ class Applies {
       awaited &= ~(transition::Places{1} << place);
       for (Waiting& call : calls) owners.waited_for(place, call.waits, now);
     }
-    /// Updates the timing statistics (Waits) of each request on this register: blames the wait up
-    /// to `now` on one of the owners that have not answered. Pauses between Paxos rounds do not
-    /// count.
+    /// Records, for the log of slow requests, that the requests on this register have waited until
+    /// `now` for an owner that has not answered. Pauses between Paxos rounds do not count.
     void note_silence(Instant now) {
       const auto is_awaited = [this](std::size_t place) { return (awaited >> place & 1) != 0; };
       for (Waiting& call : calls) {

@@ -92,8 +92,8 @@ class Scans {
     std::string last_error;
 
     void reset();
-    /// Updates the scan's timing statistics (Waits): blames the wait up to `now` on one of the
-    /// nodes that have not answered.
+    /// Records, for the log of slow requests, that the scan has waited until `now` for a node that
+    /// has not answered.
     void note_silence(Instant now);
     /// Returns the nodes that have answered.
     [[nodiscard]] transition::Places answered() const;
