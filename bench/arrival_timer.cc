@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/env/file_descriptor.h"
+#include "base/env/posix/file_descriptor.h"
 
 namespace coterie::bench {
 

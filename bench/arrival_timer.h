@@ -3,7 +3,7 @@
 #include <functional>
 #include <memory>
 
-#include "base/env/uv_loop.h"
+#include "base/env/uv/uv_loop.h"
 #include "base/instant.h"
 
 namespace coterie::bench {

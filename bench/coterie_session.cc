@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "base/env/system.h"
-#include "base/env/uv_transport.h"
+#include "base/env/posix/system.h"
+#include "base/env/uv/uv_transport.h"
 #include "client/log_in.h"
 
 namespace coterie::bench {

@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "bench/arrival_timer.h"
 
 namespace coterie::bench {

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/env/uv_loop.h"
+#include "base/env/uv/uv_loop.h"
 #include "base/instant.h"
 #include "bench/arrivals.h"
 #include "bench/session.h"

@@ -9,8 +9,8 @@
 #include <fstream>
 #include <string>
 
-#include "base/env/file_descriptor.h"
-#include "base/env/system.h"
+#include "base/env/posix/file_descriptor.h"
+#include "base/env/posix/system.h"
 #include "base/random.h"
 #include "bench/probe.h"
 #include "bench/server_process.h"

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 
 namespace coterie::bench {
 namespace {

@@ -7,7 +7,7 @@
 #include <type_traits>
 #include <variant>
 
-#include "base/env/descriptors.h"
+#include "base/env/posix/descriptors.h"
 #include "bench/arguments.h"
 #include "bench/exit_codes.h"
 #include "bench/plot_results.h"

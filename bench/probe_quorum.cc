@@ -8,8 +8,8 @@
 #include <thread>
 #include <vector>
 
-#include "base/env/file_descriptor.h"
-#include "base/env/system.h"
+#include "base/env/posix/file_descriptor.h"
+#include "base/env/posix/system.h"
 #include "base/random.h"
 #include "bench/probe.h"
 #include "bench/socket_pairs.h"

@@ -5,8 +5,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "base/env/file_descriptor.h"
-#include "base/env/system.h"
+#include "base/env/posix/file_descriptor.h"
+#include "base/env/posix/system.h"
 #include "bench/probe.h"
 
 namespace coterie::bench {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "base/env/uv_loop.h"
+#include "base/env/uv/uv_loop.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "bench/wire_between.h"

@@ -8,7 +8,7 @@
 #include <thread>
 #include <utility>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "bench/coterie_session.h"
 #include "bench/machine_load.h"
 #include "bench/wire_session.h"

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "base/bytes.h"
-#include "base/env/uv_loop.h"
+#include "base/env/uv/uv_loop.h"
 #include "base/error.h"
 #include "base/instant.h"
 #include "bench/workload.h"

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "base/env/file_descriptor.h"
+#include "base/env/posix/file_descriptor.h"
 #include "base/error.h"
 
 namespace coterie::bench {

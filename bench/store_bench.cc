@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "base/env/posix_file.h"
-#include "base/env/system.h"
-#include "base/env/uv_loop.h"
-#include "base/env/uv_worker.h"
+#include "base/env/posix/posix_file.h"
+#include "base/env/posix/system.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_worker.h"
 #include "base/hash.h"
 #include "base/random.h"
 #include "bench/machine_load.h"

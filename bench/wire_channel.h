@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/address.h"
-#include "base/env/uv_loop.h"
+#include "base/env/uv/uv_loop.h"
 #include "bench/protocol.h"
 #include "bench/session.h"
 

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/account_limits.h"
-#include "base/env/system.h"
-#include "base/env/uv_loop.h"
-#include "base/env/uv_transport.h"
+#include "base/env/posix/system.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_transport.h"
 #include "base/limits.h"
 #include "client/client_tls.h"
 #include "client/core.h"

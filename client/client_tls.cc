@@ -1,6 +1,6 @@
 #include "client/client_tls.h"
 
-#include "base/env/tls.h"
+#include "base/env/tls/tls.h"
 
 namespace coterie::client {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "base/limits.h"
 #include "client/lock_rules.h"
 

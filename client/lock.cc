@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "client/client.h"
 #include "client/lock_rules.h"
 

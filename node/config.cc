@@ -13,7 +13,7 @@
 // In this folder, only this file includes toml++, because it is slow to compile.
 #include <toml++/toml.h>
 
-#include "base/env/look_up.h"
+#include "base/env/uv/look_up.h"
 #include "node/door_checks.h"
 #include "node/settings.h"
 #include "ring/epoch_check.h"

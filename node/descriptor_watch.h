@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "base/env/descriptors.h"
+#include "base/env/posix/descriptors.h"
 #include "base/instant.h"
 
 namespace coterie {

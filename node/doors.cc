@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "base/env/look_up.h"
-#include "base/env/uv_byte_streams.h"
+#include "base/env/uv/look_up.h"
+#include "base/env/uv/uv_byte_streams.h"
 
 namespace coterie {
 namespace {

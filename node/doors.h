@@ -3,10 +3,10 @@
 #include <memory>
 #include <vector>
 
-#include "base/env/uv_datagrams.h"
-#include "base/env/uv_listener.h"
-#include "base/env/uv_loop.h"
-#include "base/env/uv_transport.h"
+#include "base/env/uv/uv_datagrams.h"
+#include "base/env/uv/uv_listener.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_transport.h"
 #include "base/env/worker.h"
 #include "base/log.h"
 #include "node/config.h"

@@ -8,8 +8,8 @@
 // Only the programs' main files include CLI11, because it is slow to compile.
 #include <CLI/CLI.hpp>
 
-#include "base/env/descriptors.h"
-#include "base/env/system.h"
+#include "base/env/posix/descriptors.h"
+#include "base/env/posix/system.h"
 #include "node/accounts/node_accounts.h"
 #include "node/admin/admin.h"
 #include "node/admin/changes_admin.h"

@@ -5,7 +5,7 @@
 #include <system_error>
 #include <utility>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "base/limits.h"
 #include "node/cluster_name.h"
 #include "node/control/recovery.h"

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "base/env/posix_file.h"
-#include "base/env/tls_status.h"
-#include "base/env/uv_loop.h"
-#include "base/env/uv_worker.h"
+#include "base/env/posix/posix_file.h"
+#include "base/env/tls/tls_status.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_worker.h"
 #include "base/log.h"
 #include "gossip/counters.h"
 #include "node/activity/process_use.h"

@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <utility>
 
-#include "base/env/system.h"
-#include "base/env/tls.h"
+#include "base/env/posix/system.h"
+#include "base/env/tls/tls.h"
 #include "base/limits.h"
 #include "node/node.h"
 

@@ -6,9 +6,9 @@
 #include <filesystem>
 #include <system_error>
 
-#include "base/env/secret_file.h"
-#include "base/env/system.h"
-#include "base/env/tls.h"
+#include "base/env/posix/secret_file.h"
+#include "base/env/posix/system.h"
+#include "base/env/tls/tls.h"
 #include "base/tls_limits.h"
 
 namespace coterie {

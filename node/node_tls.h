@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "base/env/tls_status.h"
+#include "base/env/tls/tls_status.h"
 #include "base/log.h"
 #include "node/config.h"
 

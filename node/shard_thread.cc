@@ -6,11 +6,11 @@
 #include <string>
 #include <utility>
 
-#include "base/env/posix_file.h"
-#include "base/env/system.h"
-#include "base/env/uv_byte_streams.h"
-#include "base/env/uv_transport.h"
-#include "base/env/uv_worker.h"
+#include "base/env/posix/posix_file.h"
+#include "base/env/posix/system.h"
+#include "base/env/uv/uv_byte_streams.h"
+#include "base/env/uv/uv_transport.h"
+#include "base/env/uv/uv_worker.h"
 #include "base/limits.h"
 #include "node/idle_memory.h"
 #include "storage/lmdb_table.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <thread>
 
-#include "base/env/uv_listener.h"
-#include "base/env/uv_loop.h"
+#include "base/env/uv/uv_listener.h"
+#include "base/env/uv/uv_loop.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "node/shard_loops.h"

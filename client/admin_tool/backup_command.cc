@@ -10,7 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/env/posix_file.h"
+#include "base/env/posix/posix_file.h"
 #include "client/admin_tool/backup_parts.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/table.h"

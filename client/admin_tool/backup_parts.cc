@@ -9,7 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/env/posix_file.h"
+#include "base/env/posix/posix_file.h"
 
 namespace coterie::admin_tool {
 

@@ -11,8 +11,8 @@
 // This is the only file in this folder that includes httplib.h.
 #include <httplib.h>
 
-#include "base/env/blocking_socket.h"
-#include "base/env/tls.h"
+#include "base/env/tls/blocking_socket.h"
+#include "base/env/tls/tls.h"
 
 namespace coterie::admin_tool {
 namespace {

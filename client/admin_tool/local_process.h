@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "base/env/file_descriptor.h"
+#include "base/env/posix/file_descriptor.h"
 #include "base/error.h"
 
 namespace coterie::admin_tool {

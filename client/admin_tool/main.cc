@@ -7,7 +7,7 @@
 // CLI11 is slow to compile. In this folder, only this file and command.cc include it.
 #include <CLI/CLI.hpp>
 
-#include "base/env/descriptors.h"
+#include "base/env/posix/descriptors.h"
 #include "base/utf8.h"
 #include "client/admin_tool/commands.h"
 #include "client/tool/command_line.h"

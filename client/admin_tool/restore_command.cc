@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "client/admin_tool/backup_parts.h"
 #include "client/admin_tool/bucket_command.h"
 #include "client/admin_tool/changes.h"

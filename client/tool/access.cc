@@ -6,7 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "base/env/secret_file.h"
+#include "base/env/posix/secret_file.h"
 
 namespace coterie::tool {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <variant>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "client/tool/commands.h"
 #include "client/tool/files/record_file.h"
 #include "client/tool/import.h"

@@ -1,7 +1,7 @@
 #include <csignal>
 #include <variant>
 
-#include "base/env/descriptors.h"
+#include "base/env/posix/descriptors.h"
 #include "client/client.h"
 #include "client/tool/arguments.h"
 #include "client/tool/commands.h"

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "client/tool/commands.h"
 #include "client/tool/export.h"
 #include "client/tool/files/text.h"

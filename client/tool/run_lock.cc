@@ -14,7 +14,7 @@
 #include <thread>
 #include <utility>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "client/lock.h"
 #include "client/lock_rules.h"
 #include "client/tool/commands.h"

@@ -8,7 +8,7 @@
 
 #include "base/address.h"
 #include "base/env/clock.h"
-#include "base/env/file_descriptor.h"
+#include "base/env/posix/file_descriptor.h"
 #include "base/error.h"
 #include "base/log.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/account_limits.h"
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 
 namespace coterie::accounts {
 namespace {

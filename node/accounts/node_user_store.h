@@ -4,7 +4,7 @@
 #include <future>
 #include <memory>
 
-#include "base/env/posix_file.h"
+#include "base/env/posix/posix_file.h"
 #include "node/accounts/keeper.h"
 #include "node/redis/requests.h"
 

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <string_view>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 
 namespace coterie::activity {
 namespace {

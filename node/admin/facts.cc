@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 
 namespace coterie::admin {
 namespace {

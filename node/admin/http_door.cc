@@ -18,9 +18,9 @@
 // To keep compile times short, no other file in this folder includes httplib.
 #include <httplib.h>
 
-#include "base/env/blocking_socket.h"
-#include "base/env/tls.h"
-#include "base/env/uv_byte_streams.h"
+#include "base/env/tls/blocking_socket.h"
+#include "base/env/tls/tls.h"
+#include "base/env/uv/uv_byte_streams.h"
 #include "base/limits.h"
 #include "base/tls_limits.h"
 #include "node/accounts/password_checks.h"

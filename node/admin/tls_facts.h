@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "base/env/tls_status.h"
+#include "base/env/tls/tls_status.h"
 #include "node/admin/verdict.h"
 
 namespace coterie::admin {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/env/tls_status.h"
+#include "base/env/tls/tls_status.h"
 #include "base/ids.h"
 #include "base/instant.h"
 #include "node/admin/availability.h"

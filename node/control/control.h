@@ -12,7 +12,7 @@
 #include "base/env/clock.h"
 #include "base/env/datagrams.h"
 #include "base/env/file.h"
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "base/env/timers.h"
 #include "base/env/transport.h"
 #include "base/env/worker.h"

@@ -7,8 +7,8 @@
 #include "base/env/frame_reader.h"
 #include "base/env/hello.h"
 #include "base/env/transport.h"
-#include "base/env/uv_listener.h"
-#include "base/env/uv_transport.h"
+#include "base/env/uv/uv_listener.h"
+#include "base/env/uv/uv_transport.h"
 #include "tests/sim/env/network.h"
 
 namespace coterie::sim {

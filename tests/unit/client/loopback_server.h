@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/env/transport.h"
-#include "base/env/uv_listener.h"
-#include "base/env/uv_loop.h"
-#include "base/env/uv_transport.h"
+#include "base/env/uv/uv_listener.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_transport.h"
 #include "ring/epoch.h"
 
 namespace coterie::client_tests {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/env/look_up.h"
+#include "base/env/uv/look_up.h"
 #include "tests/unit/env/sides.h"
 #include "tests/unit/node/hand_time.h"
 

@@ -1,11 +1,11 @@
-#include "base/env/posix_file.h"
+#include "base/env/posix/posix_file.h"
 
 #include <sys/resource.h>
 
 #include <csignal>
 #include <set>
 
-#include "base/env/system.h"
+#include "base/env/posix/system.h"
 #include "tests/unit/env/sides.h"
 
 namespace coterie::test {

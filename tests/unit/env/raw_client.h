@@ -7,7 +7,7 @@
 
 #include "base/address.h"
 #include "base/bytes.h"
-#include "base/env/file_descriptor.h"
+#include "base/env/posix/file_descriptor.h"
 
 namespace coterie::test {
 

@@ -9,12 +9,12 @@
 #include <memory>
 #include <string>
 
-#include "base/env/posix_file.h"
-#include "base/env/uv_datagrams.h"
-#include "base/env/uv_listener.h"
-#include "base/env/uv_loop.h"
-#include "base/env/uv_transport.h"
-#include "base/env/uv_worker.h"
+#include "base/env/posix/posix_file.h"
+#include "base/env/uv/uv_datagrams.h"
+#include "base/env/uv/uv_listener.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_transport.h"
+#include "base/env/uv/uv_worker.h"
 #include "tests/sim/env/clocks.h"
 #include "tests/sim/env/datagrams.h"
 #include "tests/sim/env/file.h"

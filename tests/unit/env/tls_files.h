@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/check.h"
-#include "base/env/tls.h"
+#include "base/env/tls/tls.h"
 #include "client/admin_tool/certificates.h"
 
 namespace coterie::test {

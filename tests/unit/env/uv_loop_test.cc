@@ -1,4 +1,4 @@
-#include "base/env/uv_loop.h"
+#include "base/env/uv/uv_loop.h"
 
 #include <pthread.h>
 #include <sys/resource.h>
@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/env/system.h"
-#include "base/env/uv_resolver.h"
+#include "base/env/posix/system.h"
+#include "base/env/uv/uv_resolver.h"
 #include "tests/unit/env/sides.h"
 
 namespace coterie::test {

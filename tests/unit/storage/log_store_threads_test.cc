@@ -2,9 +2,9 @@
 
 #include <chrono>
 
-#include "base/env/posix_file.h"
-#include "base/env/uv_loop.h"
-#include "base/env/uv_worker.h"
+#include "base/env/posix/posix_file.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_worker.h"
 #include "base/random.h"
 #include "storage/lmdb_table.h"
 #include "storage/log_store.h"

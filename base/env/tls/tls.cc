@@ -1,0 +1,123 @@
+#include "base/env/tls/tls.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/env/posix/system.h"
+#include "base/tls_limits.h"
+
+namespace coterie {
+namespace {
+
+/// Tests the TLS setup with an in-memory handshake between the node and itself. Returns the error
+/// message, or an empty string on success.
+std::string failure_with_itself(const TlsContext& context, const CertificateDemands& demands) {
+  TlsSession client(context, demands);
+  TlsSession server(context, {.cluster = demands.cluster});
+  while (client.has_output() && client.failure().empty()) {
+    static_cast<void>(server.decrypt(client.take_output()));
+    if (!server.failure().empty()) return server.failure();
+    static_cast<void>(client.decrypt(server.take_output()));
+  }
+  return client.failure();
+}
+
+Result<TlsContext> read_and_try(const TlsSettings& settings) {
+  auto context = TlsContext::read(settings);
+  if (!context) return context;
+  for (const std::string& host : settings.hosts) {
+    const auto why = failure_with_itself(*context, {.cluster = settings.cluster, .host = host});
+    if (why.empty()) continue;
+    return fail(ErrorCode::invalid_argument,
+                "other nodes would refuse " + settings.certificate + ": " + why);
+  }
+  return context;
+}
+
+}  // namespace
+
+Tls::Tls(TlsSettings settings, Log* log) : settings_(std::move(settings)), log_(log) {}
+
+Result<std::shared_ptr<Tls>> Tls::load(TlsSettings settings, Log* log) {
+  std::shared_ptr<Tls> tls(new Tls(std::move(settings), log));
+  if (auto loaded = tls->reload(); !loaded) return std::unexpected(loaded.error());
+  return tls;
+}
+
+Result<void> Tls::reload() {
+  auto context = read_and_try(settings_);
+  const std::scoped_lock lock(mutex_);
+  status_.reload_error = context ? "" : context.error().message;
+  if (!context) return std::unexpected(context.error());
+  status_.certificates = context->certificates;
+  context_ = std::make_shared<const TlsContext>(*std::move(context));
+  return {};
+}
+
+std::shared_ptr<TlsSession> Tls::dial(const Address& to) {
+  if (settings_.mode == TlsMode::accept) return nullptr;
+  return make_session({.cluster = settings_.cluster, .host = to.host}, "to " + to.text());
+}
+
+std::shared_ptr<TlsSession> Tls::accept(const Address& from, bool is_for_nodes) {
+  return make_session({.cluster = settings_.cluster, .is_node = is_for_nodes}, "from " + from.host);
+}
+
+std::shared_ptr<TlsSession> Tls::make_session(CertificateDemands demands, std::string other) {
+  std::unique_lock lock(mutex_);
+  const auto context = context_;
+  lock.unlock();
+  auto observer = [tls = shared_from_this(), side = std::move(other),
+                   is_node = demands.is_node](const std::string& failure) {
+    if (!failure.empty()) {
+      return tls->note_refusal("a TLS connection " + side + " failed: " + failure, is_node);
+    }
+    const std::scoped_lock counting(tls->mutex_);
+    ++tls->status_.handshakes;
+  };
+  return std::make_shared<TlsSession>(*context, std::move(demands), std::move(observer));
+}
+
+Result<void> Tls::admit_plain(const Address& from, bool is_for_nodes) {
+  if (takes_plain()) {
+    const std::scoped_lock lock(mutex_);
+    ++status_.plain;
+    return {};
+  }
+  note_refusal("a connection from " + from.host + " was refused, because it does not use TLS",
+               is_for_nodes);
+  return fail(
+      ErrorCode::refused,
+      std::string("this node takes only TLS connections; ") +
+          (is_for_nodes ? "other nodes need a certificate, and tls.mode send or require"
+                        : "turn TLS on in the client (Coterie's tools: --tls-authority FILE)"));
+}
+
+void Tls::note_refusal(const std::string& words, bool is_between_nodes) {
+  using Refusal = TlsStatus::Refusal;
+  {
+    const std::scoped_lock lock(mutex_);
+    ++status_.refused;
+    forget_old_refusals();
+    std::size_t alike = 0;
+    for (const Refusal& known : status_.refusals) {
+      if (known.is_between_nodes != is_between_nodes) continue;
+      if (known.words == words || ++alike == limits::tls_refusals) return;
+    }
+    status_.refusals.push_back({words, is_between_nodes, SystemClock().now()});
+  }
+  if (log_ != nullptr) log_->warn("tls", words);
+}
+
+void Tls::forget_old_refusals() {
+  const Instant oldest = SystemClock().now() - limits::tls_refusal_memory;
+  std::erase_if(status_.refusals, [oldest](const auto& each) { return each.at < oldest; });
+}
+
+TlsStatus Tls::status() {
+  const std::scoped_lock lock(mutex_);
+  forget_old_refusals();
+  return status_;
+}
+
+}  // namespace coterie

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "base/address.h"
+#include "base/env/tls/tls_context.h"
+#include "base/env/tls/tls_session.h"
+#include "base/log.h"
+
+namespace coterie {
+
+/// The TLS context of a node or a client. It creates a session for each connection, and records
+/// session failures. Thread-safe.
+class Tls : public std::enable_shared_from_this<Tls> {
+ public:
+  /// Reads the certificate and key files. A node's certificate must also pass the checks that other
+  /// nodes will make. `log` may be null; otherwise it must outlive all sessions. Error:
+  /// invalid_argument.
+  [[nodiscard]] static Result<std::shared_ptr<Tls>> load(TlsSettings settings, Log* log = nullptr);
+  /// Reloads the certificate and key files. Open sessions are not affected. If reloading fails, the
+  /// old certificates and keys stay in use.
+  [[nodiscard]] Result<void> reload();
+
+  /// Creates the session for an outgoing connection to a node. Returns null in the TLS mode
+  /// `accept`, in which outgoing connections are not encrypted.
+  [[nodiscard]] std::shared_ptr<TlsSession> dial(const Address& to);
+  /// Creates the session for an accepted connection. If `is_for_nodes` is set, the other side must
+  /// present a node certificate. Otherwise it may present a user certificate, or none.
+  [[nodiscard]] std::shared_ptr<TlsSession> accept(const Address& from, bool is_for_nodes);
+  /// Counts an incoming plaintext connection and checks whether it is allowed. Error: refused, if
+  /// the TLS mode is `require`.
+  [[nodiscard]] Result<void> admit_plain(const Address& from, bool is_for_nodes);
+  [[nodiscard]] bool takes_plain() const { return settings_.mode != TlsMode::require; }
+
+  [[nodiscard]] TlsStatus status();
+
+ private:
+  Tls(TlsSettings settings, Log* log);
+  [[nodiscard]] std::shared_ptr<TlsSession> make_session(CertificateDemands demands,
+                                                         std::string other);
+  void note_refusal(const std::string& words, bool is_between_nodes);
+  void forget_old_refusals();
+
+  const TlsSettings settings_;
+  Log* const log_;
+  std::mutex mutex_;  // guards the members below
+  std::shared_ptr<const TlsContext> context_;
+  TlsStatus status_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/env/tls/tls_status.h"
+#include "base/error.h"
+#include "base/security_modes.h"
+
+struct ssl_ctx_st;
+struct x509_store_st;
+
+namespace coterie {
+
+/// The TLS settings of a node or a client. The first four fields are paths of PEM files. A client
+/// needs only `authority`.
+struct TlsSettings {
+  std::string authority{};
+  std::string certificate{};
+  std::string key{};
+  std::string client_authority{};
+  /// The cluster name that every certificate must contain. Empty for clients.
+  std::string cluster{};
+  /// The host names and addresses that a node's own certificate must cover. Empty for clients.
+  std::vector<std::string> hosts{};
+  TlsVersion oldest_version = TlsVersion::v1_3;
+  TlsMode mode = TlsMode::require;
+};
+
+/// A snapshot of the TLS files, loaded into OpenSSL objects.
+struct TlsContext {
+  /// Loads the PEM files. Fails with invalid_argument and a message that names the bad file and
+  /// says what is wrong with it.
+  [[nodiscard]] static Result<TlsContext> read(const TlsSettings& settings);
+
+  /// Holds this side's certificate and key, and trusts only the cluster's authority.
+  std::shared_ptr<ssl_ctx_st> ssl;
+  /// The certificate authorities that are trusted to sign user certificates.
+  std::shared_ptr<x509_store_st> user_authorities;
+  std::vector<TlsStatus::Certificate> certificates;
+};
+
+/// Returns the message of the last OpenSSL error on this thread, and clears OpenSSL's error queue.
+[[nodiscard]] std::string take_openssl_error();
+
+}  // namespace coterie

@@ -1,0 +1,210 @@
+#include "base/env/uv/uv_byte_streams.h"
+
+#include <sys/socket.h>
+
+#include <array>
+#include <chrono>
+#include <utility>
+
+#include "base/env/uv/uv_address.h"
+#include "base/env/uv/uv_stream.h"
+
+namespace coterie {
+namespace {
+
+constexpr std::size_t bytes_a_read = 64U << 10;
+/// How long close() waits for the other side to read the remaining data and close its end.
+constexpr auto close_patience = std::chrono::seconds(10);
+
+Address end_of(int socket, int (*name)(int, sockaddr*, socklen_t*)) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof address;
+  if (name(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0) return {};
+  return uv::from_socket_address(uv::generic(address));
+}
+
+}  // namespace
+
+class UvByteStreams::Socket final : public uv::StreamEvents {
+ public:
+  Socket(UvByteStreams& owner, ConnectionId id, ByteStreamHandler& handler)
+      : owner_(owner), id_(id), handler_(handler) {}
+
+  [[nodiscard]] bool open(uv::Stream* stream, FileDescriptor socket) {
+    stream_ = stream;
+    descriptor_ = socket.get();
+    return stream_->open(std::move(socket)) == 0 && stream_->start_reading() == 0;
+  }
+  [[nodiscard]] bool is_open() const { return stream_ != nullptr; }
+  [[nodiscard]] std::size_t queued_bytes() const { return queue_bytes_ + writing_bytes_; }
+
+  void send(Bytes bytes) {
+    if (is_closing_ || bytes.empty()) return;
+    queue_bytes_ += bytes.size();
+    if (!queue_.empty() && queue_.back().size() + bytes.size() <= bytes_a_read) {
+      queue_.back() += bytes;
+    } else {
+      queue_.push_back(std::move(bytes));
+    }
+    write();
+  }
+
+  void set_reading(bool is_reading) {
+    if (has_input_ended_ || std::exchange(is_reading_, is_reading) == is_reading) return;
+    if (!is_reading) return stream_->stop_reading();
+    if (stream_->start_reading() != 0) abort();
+  }
+
+  /// Closes gracefully: keeps reading until the other side closes too. Closing with unread data
+  /// would send a TCP reset, and the other side could lose the last answers.
+  void close() {
+    if (std::exchange(is_closing_, true)) return;
+    timer_ = owner_.loop_.timers().start(close_patience, [this] { abort(); });
+    set_reading(true);
+    write();
+  }
+
+  void abort() {
+    release();
+    timer_ = owner_.loop_.timers().start({}, [&owner = owner_, id = id_, &handler = handler_] {
+      owner.sockets_.erase(id);
+      handler.on_closed(id);
+    });
+  }
+
+  void release() {
+    owner_.loop_.timers().cancel(timer_);
+    queue_.clear();
+    if (is_open()) std::exchange(stream_, nullptr)->close();
+  }
+
+  void hand_out(BytesView bytes) {
+    if (is_open() && !is_closing_ && !bytes.empty()) handler_.on_bytes(id_, bytes);
+  }
+
+  void on_connected(int /*status*/) override {}
+  std::span<char> read_space() override { return owner_.read_space_; }
+
+  void on_read(std::ptrdiff_t size) override {
+    owner_.loop_.note_event();
+    if (size < 0 && size != UV_EOF) return abort();
+    has_input_ended_ = size == UV_EOF;
+    if (is_closing_) return write();
+    if (has_input_ended_) return handler_.on_input_end(id_);
+    handler_.on_bytes(id_, {owner_.read_space_.data(), static_cast<std::size_t>(size)});
+  }
+
+  void on_written(int status) override {
+    owner_.loop_.note_event();
+    if (status != 0) return abort();
+    writing_bytes_ = 0;
+    write();
+    handler_.on_sent(id_);
+  }
+
+ private:
+  void write() {
+    if (!is_open() || !stream_->can_write()) return;
+    std::uint64_t calls = 0;
+    if (stream_->write(queue_, calls) != 0) return abort();
+    queue_.clear();
+    writing_bytes_ = stream_->can_write() ? 0 : queue_bytes_;
+    queue_bytes_ = 0;
+    if (!is_closing_ || writing_bytes_ > 0) return;
+    if (has_input_ended_) return abort();
+    stream_->end_tls();
+    ::shutdown(descriptor_, SHUT_WR);
+  }
+
+  UvByteStreams& owner_;
+  ConnectionId id_;
+  ByteStreamHandler& handler_;
+  uv::Stream* stream_ = nullptr;
+  int descriptor_ = -1;
+  std::vector<Bytes> queue_;
+  std::size_t queue_bytes_ = 0;
+  std::size_t writing_bytes_ = 0;  // the size of the write in flight, until on_written() is called
+  TimerId timer_;
+  bool is_reading_ = true;
+  bool has_input_ended_ = false;
+  bool is_closing_ = false;
+};
+
+UvByteStreams::UvByteStreams(UvLoop& loop) : loop_(loop), read_space_(bytes_a_read) {}
+
+UvByteStreams::~UvByteStreams() {
+  for (const auto& [id, socket] : sockets_) socket->release();
+}
+
+void UvByteStreams::adopt(GreetedSocket socket, ByteStreamHandler& handler) {
+  const Remote remote = socket.tls == nullptr ? Remote{} : socket.tls->remote({});
+  const StreamEnds ends{.theirs = remote_address(socket.socket.get()),
+                        .ours = end_of(socket.socket.get(), ::getsockname),
+                        .is_encrypted = remote.is_encrypted,
+                        .certificate_user = remote.certificate_user};
+  const ConnectionId id{++last_id_};
+  const auto made = std::make_shared<Socket>(*this, id, handler);
+  uv::Stream* stream = uv::Stream::make(loop_.raw(), made);
+  stream->use_tls(std::move(socket.tls));
+  if (!made->open(stream, std::move(socket.socket))) return made->release();
+  sockets_.emplace(id, made);
+  handler.on_open(id, ends);
+  made->hand_out(socket.leftover);
+}
+
+UvByteStreams::Socket* UvByteStreams::find(ConnectionId connection) const {
+  const auto found = sockets_.find(connection);
+  return found != sockets_.end() && found->second->is_open() ? found->second.get() : nullptr;
+}
+
+void UvByteStreams::send(ConnectionId connection, Bytes bytes) {
+  if (auto* socket = find(connection)) socket->send(std::move(bytes));
+}
+
+std::size_t UvByteStreams::queued_bytes(ConnectionId connection) const {
+  const auto* socket = find(connection);
+  return socket == nullptr ? 0 : socket->queued_bytes();
+}
+
+void UvByteStreams::set_reading(ConnectionId connection, bool is_reading) {
+  if (auto* socket = find(connection)) socket->set_reading(is_reading);
+}
+
+void UvByteStreams::close(ConnectionId connection) {
+  if (auto* socket = find(connection)) socket->close();
+}
+
+void UvByteStreams::abort(ConnectionId connection) {
+  if (auto* socket = find(connection)) socket->abort();
+}
+
+Address local_address(int socket) {
+  return end_of(socket, ::getsockname);
+}
+
+Address remote_address(int socket) {
+  return end_of(socket, ::getpeername);
+}
+
+void close_with(GreetedSocket socket, BytesView last_words) {
+  if (socket.tls == nullptr) return close_with(std::move(socket.socket), last_words);
+  socket.tls->encrypt(last_words);
+  socket.tls->end_output();
+  close_with(std::move(socket.socket), socket.tls->take_output());
+}
+
+void close_with(FileDescriptor socket, BytesView last_words) {
+  // Almost nothing has been written to this socket, so its buffer has room for a short message. If
+  // sending fails anyway, the other side just sees the connection close.
+  static_cast<void>(
+      ::send(socket.get(), last_words.data(), last_words.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
+  // Discard any pending input. Closing with unread data would send a TCP reset, and the other side
+  // could lose the final message that was just sent.
+  std::array<char, 4096> rest{};
+  for (int reads = 0; reads < 1024; ++reads) {
+    if (::recv(socket.get(), rest.data(), rest.size(), MSG_DONTWAIT) <= 0) break;
+  }
+  ::shutdown(socket.get(), SHUT_WR);
+}
+
+}  // namespace coterie

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "base/env/datagrams.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/error.h"
+
+namespace coterie {
+
+struct DatagramCounters {
+  std::uint64_t packets_in = 0;
+  std::uint64_t packets_out = 0;
+  std::uint64_t bytes_in = 0;
+  std::uint64_t bytes_out = 0;
+  /// The number of packets that could not be sent, because of a full socket buffer, a socket error,
+  /// or a host name that was not resolved yet.
+  std::uint64_t sends_failed = 0;
+};
+
+/// Datagrams over UDP. All methods are called on the loop's thread. The handler must not destroy
+/// this object from within on_datagram().
+class UvDatagrams final : public Datagrams {
+ public:
+  /// Binds to `address`, which must be numeric. Port 0 stands for any free port. Errors: io,
+  /// invalid_argument.
+  [[nodiscard]] static Result<std::unique_ptr<UvDatagrams>> open(UvLoop& loop,
+                                                                 const Address& address,
+                                                                 DatagramHandler& handler);
+  UvDatagrams(const UvDatagrams&) = delete;
+  UvDatagrams& operator=(const UvDatagrams&) = delete;
+  ~UvDatagrams() override;
+
+  /// Tries to send the packet. Drops it if `to` has a host name that is not resolved yet.
+  void send(const Address& to, BytesView packet) override;
+  void doubt(const Address& address) override;
+  /// Returns the bound address, including the port that the system chose if 0 was requested.
+  [[nodiscard]] const Address& address() const;
+  [[nodiscard]] const DatagramCounters& counters() const;
+
+ private:
+  class Impl;
+  explicit UvDatagrams(std::unique_ptr<Impl> impl);
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace coterie
