@@ -15,7 +15,7 @@
 #include "node/replica/mint.h"
 #include "node/replica/minted_keys.h"
 #include "node/replica/read.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace {
 

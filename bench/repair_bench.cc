@@ -17,9 +17,9 @@
 #include "node/transfer/comparison_answers.h"
 #include "node/transfer/repair_round.h"
 #include "ring/token.h"
-#include "storage/key.h"
-#include "storage/memory_store.h"
-#include "storage/record.h"
+#include "storage/fakes/memory_store.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 // Measures how much it costs to find and repair differences between two copies of many records: the
 // bytes of real frames, and the time. Both copies are in the memory of this process.

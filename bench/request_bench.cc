@@ -20,7 +20,7 @@
 #include "client/core.h"
 #include "node/shard.h"
 #include "ring/birth.h"
-#include "storage/memory_store.h"
+#include "storage/fakes/memory_store.h"
 
 namespace {
 

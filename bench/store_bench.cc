@@ -18,10 +18,10 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "bench/machine_load.h"
-#include "storage/key.h"
-#include "storage/lmdb_table.h"
-#include "storage/log_store.h"
-#include "storage/record.h"
+#include "storage/engine/log_store.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
+#include "storage/table/lmdb_table.h"
 
 // Measures puts and gets in the store of one shard, in a real directory:
 //   store_bench DIRECTORY [RECORDS] [VALUE_BYTES]

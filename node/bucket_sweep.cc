@@ -7,7 +7,7 @@
 
 #include "base/codec.h"
 #include "node/key_bucket.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie {
 namespace {

@@ -7,8 +7,8 @@
 #include "base/limits.h"
 #include "node/key_bucket.h"
 #include "node/replica/purge.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie {
 namespace {

@@ -9,8 +9,8 @@
 #include "node/purge_states.h"
 #include "node/replica/mint.h"
 #include "node/replica/read.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie {
 namespace {

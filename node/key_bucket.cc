@@ -1,6 +1,6 @@
 #include "node/key_bucket.h"
 
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie {
 

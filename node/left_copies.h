@@ -8,7 +8,7 @@
 #include "base/ids.h"
 #include "node/coordinator/local_replica.h"
 #include "node/copy_fences.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 #include "storage/store.h"
 
 namespace coterie {

@@ -10,8 +10,8 @@
 #include "node/replica/mint.h"
 #include "node/replica/read.h"
 #include "node/replica/register_votes.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie {
 

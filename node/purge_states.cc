@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "storage/shard_trees.h"
+#include "storage/engine/shard_trees.h"
 
 namespace coterie {
 

@@ -8,7 +8,7 @@
 #include "base/ids.h"
 #include "node/replica/partition_copy.h"
 #include "node/replica/purge_state.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 #include "storage/store.h"
 
 namespace coterie {

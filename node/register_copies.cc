@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/key_bucket.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie {
 

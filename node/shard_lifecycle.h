@@ -15,7 +15,7 @@
 #include "node/mesh.h"
 #include "node/shard.h"
 #include "node/shard_evidence.h"
-#include "storage/log_store.h"
+#include "storage/engine/log_store.h"
 
 namespace coterie {
 

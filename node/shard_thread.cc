@@ -13,7 +13,7 @@
 #include "base/env/uv/uv_worker.h"
 #include "base/limits.h"
 #include "node/idle_memory.h"
-#include "storage/lmdb_table.h"
+#include "storage/table/lmdb_table.h"
 
 namespace coterie {
 namespace {

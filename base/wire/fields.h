@@ -33,7 +33,7 @@ class Fields {
     within(bytes.size(), most, name, " bytes");
     return bytes;
   }
-  /// Reads a record's key as nodes store it (storage/key.h).
+  /// Reads a record's key as nodes store it (storage/records/key.h).
   BytesView stored_key(BytesField field) {
     const BytesView key = bytes(field, limits::stored_key_bytes, "the key");
     require(key.size() > limits::stored_key_bytes - limits::key_bytes, "the key is too short");

@@ -129,7 +129,8 @@ struct Put {
 };
 
 struct PutReply {
-  /// The versions that the client's next put replaces. See context_after() (storage/versions.h).
+  /// The versions that the client's next put replaces. See context_after()
+  /// (storage/records/versions.h).
   BytesView context;
   /// How many siblings the key has now. If there are several, a client should resolve them.
   std::uint16_t siblings = 0;
@@ -204,9 +205,11 @@ struct ReplicaScope {
 /// Asks a replica to merge the enclosed record into its own record of the same key.
 struct ReplicaWrite {
   ReplicaScope scope;
-  /// The key as nodes store it (storage/key.h): token | bucket | length, partition key | sort key.
+  /// The key as nodes store it (storage/records/key.h): token | bucket | length, partition key |
+  /// sort key.
   BytesView key;
-  /// The record in the storage format (storage/record.h), so the receiver need not re-encode it.
+  /// The record in the storage format (storage/records/record.h), so the receiver need not
+  /// re-encode it.
   BytesView record;
   Durability durability = Durability::commit;
   /// True if `record` is the merged result of a quorum read, so it may replace a damaged record.
@@ -233,7 +236,7 @@ struct ReplicaRead {
 };
 
 struct ReplicaReadReply {
-  /// The digest of the record's version (storage/versions.h). 0 if there is no record.
+  /// The digest of the record's version (storage/records/versions.h). 0 if there is no record.
   std::uint64_t digest = 0;
   /// The stored record. Empty if only the digest was asked for, or if there is no record.
   BytesView record;
@@ -245,7 +248,7 @@ struct ReplicaReadReply {
 
 struct ReplicaScan {
   ReplicaScope scope;
-  /// The key range [from, to) to scan. Both keys are in the storage format (storage/key.h).
+  /// The key range [from, to) to scan. Both keys are in the storage format (storage/records/key.h).
   BytesView from;
   BytesView to;
   std::uint32_t limit_records = 0;  // the maximum number of records; 0 means a full page

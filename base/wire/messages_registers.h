@@ -34,8 +34,8 @@ struct ApplyReply {
   BytesView result;
 };
 
-/// A ballot (storage/register.h) without its configuration number. The message's ReplicaScope
-/// carries that number.
+/// A ballot (storage/records/register.h) without its configuration number. The message's
+/// ReplicaScope carries that number.
 struct Attempt {
   std::uint64_t counter = 0;
   RunId coordinator;

@@ -12,9 +12,9 @@
 #include "node/admin/facts.h"
 #include "node/admin/handoff_admin.h"
 #include "node/admin/versions.h"
-#include "storage/key.h"
-#include "storage/record.h"
-#include "storage/register.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
+#include "storage/records/register.h"
 
 namespace coterie::admin {
 namespace {

@@ -10,7 +10,7 @@
 #include "base/base64.h"
 #include "node/admin/orders.h"
 #include "node/transfer/anti_entropy.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie::admin {
 namespace {

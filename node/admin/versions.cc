@@ -5,8 +5,8 @@
 
 #include <fmt/chrono.h>
 
-#include "storage/record.h"
-#include "storage/register.h"
+#include "storage/records/record.h"
+#include "storage/records/register.h"
 
 namespace coterie::admin {
 namespace {

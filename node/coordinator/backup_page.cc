@@ -8,8 +8,8 @@
 #include "base/hash.h"
 #include "node/coordinator/visible.h"
 #include "node/registers/backup.h"
-#include "storage/key.h"
-#include "storage/versions.h"
+#include "storage/records/key.h"
+#include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 namespace {

@@ -16,7 +16,7 @@
 #include "node/coordinator/puts.h"
 #include "node/coordinator/scans.h"
 #include "ring/bucket.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie::coordinator {
 

@@ -8,7 +8,7 @@
 #include "base/spare_buffers.h"
 #include "node/coordinator/asked_quorum.h"
 #include "node/coordinator/visible.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 

@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/limits.h"
-#include "storage/register.h"
+#include "storage/records/register.h"
 
 namespace coterie::coordinator {
 

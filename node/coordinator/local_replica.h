@@ -12,7 +12,7 @@
 #include "base/policy.h"
 #include "base/wire/messages_registers.h"
 #include "node/coordinator/placement.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::coordinator {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 

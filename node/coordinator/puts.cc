@@ -8,7 +8,7 @@
 #include "base/hash.h"
 #include "base/spare_buffers.h"
 #include "node/coordinator/asked_quorum.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 

@@ -7,7 +7,7 @@
 #include "node/coordinator/asked_quorum.h"
 #include "node/coordinator/move_on.h"
 #include "node/coordinator/puts.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 

@@ -10,7 +10,7 @@
 #include "base/instant.h"
 #include "base/limits.h"
 #include "base/policy.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::coordinator {
 

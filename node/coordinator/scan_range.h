@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/wire/messages.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie::coordinator {
 

@@ -10,7 +10,7 @@
 #include "node/coordinator/move_on.h"
 #include "node/coordinator/scan_range.h"
 #include "node/coordinator/visible.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 

@@ -10,8 +10,8 @@
 #include "node/coordinator/parts.h"
 #include "node/coordinator/read_plan.h"
 #include "ring/bucket.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie::coordinator {
 

@@ -7,9 +7,9 @@
 #include "base/limits.h"
 #include "node/coordinator/scans.h"
 #include "node/coordinator/visible.h"
-#include "storage/key.h"
-#include "storage/register.h"
-#include "storage/versions.h"
+#include "storage/records/key.h"
+#include "storage/records/register.h"
+#include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 

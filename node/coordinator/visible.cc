@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 namespace coterie::coordinator {
 

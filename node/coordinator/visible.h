@@ -5,7 +5,7 @@
 #include "base/instant.h"
 #include "base/policy.h"
 #include "base/wire/messages.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::coordinator {
 

@@ -11,7 +11,7 @@
 #include "base/limits.h"
 #include "node/registers/outcomes.h"
 #include "node/registers/page_tree.h"
-#include "storage/register.h"
+#include "storage/records/register.h"
 
 namespace coterie::registers {
 

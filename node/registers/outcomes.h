@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ids.h"
-#include "storage/register.h"
+#include "storage/records/register.h"
 
 namespace coterie::registers {
 

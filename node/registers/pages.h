@@ -10,7 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "storage/register.h"
+#include "storage/records/register.h"
 
 namespace coterie::registers {
 

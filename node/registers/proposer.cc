@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::registers {
 namespace {

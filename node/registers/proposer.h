@@ -12,7 +12,7 @@
 #include "node/registers/calls.h"
 #include "node/registers/page_traffic.h"
 #include "ring/transition/place_quorum.h"
-#include "storage/register.h"
+#include "storage/records/register.h"
 
 namespace coterie::registers {
 

@@ -1,8 +1,8 @@
 #include "node/replica/merge.h"
 
 #include "node/replica/register_votes.h"
-#include "storage/record.h"
-#include "storage/versions.h"
+#include "storage/records/record.h"
+#include "storage/records/versions.h"
 
 namespace coterie::replica {
 

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/wire/backup.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 namespace coterie::replica {
 

@@ -10,7 +10,7 @@
 #include "base/instant.h"
 #include "base/policy.h"
 #include "node/replica/partition_copy.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::replica {
 
@@ -37,7 +37,7 @@ struct Minted {
   Bytes record;
   /// The context for the client's next put of this key. Normally it covers the new value. But if
   /// the key has other siblings, the client just gets back the context that it sent.
-  /// context_after() in storage/versions.h explains why.
+  /// context_after() in storage/records/versions.h explains why.
   Bytes context;
   Dot dot;
   Timestamp timestamp;

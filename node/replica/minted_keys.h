@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "storage/version_vector.h"
+#include "storage/records/version_vector.h"
 
 namespace coterie::replica {
 

@@ -6,7 +6,7 @@
 #include "base/ids.h"
 #include "base/policy.h"
 #include "base/wire/messages.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::replica {
 

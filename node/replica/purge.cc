@@ -4,7 +4,7 @@
 
 #include "base/limits.h"
 #include "node/replica/register_votes.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 namespace coterie::replica {
 std::optional<wire::Purging> purgeable(const Record& record, Resolver resolver, WallTime now) {

@@ -8,8 +8,8 @@
 #include "base/instant.h"
 #include "base/policy.h"
 #include "base/wire/messages.h"
-#include "storage/record.h"
-#include "storage/register.h"
+#include "storage/records/record.h"
+#include "storage/records/register.h"
 
 namespace coterie::replica {
 

@@ -1,6 +1,6 @@
 #include "node/replica/read.h"
 
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::replica {
 

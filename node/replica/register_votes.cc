@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/limits.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::replica {
 namespace {

@@ -8,10 +8,10 @@
 #include "base/instant.h"
 #include "node/replica/merge.h"
 #include "node/replica/partition_copy.h"
-#include "storage/register.h"
+#include "storage/records/register.h"
 
-/// An owner's part in the decisions on registers (storage/register.h): Paxos in the manner of
-/// CASPaxos (D. Rystsov, 2018). docs/architecture.md, Linearizable buckets, explains the rules.
+/// An owner's part in the decisions on registers (storage/records/register.h): Paxos in the manner
+/// of CASPaxos (D. Rystsov, 2018). docs/architecture.md, Linearizable buckets, explains the rules.
 namespace coterie::replica {
 
 /// Returns the value from which a new register counts its ballots and revisions. Purges up to

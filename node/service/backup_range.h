@@ -5,7 +5,7 @@
 #include "base/wire/backup.h"
 #include "ring/epoch.h"
 #include "ring/transition/resize.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie::service {
 

@@ -9,7 +9,7 @@
 #include "base/wire/codec.h"
 #include "node/coordinator/scan_range.h"
 #include "node/service/backup_range.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie::service {
 namespace {

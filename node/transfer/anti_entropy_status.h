@@ -55,7 +55,7 @@ enum class RepairReason : std::uint8_t {
 struct DifferingKey {
   PartitionId partition;
   NodeId other;
-  Bytes key;  ///< the key in the form in which it is stored (storage/key.h)
+  Bytes key;  ///< the key in the form in which it is stored (storage/records/key.h)
 };
 
 /// The progress of an operator's repair or verify command, and its result once it has ended.

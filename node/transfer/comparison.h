@@ -13,7 +13,7 @@
 #include "base/ids.h"
 #include "node/transfer/anti_entropy_port.h"
 #include "node/transfer/range_contents.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 #include "storage/store.h"
 
 namespace coterie::transfer {

@@ -6,7 +6,7 @@
 
 #include "base/limits.h"
 #include "node/transfer/folded.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::transfer {
 

@@ -4,9 +4,9 @@
 #include <optional>
 
 #include "base/limits.h"
-#include "storage/record.h"
-#include "storage/register.h"
-#include "storage/versions.h"
+#include "storage/records/record.h"
+#include "storage/records/register.h"
+#include "storage/records/versions.h"
 
 namespace coterie::transfer {
 

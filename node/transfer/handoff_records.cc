@@ -7,8 +7,8 @@
 #include "node/transfer/handoff.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/place_quorum.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie::transfer {
 

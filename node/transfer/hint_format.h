@@ -77,7 +77,7 @@ struct RecordHint {
   Generation generation;
   /// The number of owners that must hold the record before the hint may be dropped.
   std::uint8_t owners = 0;
-  BytesView record;  ///< the record, encoded as in storage/record.h
+  BytesView record;  ///< the record, encoded as in storage/records/record.h
 };
 [[nodiscard]] Bytes encode_record_hint(const RecordHint& hint);
 /// Reads the content of a hint. The result points into `bytes`. The record in it is not checked.

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::transfer {
 

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/limits.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 #include "storage/store.h"
 
 namespace coterie::transfer {

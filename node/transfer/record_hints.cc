@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "storage/record.h"
-#include "storage/versions.h"
+#include "storage/records/record.h"
+#include "storage/records/versions.h"
 
 namespace coterie::transfer {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::transfer {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie::transfer {
 

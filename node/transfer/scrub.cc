@@ -8,8 +8,8 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "node/transfer/yielding.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie::transfer {
 

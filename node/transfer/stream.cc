@@ -7,7 +7,7 @@
 #include "node/transfer/yielding.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/sources.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie::transfer {
 namespace {

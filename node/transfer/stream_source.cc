@@ -7,8 +7,8 @@
 
 #include "base/limits.h"
 #include "ring/transition/sources.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie::transfer {
 namespace {

@@ -17,7 +17,7 @@ foreach plant : [
   ['purge away', '../../node/transfer/purge_round.cc', round],
   ['purge ungenerated', '../../node/replica/partition_copy.cc', round],
   ['purge unlisted', '../../node/replica/partition_copy.cc', round],
-  ['keep covered', '../../storage/versions.cc', writes],
+  ['keep covered', '../../storage/records/versions.cc', writes],
   ['kept actor', 'world.cc', writes, '../../node/replica/mint.cc'],
 ]
   name = plant[0].underscorify()

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "node/replica/merge.h"
 #include "node/replica/mint.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 #include "tests/explore/world_key.h"
 
 namespace coterie::explore {

@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "node/replica/partition_copy.h"
 #include "node/transfer/purge_round.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 #include "tests/explore/records.h"
 
 namespace coterie::explore {

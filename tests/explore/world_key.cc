@@ -1,9 +1,9 @@
 #include "tests/explore/world_key.h"
 
 #include "base/check.h"
-#include "storage/key.h"
-#include "storage/record.h"
-#include "storage/versions.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
+#include "storage/records/versions.h"
 
 namespace coterie::explore {
 namespace {

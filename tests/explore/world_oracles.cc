@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "base/check.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 #include "tests/explore/world.h"
 #include "tests/explore/world_key.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 using namespace coterie;
 

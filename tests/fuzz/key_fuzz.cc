@@ -2,7 +2,7 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 using namespace coterie;
 

@@ -4,8 +4,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/hash.h"
-#include "storage/log_format.h"
-#include "storage/shard_trees.h"
+#include "storage/engine/shard_trees.h"
+#include "storage/log/log_format.h"
 
 using namespace coterie;
 

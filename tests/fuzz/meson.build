@@ -32,12 +32,12 @@ fuzz_targets = [
 # [name, target, dependencies, the sources that use COTERIE_PLANT_NO_LENGTH_CHECK]
 planted_targets = [
   ['codec', 'codec', [base], files('../../base/codec.cc')],
-  ['context', 'context', [storage], files('../../base/codec.cc', '../../storage/client_context.cc')],
+  ['context', 'context', [storage], files('../../base/codec.cc', '../../storage/records/client_context.cc')],
   ['epoch', 'epoch', [ring], files('../../base/codec.cc', '../../ring/epoch_codec.cc')],
   ['frame_stream', 'frame_stream', [env], files('../../base/env/frame_reader.cc')],
-  ['key', 'key', [storage], files('../../base/codec.cc', '../../storage/key.cc')],
-  ['log_batch', 'log_batch', [storage], files('../../base/codec.cc', '../../storage/log_format.cc')],
-  ['record', 'record', [storage], files('../../base/codec.cc', '../../storage/record.cc')],
+  ['key', 'key', [storage], files('../../base/codec.cc', '../../storage/records/key.cc')],
+  ['log_batch', 'log_batch', [storage], files('../../base/codec.cc', '../../storage/log/log_format.cc')],
+  ['record', 'record', [storage], files('../../base/codec.cc', '../../storage/records/record.cc')],
   ['wire_header', 'wire_header', [wire], files('../../base/wire/frame.cc')],
   ['wire_message', 'wire_message', [wire_reencode], files('../../base/wire/codec_client.cc')],
 ]

@@ -3,8 +3,8 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "storage/record.h"
-#include "storage/versions.h"
+#include "storage/records/record.h"
+#include "storage/records/versions.h"
 
 using namespace coterie;
 

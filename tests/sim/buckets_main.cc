@@ -10,7 +10,7 @@
 #include "node/transfer/hint_format.h"
 #include "ring/bucket_entries.h"
 #include "ring/transition/entries.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/seed_runs.h"
 

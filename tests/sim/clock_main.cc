@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/limits.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/oracles.h"
 #include "tests/sim/seed_runs.h"

@@ -47,7 +47,7 @@ struct Operation {
   /// context.
   std::optional<OperationIndex> context_of;
   /// Only for puts: whether the context in the reply covers this put itself. See context_after() in
-  /// storage/versions.h.
+  /// storage/records/versions.h.
   bool covers_itself = false;
   /// Only for puts. If it is 0, the value does not expire.
   Duration time_to_live{};

@@ -4,9 +4,9 @@
 #include <set>
 
 #include "node/replica/purge.h"
-#include "storage/key.h"
-#include "storage/record.h"
-#include "storage/shard_trees.h"
+#include "storage/engine/shard_trees.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 #include "tests/sim/causality.h"
 
 namespace coterie::sim {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/shard_loops.h"
-#include "storage/log_store.h"
+#include "storage/engine/log_store.h"
 #include "tests/sim/env/transport.h"
 #include "tests/sim/story.h"
 #include "tests/sim/table.h"

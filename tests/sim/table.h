@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
-#include "storage/memory_table.h"
-#include "storage/page_pool.h"
+#include "storage/fakes/memory_table.h"
+#include "storage/table/page_pool.h"
 #include "tests/sim/env/file.h"
 #include "tests/sim/env/worker.h"
 

@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "storage/key.h"
-#include "storage/versions.h"
+#include "storage/records/key.h"
+#include "storage/records/versions.h"
 
 namespace coterie::sim {
 namespace {

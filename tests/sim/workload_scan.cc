@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/coordinator/scan_range.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 #include "tests/sim/workload.h"
 
 namespace coterie::sim {

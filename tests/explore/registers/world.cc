@@ -6,7 +6,7 @@
 
 #include "base/codec.h"
 #include "base/wire/batch.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::explore::registers {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "node/admin/activity_admin.h"
 #include "node/admin/metrics.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 #include "tests/unit/admin/samples.h"
 
 using namespace coterie;

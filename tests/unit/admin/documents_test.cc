@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "node/admin/explain.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 #include "tests/unit/admin/samples.h"
 
 using namespace coterie;

@@ -6,7 +6,7 @@
 #include <doctest/doctest.h>
 
 #include "node/admin/versions.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 #include "tests/unit/admin/samples.h"
 
 namespace coterie::lagging_test {

@@ -5,7 +5,7 @@
 #include "client/admin_tool/repair_views.h"
 #include "client/admin_tool/transfer_views.h"
 #include "node/admin/repair_admin.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 #include "tests/unit/admin/samples.h"
 
 namespace coterie::repair_test {

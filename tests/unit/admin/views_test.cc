@@ -12,7 +12,7 @@
 #include "client/admin_tool/views.h"
 #include "node/admin/documents.h"
 #include "node/admin/explain.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 #include "tests/unit/admin/samples.h"
 #include "tests/unit/node/changes.h"
 

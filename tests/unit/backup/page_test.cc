@@ -3,8 +3,8 @@
 #include "node/coordinator/backup_page.h"
 #include "node/replica/mint.h"
 #include "node/replica/register_votes.h"
-#include "storage/key.h"
-#include "storage/versions.h"
+#include "storage/records/key.h"
+#include "storage/records/versions.h"
 
 namespace coterie::coordinator::page_test {
 namespace {

@@ -7,7 +7,7 @@
 #include "node/replica/merge.h"
 #include "node/replica/mint.h"
 #include "node/replica/read.h"
-#include "storage/key.h"
+#include "storage/records/key.h"
 
 namespace coterie::test {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 #include "tests/scale.h"
 #include "tests/unit/coordinator/cluster.h"
 

@@ -2,8 +2,8 @@
 
 #include "node/coordinator/scan_range.h"
 #include "ring/token.h"
-#include "storage/key.h"
-#include "storage/register.h"
+#include "storage/records/key.h"
+#include "storage/records/register.h"
 #include "tests/unit/coordinator/cluster.h"
 
 using namespace coterie;

@@ -6,8 +6,8 @@
 #include "node/copy_purges.h"
 #include "node/held_copies.h"
 #include "node/local_copies.h"
-#include "storage/key.h"
-#include "storage/memory_store.h"
+#include "storage/fakes/memory_store.h"
+#include "storage/records/key.h"
 #include "tests/unit/node/samples.h"
 
 namespace coterie::copies_test {

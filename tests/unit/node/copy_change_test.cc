@@ -9,9 +9,9 @@
 
 #include "node/local_copies.h"
 #include "node/replica/fence_state.h"
-#include "storage/key.h"
-#include "storage/memory_store.h"
-#include "storage/record.h"
+#include "storage/fakes/memory_store.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 #include "tests/unit/last_words.h"
 #include "tests/unit/node/changes.h"
 #include "tests/unit/node/samples.h"

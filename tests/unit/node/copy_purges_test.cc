@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "storage/record.h"
+#include "storage/records/record.h"
 #include "tests/unit/last_words.h"
 #include "tests/unit/node/copies_world.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/memory_store.h"
+#include "storage/fakes/memory_store.h"
 
 namespace coterie::durable_gate_test {
 

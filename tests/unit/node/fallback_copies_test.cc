@@ -6,9 +6,9 @@
 
 #include "node/replica/purge_state.h"
 #include "ring/plan/plan.h"
-#include "storage/key.h"
-#include "storage/memory_store.h"
-#include "storage/versions.h"
+#include "storage/fakes/memory_store.h"
+#include "storage/records/key.h"
+#include "storage/records/versions.h"
 #include "tests/unit/node/samples.h"
 
 namespace coterie::fallback_copies_test {

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 #include "tests/unit/last_words.h"
 #include "tests/unit/node/copies_world.h"
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "storage/memory_table.h"
+#include "storage/fakes/memory_table.h"
 #include "tests/sim/env/clocks.h"
 #include "tests/sim/env/file.h"
 #include "tests/sim/env/worker.h"

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "base/limits.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 #include "tests/unit/node/shard_world.h"
 
 using namespace coterie;

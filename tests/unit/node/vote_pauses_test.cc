@@ -4,7 +4,7 @@
 
 #include "node/register_copies.h"
 #include "ring/transition/entries.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 #include "tests/unit/node/copies_world.h"
 
 namespace coterie::vote_pauses_test {

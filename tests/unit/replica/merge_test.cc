@@ -4,8 +4,8 @@
 
 #include "base/limits.h"
 #include "node/replica/read.h"
-#include "storage/key.h"
-#include "storage/versions.h"
+#include "storage/records/key.h"
+#include "storage/records/versions.h"
 
 using namespace coterie;
 using namespace coterie::replica;

@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "base/limits.h"
-#include "storage/key.h"
-#include "storage/versions.h"
+#include "storage/records/key.h"
+#include "storage/records/versions.h"
 #include "tests/unit/last_words.h"
 
 namespace coterie::mint_test {

@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/limits.h"
-#include "storage/versions.h"
+#include "storage/records/versions.h"
 
 namespace coterie::purge_test {
 

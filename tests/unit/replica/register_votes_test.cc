@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/limits.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 
 namespace coterie::replica::register_votes_test {
 namespace {

@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "base/hash.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie {
 

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "storage/log_store.h"
-#include "storage/memory_table.h"
+#include "storage/engine/log_store.h"
+#include "storage/fakes/memory_table.h"
 #include "tests/unit/storage/by_hand.h"
 #include "tests/unit/storage/forgetful_disk.h"
 

@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 
 #include "base/limits.h"
-#include "storage/lmdb_table.h"
-#include "storage/memory_store.h"
+#include "storage/fakes/memory_store.h"
+#include "storage/table/lmdb_table.h"
 #include "tests/unit/storage/rig.h"
 #include "tests/unit/storage/temporary_directory.h"
 

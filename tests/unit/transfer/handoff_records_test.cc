@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "node/transfer/handoff.h"
-#include "storage/key.h"
-#include "storage/record.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 #include "tests/unit/node/changes.h"
 #include "tests/unit/transfer/handoff_world.h"
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "node/transfer/handoff.h"
-#include "storage/key.h"
-#include "storage/memory_store.h"
+#include "storage/fakes/memory_store.h"
+#include "storage/records/key.h"
 #include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/samples.h"
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "storage/memory_store.h"
+#include "storage/fakes/memory_store.h"
 
 using namespace coterie;
 using namespace coterie::transfer;

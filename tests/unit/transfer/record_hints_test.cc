@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "storage/memory_store.h"
-#include "storage/record.h"
+#include "storage/fakes/memory_store.h"
+#include "storage/records/record.h"
 
 namespace coterie::record_hints_test {
 

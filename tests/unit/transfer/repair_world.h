@@ -16,9 +16,9 @@
 #include "node/shard_repair.h"
 #include "node/transfer/anti_entropy.h"
 #include "node/transfer/comparison_answers.h"
-#include "storage/key.h"
-#include "storage/memory_store.h"
-#include "storage/record.h"
+#include "storage/fakes/memory_store.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 #include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/samples.h"
 

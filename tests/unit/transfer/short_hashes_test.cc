@@ -5,7 +5,7 @@
 
 #include "node/transfer/comparison.h"
 #include "node/transfer/folded.h"
-#include "storage/record.h"
+#include "storage/records/record.h"
 #include "tests/unit/node/samples.h"
 #include "tests/unit/transfer/repair_world.h"
 

@@ -21,9 +21,9 @@
 #include "node/transfer/stream_source.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/sources.h"
-#include "storage/key.h"
-#include "storage/memory_store.h"
-#include "storage/record.h"
+#include "storage/fakes/memory_store.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 #include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/samples.h"
 

@@ -1,0 +1,119 @@
+#include "storage/engine/checkpoint_parts.h"
+
+#include <algorithm>
+#include <bit>
+#include <tuple>
+#include <utility>
+
+#include "base/check.h"
+#include "base/codec.h"
+
+namespace coterie {
+
+namespace {
+
+constexpr std::uint64_t table_page_bytes = 4096;
+constexpr std::array other_spaces = {Space::hints, Space::acceptors, Space::meta};
+
+/// Sorts Merkle tree leaves by partition, depth and index. If a leaf is in the list several times,
+/// only its latest version stays.
+std::vector<StoredLeaf> sorted(std::vector<StoredLeaf> leaves) {
+  const auto place = [](const StoredLeaf& leaf) {
+    return std::tuple(leaf.partition, leaf.depth, leaf.leaf);
+  };
+  std::ranges::stable_sort(leaves, {}, place);
+  std::vector<StoredLeaf> last;
+  last.reserve(leaves.size());
+  for (const auto& leaf : leaves) {
+    if (!last.empty() && place(last.back()) == place(leaf)) last.pop_back();
+    last.push_back(leaf);
+  }
+  return last;
+}
+
+}  // namespace
+
+std::uint32_t CheckpointParts::partition_of(BytesView key) const {
+  ByteReader reader(key);
+  const auto token = reader.u64_sorted();
+  const auto bits = std::countr_zero(options_.partitions);
+  return bits == 0 ? 0 : static_cast<std::uint32_t>(token >> (64 - bits));
+}
+
+void CheckpointParts::begin(const Table& table) {
+  has_begun_ = true;
+  const bool is_sparse = frozen_->overlay.records() < 2 * (table.used_bytes() / table_page_bytes);
+  if (is_sparse) options_.part_entries = std::max<std::size_t>(1, options_.part_entries / 2);
+  record_ = frozen_->overlay.entries(Space::records).begin();
+  leaves_ = sorted(frozen_->leaves);
+  other_ = frozen_->overlay.entries(other_spaces.front()).begin();
+}
+
+void CheckpointParts::Part::add(const Table::Entry& entry) {
+  entries.push_back(entry);
+  bytes += entry.key.size() + (entry.value ? entry.value->size() : 0);
+}
+
+bool CheckpointParts::is_full(const Part& part) const {
+  return part.entries.size() + part.leaves.size() >= options_.part_entries ||
+         part.bytes >= options_.part_bytes;
+}
+
+/// Adds one partition's changed records and Merkle tree leaves to `part`, which is one LMDB
+/// transaction of the checkpoint. Each call takes the next partition that has changes.
+void CheckpointParts::add_partition(Part& part) {
+  auto partition = options_.partitions;
+  if (const auto* next = record_.entry()) partition = partition_of(next->key());
+  if (leaf_ < leaves_.size()) partition = std::min(partition, leaves_[leaf_].partition.value);
+  for (; const auto* entry = record_.entry(); record_.advance()) {
+    if (partition_of(entry->key()) != partition) break;
+    part.add({.space = Space::records, .key = entry->key(), .value = entry->value()});
+  }
+  for (; leaf_ < leaves_.size() && leaves_[leaf_].partition.value == partition; ++leaf_) {
+    const auto& leaf = leaves_[leaf_];
+    auto value = leaf.cell.records == 0 ? std::nullopt : std::optional(leaf.value());
+    part.leaves.push_back({.key = leaf.key(), .value = std::move(value)});
+  }
+}
+
+/// Adds hints, votes and meta entries to `part`, which is one LMDB transaction of the checkpoint.
+/// These entries are independent of each other, so they can be split across transactions at any
+/// point.
+void CheckpointParts::add_others(Part& part) {
+  while (other_space_ < other_spaces.size()) {
+    const auto space = other_spaces[other_space_];
+    for (; const auto* entry = other_.entry(); other_.advance()) {
+      if (is_full(part)) return;
+      part.add({.space = space, .key = entry->key(), .value = entry->value()});
+    }
+    other_space_ += 1;
+    if (other_space_ < other_spaces.size()) {
+      other_ = frozen_->overlay.entries(other_spaces[other_space_]).begin();
+    }
+  }
+}
+
+double CheckpointParts::progress() const {
+  const auto records = frozen_->overlay.records();
+  return records == 0 ? 1 : static_cast<double>(moved_) / static_cast<double>(records);
+}
+
+Result<void> CheckpointParts::commit_next(Table& table) {
+  check(!is_done_, "a checkpoint has an end");
+  if (!has_begun_) begin(table);
+  Part part;
+  const auto has_more = [&] { return record_.entry() != nullptr || leaf_ < leaves_.size(); };
+  while (has_more() && !is_full(part)) add_partition(part);
+  moved_ += part.entries.size();
+  const auto leaves = std::exchange(part.leaves, {});
+  for (const auto& leaf : leaves) {
+    part.add({.space = Space::trees, .key = leaf.key, .value = leaf.value});
+  }
+  if (!has_more()) add_others(part);
+  const bool is_last = !has_more() && other_space_ == other_spaces.size();
+  auto done = table.commit(part.entries, is_last ? std::optional(frozen_->position) : std::nullopt);
+  if (done && is_last) is_done_ = true;
+  return done;
+}
+
+}  // namespace coterie

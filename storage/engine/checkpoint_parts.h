@@ -1,0 +1,92 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/limits.h"
+#include "storage/engine/shard_trees.h"
+#include "storage/overlay/overlay.h"
+#include "storage/table/table.h"
+
+namespace coterie {
+
+/// The data that one checkpoint moves into the table. It does not change while a worker uses it.
+struct Frozen {
+  Overlay overlay;
+  // The changed leaves of the Merkle trees, as they were at the checkpoint's log position.
+  std::vector<StoredLeaf> leaves;
+  LogPosition position;
+};
+
+/// Commits a checkpoint's overlay to the table in key order, in several transactions called parts.
+/// A small part needs little memory, lets the table's file grow only a little, and syncs quickly.
+/// The records of a partition and the leaves of its tree go into the same part.
+///
+/// Only the last part stores the new log position. If a crash comes between two parts, the next
+/// start replays the log from the old position over the table. The result is right, because the log
+/// is synced through the new position, each write is independent of the others, and a partition's
+/// tree always matches its records.
+///
+/// commit_next() runs on the checkpoint thread. Meanwhile no other method may be called.
+class CheckpointParts {
+ public:
+  struct Options {
+    std::uint32_t partitions = 0;
+    /// A checkpoint's transaction is full at this many entries, and is then committed.
+    ///
+    /// A transaction keeps every LMDB page that it changes in memory. So the limit is halved when
+    /// most records are likely to land on different pages: when the overlay has fewer than two
+    /// records for each page of the table.
+    std::size_t part_entries = 0;
+    /// A checkpoint's transaction is full at this many bytes, even if it has fewer than
+    /// `part_entries` entries.
+    std::size_t part_bytes = limits::checkpoint_part_bytes;
+  };
+  CheckpointParts(std::shared_ptr<const Frozen> frozen, const Options& options)
+      : frozen_(std::move(frozen)), options_(options) {}
+
+  /// Commits the next part of the checkpoint's data. Returns the table's error if that fails.
+  [[nodiscard]] Result<void> commit_next(Table& table);
+  [[nodiscard]] bool is_done() const { return is_done_; }
+  /// Returns the fraction of the checkpoint's data that has been committed, from 0 to 1.
+  [[nodiscard]] double progress() const;
+
+ private:
+  struct LeafBytes {
+    Bytes key;
+    std::optional<Bytes> value;
+  };
+
+  struct Part {
+    std::vector<Table::Entry> entries;
+    std::vector<LeafBytes> leaves;
+    std::size_t bytes = 0;  // size of all keys and values in `entries`
+
+    void add(const Table::Entry& entry);
+  };
+
+  void begin(const Table& table);
+  [[nodiscard]] bool is_full(const Part& part) const;
+  void add_partition(Part& part);
+  void add_others(Part& part);
+  [[nodiscard]] std::uint32_t partition_of(BytesView key) const;
+
+  std::shared_ptr<const Frozen> frozen_;
+  Options options_;
+  bool has_begun_ = false;
+  bool is_done_ = false;
+  std::size_t moved_ = 0;  // number of overlay records added to the table's transactions so far
+  EntryTree::Cursor record_;
+  // The changed Merkle tree leaves that this checkpoint stores, sorted by key, without duplicates.
+  std::vector<StoredLeaf> leaves_;
+  std::size_t leaf_ = 0;
+  std::size_t other_space_ = 0;
+  EntryTree::Cursor other_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <utility>
+
+#include "base/env/timers.h"
+#include "base/instant.h"
+#include "storage/engine/checkpointer.h"
+#include "storage/engine/shard_data.h"
+#include "storage/single_timer.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// Decides when a checkpoint of the active overlay is due, and how much writers must be slowed down
+/// because checkpoints have fallen behind.
+class CheckpointSchedule {
+ public:
+  struct Options {
+    /// An overlay is full once it has this many bytes or records.
+    std::size_t overlay_bytes = 0;
+    std::size_t overlay_records = 0;
+    /// A checkpoint is due this long after the overlay's first write, even if the overlay is not
+    /// full.
+    Duration overlay_age{};
+  };
+  /// `on_age` is called when a checkpoint has become due because of the overlay's age.
+  CheckpointSchedule(const ShardData& data, const Checkpointer& checkpointer, Timers& timers,
+                     const Options& options, std::function<void()> on_age);
+
+  /// Starts the timer for the overlay's age, unless it is running or has already expired. Call this
+  /// after each write to the overlay.
+  void on_write() {
+    if (!is_overdue_) age_timer_.start(options_.overlay_age);
+  }
+  /// Resets the overlay's age, so that it no longer makes a checkpoint due. Call this when a
+  /// checkpoint has taken over the overlay.
+  void on_freeze();
+  [[nodiscard]] bool is_full() const { return filled() >= 1; }
+  [[nodiscard]] bool is_due() const { return is_overdue_ || is_full(); }
+  /// Makes a checkpoint due now, unless the overlay is empty.
+  void make_due() { is_overdue_ = !data_.active().is_empty(); }
+
+  [[nodiscard]] Backlog backlog() const;
+  /// Returns true if the store should pause its log writes so that the running checkpoint can catch
+  /// up. Many short pauses are better than a full overlay, which would block writers until the
+  /// checkpoint ends.
+  ///
+  /// The pauses begin when the active overlay is 50% full. This threshold rises with the
+  /// checkpoint's progress: halfway through, it is 75%.
+  [[nodiscard]] bool holds_writers() const;
+  /// Notes whether log writes are paused now, so that has_released_writers() can detect the end of
+  /// the pause. Call this at the end of each turn.
+  void end_turn() { held_writers_ = holds_writers(); }
+  /// Returns true if log writes were paused for a checkpoint at the end of the last turn, and may
+  /// continue now.
+  [[nodiscard]] bool has_released_writers() const { return held_writers_ && !holds_writers(); }
+  /// Makes holds_writers() return false from now on, so that log writes no longer pause for a slow
+  /// checkpoint. Call this when the store closes.
+  void stop_holding() { may_hold_ = false; }
+
+ private:
+  /// Returns how full the overlay is: 1 if it has reached its limit of bytes or its limit of
+  /// records.
+  [[nodiscard]] double filled() const {
+    const auto part = [](std::size_t of, std::size_t whole) {
+      return static_cast<double>(of) / static_cast<double>(whole);
+    };
+    return std::max(part(data_.active().bytes(), options_.overlay_bytes),
+                    part(data_.active().records(), options_.overlay_records));
+  }
+
+  const ShardData& data_;
+  const Checkpointer& checkpointer_;
+  const Options options_;
+  SingleTimer age_timer_;
+  bool is_overdue_ = false;
+  bool held_writers_ = false;
+  bool may_hold_ = true;
+};
+
+}  // namespace coterie

@@ -1,0 +1,107 @@
+#include "storage/engine/checkpointer.h"
+
+#include <limits>
+#include <utility>
+
+#include "base/check.h"
+
+namespace coterie {
+
+Checkpointer::Checkpointer(Table& table, Worker& worker, Timers& timers, const Options& options,
+                           Handler on_progress)
+    : table_(table),
+      worker_(worker),
+      timers_(timers),
+      options_(options),
+      on_progress_(std::move(on_progress)),
+      alive_(std::make_shared<bool>(true)) {}
+
+Checkpointer::~Checkpointer() {
+  *alive_ = false;
+  if (retry_timer_) timers_.cancel(*retry_timer_);
+}
+
+void Checkpointer::freeze(Frozen frozen) {
+  check(!frozen_ || can_join(), "one checkpoint at a time");
+  if (!frozen_) {
+    frozen_ = std::make_shared<Frozen>(std::move(frozen));
+    return;
+  }
+  frozen_->overlay.merge(frozen.overlay);
+  frozen_->leaves.insert(frozen_->leaves.end(), frozen.leaves.begin(), frozen.leaves.end());
+  frozen_->position = frozen.position;
+}
+
+bool Checkpointer::may_begin() const {
+  return frozen_ && !in_flight_ && !retry_timer_ && !failure_;
+}
+
+void Checkpointer::log_synced(LogPosition synced) {
+  synced_ = synced;
+  // If the last commit failed because the table was full, commit the rest of the checkpoint in one
+  // transaction. Its deletes may free enough space for its writes.
+  if (may_begin() && frozen_->position <= synced_) begin(full_.has_value());
+}
+
+void Checkpointer::log_waits_for_room(LogPosition synced) {
+  log_synced(synced);
+  if (!may_begin()) return;
+  frozen_->position = synced;
+  begin(true);
+}
+
+void Checkpointer::begin(bool in_one_part) {
+  in_flight_ = true;
+  progress_ = 0;
+  auto options = options_.parts;
+  if (in_one_part) {
+    options.part_entries = options.part_bytes = std::numeric_limits<std::size_t>::max();
+  }
+  submit(std::make_shared<CheckpointParts>(frozen_, options));
+}
+
+void Checkpointer::submit(std::shared_ptr<CheckpointParts> parts) {
+  struct Job {
+    std::shared_ptr<CheckpointParts> parts;
+    Result<void> result;
+    bool is_done = false;
+  };
+  auto job = std::make_shared<Job>(Job{.parts = std::move(parts), .result = {}});
+  worker_.submit(
+      [&table = table_, job]() {
+        job->result = job->parts->commit_next(table);
+        job->is_done = !job->result || job->parts->is_done();
+        // Free the checkpoint's memory on the worker thread, so that the event loop is not delayed.
+        if (job->is_done) job->parts.reset();
+      },
+      [this, alive = alive_, job]() {
+        if (!*alive) return;
+        if (job->is_done) return finish(job->result);
+        progress_ = job->parts->progress();
+        submit(std::move(job->parts));
+        on_progress_();
+      });
+}
+
+void Checkpointer::finish(const Result<void>& result) {
+  in_flight_ = false;
+  if (result) {
+    committed_ = frozen_->position;
+    checkpoints_ += 1;
+    full_.reset();
+    // Free the checkpointed entries on the worker thread. There may be a hundred thousand of them,
+    // so freeing them here would stall the event loop.
+    worker_.submit([done = std::move(frozen_)]() mutable { done.reset(); }, []() {});
+  } else if (result.error().code == ErrorCode::read_only) {
+    full_ = result.error();
+    retry_timer_ = timers_.start(options_.full_retry, [this]() {
+      retry_timer_.reset();
+      log_synced(synced_);
+    });
+  } else {
+    failure_ = result.error();
+  }
+  on_progress_();
+}
+
+}  // namespace coterie

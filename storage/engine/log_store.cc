@@ -1,0 +1,309 @@
+#include "storage/engine/log_store.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "storage/key_check.h"
+
+namespace coterie {
+
+namespace {
+
+/// Lowers the overlay's record limit if the shard has few partitions. A checkpoint commits all
+/// changed records of a partition at once, so its commits would otherwise be too large.
+LogStoreOptions bounded(LogStoreOptions options) {
+  const std::size_t partitions = (options.partitions + options.shards - 1U) / options.shards;
+  options.overlay_records =
+      std::min(options.overlay_records, partitions * limits::overlay_partition_records);
+  return options;
+}
+
+}  // namespace
+
+LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options)
+    : parts_(parts),
+      options_(bounded(options)),
+      checkpointer_(
+          parts.table, parts.checkpoint, parts.timers,
+          {.full_retry = options.full_retry,
+           .parts = {.partitions = options.partitions, .part_entries = options.checkpoint_part}},
+          [this]() { on_progress(); }),
+      data_(parts.table, checkpointer_, parts.checkpoint, options.partitions),
+      schedule_(data_, checkpointer_, parts.timers,
+                {.overlay_bytes = options_.overlay_bytes,
+                 .overlay_records = options_.overlay_records,
+                 .overlay_age = options_.overlay_age},
+                [this]() { freeze(); }),
+      deepening_(
+          data_.trees(),
+          [this](BytesView from, BytesView to, const Visitor& visit) {
+            return scan(Space::records, from, to, visit);
+          },
+          parts.pages, parts.clock, parts.timers),
+      health_(parts.table, data_, options.table_reserve_bytes),
+      turn_end_(parts.timers, [this]() { flush(); }),
+      room_timer_(parts.timers,
+                  [this]() {
+                    schedule_.make_due();
+                    on_progress();
+                  }),
+      close_timer_(parts.timers, [this]() { continue_close(); }) {}
+
+LogStore::~LogStore() = default;
+
+Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreParts& parts,
+                                                 const LogStoreOptions& options) {
+  std::unique_ptr<LogStore> store(new LogStore(parts, options));
+  auto log = recover_log(parts, options, store->data_);
+  if (!log) return std::unexpected(std::move(log).error());
+  if (auto done = store->damaged_.load(store->data_); !done) {
+    return std::unexpected(std::move(done).error());
+  }
+  store->begin(*std::move(log));
+  return store;
+}
+
+void LogStore::begin(RecoveredLog log) {
+  recovery_note_ = std::move(log.note);
+  const auto last = log.writer->written();
+  committer_ = std::make_unique<Committer>(
+      std::move(log.writer), parts_.commit, parts_.clock, parts_.timers,
+      Committer::Options{
+          .batches = {.writes = options_.batch_writes,
+                      .bytes = options_.batch_bytes,
+                      .partitions = options_.partitions},
+          .slow_writes = {.slow_write = options_.slow_write, .pause = options_.slow_pause},
+          .segments = {.full_retry = options_.full_retry,
+                       .fill_bytes = options_.fill_bytes,
+                       .fill_pause = options_.fill_pause},
+          .interval_sync = options_.interval_sync,
+          .is_memory_short = [this] { return parts_.pages != nullptr && parts_.pages->is_cold(); },
+          .is_held = [this] { return schedule_.holds_writers(); }},
+      last, [this]() { on_progress(); });
+  checkpointer_.log_synced(synced());
+  update_health();
+  told_ = news();
+  // Move the replayed writes to the table at once. Otherwise each restart would leave more log
+  // segments in use.
+  freeze();
+  deepening_.on_change();
+  arm_turn_end();
+}
+
+Result<Store::Stored> LogStore::read(Space space, BytesView key) const {
+  auto stored = data_.read(space, key);
+  const bool is_from_overlay = stored && stored->rests_on != LogPosition{};
+  if (is_from_overlay) return stored;
+  // Check whether this read waited for the disk. If so, worker threads can load the data for the
+  // remaining reads of this turn.
+  if (parts_.pages != nullptr) parts_.pages->look();
+  arm_turn_end();
+  return stored;
+}
+
+bool LogStore::is_at_hand(Space space, BytesView key) const {
+  if (parts_.pages == nullptr || !parts_.pages->is_cold()) return true;
+  return data_.is_in_memory(space, key);
+}
+
+bool LogStore::fetch(std::vector<Wanted> wanted, Instant until,
+                     std::move_only_function<void()> done) {
+  return parts_.pages != nullptr && parts_.pages->fetch(std::move(wanted), until, std::move(done));
+}
+
+Result<void> LogStore::scan(Space space, BytesView from, BytesView to, const Visitor& visit) const {
+  arm_turn_end();
+  return data_.scan(space, from, to, visit);
+}
+
+Result<void> LogStore::check_writes(std::span<const Write> writes) const {
+  if (is_closing_) return fail(ErrorCode::closed, "the store is closing");
+  if (health_.state() == StoreState::stopped) return fail(ErrorCode::closed, health_.reason());
+  if (auto checked = check_keys(writes); !checked) return checked;
+  if (health_.state() == StoreState::read_only && std::ranges::any_of(writes, needs_room)) {
+    return fail(ErrorCode::read_only, health_.reason());
+  }
+  return {};
+}
+
+Result<LogPosition> LogStore::append(std::span<Write> writes) {
+  if (auto checked = check_writes(writes); !checked) {
+    return std::unexpected(std::move(checked).error());
+  }
+  if (writes.empty()) return last();
+  return take(writes);
+}
+
+LogPosition LogStore::take(std::span<const Write> writes) {
+  const auto position = committer_->add(writes);
+  for (const auto& write : writes) data_.apply(position, write);
+  arm_turn_end();
+  schedule_.on_write();
+  deepening_.on_change();
+  if (schedule_.is_full()) freeze();
+  return position;
+}
+
+LogPosition LogStore::last() const {
+  return committer_->last();
+}
+LogPosition LogStore::written() const {
+  return committer_->written();
+}
+LogPosition LogStore::synced() const {
+  return committer_->synced();
+}
+
+void LogStore::request_sync() {
+  committer_->request_sync();
+  arm_turn_end();
+}
+
+void LogStore::set_progress_handler(std::function<void()> handler) {
+  handler_ = std::move(handler);
+}
+
+const PartitionTree* LogStore::tree(PartitionId partition) const {
+  return data_.trees().tree(partition);
+}
+
+bool LogStore::mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
+                         const TreeCell& cell) {
+  const bool is_mended = data_.trees().mend_leaf(partition, depth, leaf, cell);
+  deepening_.on_change();
+  return is_mended;
+}
+
+StoreStatus LogStore::status() const {
+  return {.state = health_.state(),
+          .reason = health_.reason(),
+          .records = data_.trees().records(),
+          .overlay_bytes = data_.overlay_bytes(),
+          .overlay_records = data_.overlay_records(),
+          .log_bytes = committer_->log_bytes(),
+          .map_bytes = parts_.table.used_bytes(),
+          .checkpoints = checkpointer_.checkpoints(),
+          .syncs = committer_->syncs(),
+          .is_cold = parts_.pages != nullptr && parts_.pages->is_cold(),
+          .fetches = parts_.pages != nullptr ? parts_.pages->fetches() : 0,
+          .fetching = parts_.pages != nullptr ? parts_.pages->fetching() : 0,
+          .backlog = backlog(),
+          .damaged = damaged_.all()};
+}
+
+Backlog LogStore::backlog() const {
+  return schedule_.backlog();
+}
+
+Result<LogPosition> LogStore::clear_damage(PartitionId partition) {
+  if (is_closing_ || health_.state() == StoreState::stopped) {
+    return fail(ErrorCode::closed, "the store has stopped");
+  }
+  arm_turn_end();
+  const auto erasures = damaged_.clear(data_, partition);
+  if (!erasures) return std::unexpected(erasures.error());
+  return erasures->empty() ? last() : take(*erasures);
+}
+
+void LogStore::flush() {
+  turn_end_.cancel();
+  parts_.table.end_read();
+  if (parts_.pages != nullptr) parts_.pages->look();
+  schedule_.end_turn();
+  committer_->flush();
+  data_.memory().prepare_next(data_.active());
+  const bool has_failed = committer_->failure() && health_.state() != StoreState::stopped;
+  const bool is_full = committer_->full() && health_.state() == StoreState::healthy;
+  if (written() != told_.written || has_failed || is_full) on_progress();
+}
+
+/// Begins a checkpoint of the overlay and of the changed leaves of the Merkle trees. Does nothing
+/// while another checkpoint runs. When that one ends, on_progress() calls this again if a
+/// checkpoint is due.
+void LogStore::freeze() {
+  if (checkpointer_.failure()) return;
+  if (checkpointer_.frozen() != nullptr && !checkpointer_.can_join()) return;
+  if (data_.active().is_empty()) return;
+  schedule_.on_freeze();
+  checkpointer_.freeze(data_.freeze(last()));
+  continue_checkpoint();
+  request_sync();
+}
+
+void LogStore::continue_checkpoint() {
+  if (committer_->waits_for_room()) {
+    checkpointer_.log_waits_for_room(synced());
+  } else {
+    checkpointer_.log_synced(synced());
+  }
+}
+
+void LogStore::on_progress() {
+  continue_checkpoint();
+  recycle_log();
+  if (schedule_.is_due()) freeze();
+  // Writes to the log were paused so that a checkpoint could catch up. Flush them once the pause
+  // ends.
+  if (schedule_.has_released_writers()) arm_turn_end();
+  update_health();
+  if (const auto latest = news(); latest != told_) {
+    told_ = latest;
+    if (handler_) handler_();
+  }
+  if (is_closing_) continue_close();
+}
+
+/// Frees the part of the log that a checkpoint has moved to the table.
+void LogStore::recycle_log() {
+  if (checkpointer_.committed() <= recycled_) return;
+  recycled_ = checkpointer_.committed();
+  committer_->recycle(recycled_);
+  if (recycled_ == last() && !is_closing_) data_.memory().release(options_.at_rest);
+}
+
+void LogStore::update_health() {
+  const bool waits_for_table = health_.update(*committer_, checkpointer_);
+  // If the disk or the table is full, check for free space again after `full_retry`. The timer also
+  // starts a checkpoint, which frees log segments for reuse.
+  if ((waits_for_table || committer_->waits_for_room()) && !is_closing_) {
+    room_timer_.start(options_.full_retry);
+  }
+}
+
+LogStore::News LogStore::news() const {
+  return {.written = written(), .synced = synced(), .state = health_.state()};
+}
+
+void LogStore::close(std::move_only_function<void()> done) {
+  check(!is_closing_, "a store is closed once");
+  is_closing_ = true;
+  schedule_.stop_holding();
+  close_done_ = std::move(done);
+  close_timer_.start(Duration::zero());
+}
+
+/// Completes close() once all data has been checkpointed. If the checkpoint fails, closing is still
+/// safe, because the data is in the log.
+void LogStore::continue_close() {
+  if (!close_done_ || close_timer_.is_running()) return;
+  if (committer_->is_busy() || checkpointer_.is_busy()) return;
+  const auto log_works = [this]() { return !committer_->failure() && !committer_->full(); };
+  if (log_works() && synced() != last()) {
+    committer_->request_sync();
+    committer_->flush();
+    if (committer_->is_busy()) return;
+  }
+  if (log_works() && !checkpointer_.failure() && !checkpointer_.full()) {
+    freeze();
+    if (checkpointer_.frozen() != nullptr) return;
+  }
+  health_.stop("closed");
+  // The store has just stopped because it is being closed. Mark this state as already reported, so
+  // that the progress handler is not called for it.
+  told_ = news();
+  // This must come last, because the callback may destroy this store.
+  std::exchange(close_done_, nullptr)();
+}
+
+}  // namespace coterie

@@ -1,0 +1,120 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "storage/engine/checkpoint_schedule.h"
+#include "storage/engine/checkpointer.h"
+#include "storage/engine/damaged_partitions.h"
+#include "storage/engine/log_store_options.h"
+#include "storage/engine/shard_data.h"
+#include "storage/engine/store_health.h"
+#include "storage/engine/store_recovery.h"
+#include "storage/engine/tree_deepening.h"
+#include "storage/log/committer.h"
+#include "storage/single_timer.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// The store of a node's shard (docs/architecture.md, Disk). Appends go to an overlay in memory and
+/// to a log; a checkpoint moves the overlay into the table. docs/storage-formats.md has the formats
+/// of the log and of the meta space.
+///
+/// Meta keys that begin with "store/" are reserved for the store itself.
+class LogStore final : public Store {
+ public:
+  /// Opens the store, and blocks until its data has been recovered from the table and the log.
+  /// Errors: corrupt (the table and the log do not belong together), unsupported_version,
+  /// invalid_argument (the partition or shard settings have changed), io, read_only.
+  [[nodiscard]] static Result<std::unique_ptr<LogStore>> open(const LogStoreParts& parts,
+                                                              const LogStoreOptions& options);
+  /// Destroying the store without calling close() is like a crash: appends that have not been
+  /// written to the log are lost.
+  ~LogStore() override;
+
+  [[nodiscard]] Result<Stored> read(Space space, BytesView key) const override;
+  [[nodiscard]] bool is_at_hand(Space space, BytesView key) const override;
+  [[nodiscard]] bool fetch(std::vector<Wanted> wanted, Instant until,
+                           std::move_only_function<void()> done) override;
+  /// Appends the writes as Store::append() describes. Two more errors are possible:
+  /// invalid_argument if a key is empty, and too_large if a key exceeds limits::table_key_bytes.
+  [[nodiscard]] Result<LogPosition> append(std::span<Write> writes) override;
+  [[nodiscard]] LogPosition last() const override;
+  [[nodiscard]] LogPosition written() const override;
+  [[nodiscard]] LogPosition synced() const override;
+  void request_sync() override;
+  void set_progress_handler(std::function<void()> handler) override;
+  [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
+                                  const Visitor& visit) const override;
+  [[nodiscard]] const PartitionTree* tree(PartitionId partition) const override;
+  [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
+                               const TreeCell& cell) override;
+  [[nodiscard]] StoreStatus status() const override;
+  [[nodiscard]] Backlog backlog() const override;
+  [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
+  void close(std::move_only_function<void()> done) override;
+
+  /// Writes this turn's appends to the log, or hands them to the commit thread, and ends the
+  /// table's read transaction. May call the progress handler. Call this at the end of each event
+  /// loop turn; otherwise a timer calls it right afterwards.
+  void flush();
+
+  /// Returns the log's id: a random number, chosen when the log was created.
+  [[nodiscard]] std::uint64_t log_id() const { return committer_->log_id(); }
+
+  /// Returns a log message that describes the problems open() found, or an empty string if there
+  /// were none.
+  [[nodiscard]] const std::string& recovery_note() const { return recovery_note_; }
+
+ private:
+  LogStore(const LogStoreParts& parts, const LogStoreOptions& options);
+
+  void begin(RecoveredLog log);
+  [[nodiscard]] Result<void> check_writes(std::span<const Write> writes) const;
+  LogPosition take(std::span<const Write> writes);
+  /// Starts a timer that flushes this turn's appends right after the turn, in case nobody calls
+  /// flush().
+  void arm_turn_end() const { turn_end_.start(Duration::zero()); }
+  void freeze();
+  void continue_checkpoint();
+  void on_progress();
+  void recycle_log();
+  void update_health();
+  void continue_close();
+
+  /// The log positions and the health of the store. The store calls the progress handler whenever
+  /// one of these fields changes.
+  struct News {
+    LogPosition written;
+    LogPosition synced;
+    StoreState state = StoreState::healthy;
+    bool operator==(const News&) const = default;
+  };
+  [[nodiscard]] News news() const;
+
+  LogStoreParts parts_;
+  const LogStoreOptions options_;
+  Checkpointer checkpointer_;
+  ShardData data_;
+  CheckpointSchedule schedule_;
+  TreeDeepening deepening_;
+  DamagedPartitions damaged_;
+  StoreHealth health_;
+  std::unique_ptr<Committer> committer_;  // writes and syncs the log; null until it is recovered
+  std::string recovery_note_;
+  std::function<void()> handler_;
+  News told_;             // the store's state when the progress handler was last called
+  LogPosition recycled_;  // log segments were freed up to this position
+  mutable SingleTimer turn_end_;
+  SingleTimer room_timer_;
+  SingleTimer close_timer_;
+  bool is_closing_ = false;
+  std::move_only_function<void()> close_done_;
+};
+
+}  // namespace coterie

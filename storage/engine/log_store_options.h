@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "base/env/file.h"
+#include "base/env/timers.h"
+#include "base/env/worker.h"
+#include "base/ids.h"
+#include "base/instant.h"
+#include "base/limits.h"
+#include "storage/table/page_pool.h"
+#include "storage/table/table.h"
+
+namespace coterie {
+
+/// The dependencies of a LogStore, which must all outlive it. Destroy the two workers before
+/// `files` and `table`, because a worker's destructor waits for pending tasks that still use both.
+struct LogStoreParts {
+  FileSystem& files;
+  Table& table;
+  Worker& commit;
+  Worker& checkpoint;
+  const Clock& clock;
+  Timers& timers;
+  /// Reads the table on worker threads when a read would block the event loop on disk I/O. If null,
+  /// all reads run on the loop.
+  PagePool* pages = nullptr;
+};
+
+struct LogStoreOptions {
+  /// The number of partitions in the cluster (Q), and this shard's index among the node's shards.
+  /// They are fixed when the log is created; open() refuses other values.
+  std::uint32_t partitions = limits::partitions_default;
+  ShardIndex shard;
+  std::uint16_t shards = 1;
+  /// The directory for log segments, relative to the FileSystem's root. Created if missing.
+  std::string directory = "log";
+  /// A random number that becomes the log's id if open() creates the log. Otherwise unused.
+  std::uint64_t new_log_id = 0;
+  /// True if the shard has lost all its data, so every partition must be marked as damaged. Used
+  /// only if open() creates the log.
+  bool has_lost_all = false;
+
+  std::size_t segment_bytes = limits::log_segment_bytes;
+  std::size_t batch_writes = limits::batch_writes;
+  std::size_t batch_bytes = limits::batch_bytes;
+  std::size_t overlay_bytes = limits::overlay_bytes;
+  /// The maximum number of records in the overlay. The store caps it at
+  /// limits::overlay_partition_records times the number of partitions in the shard.
+  std::size_t overlay_records = limits::overlay_records;
+  Duration overlay_age = limits::overlay_age;
+  std::size_t checkpoint_part = limits::checkpoint_part_entries;
+  Duration interval_sync = limits::interval_sync;
+  Duration full_retry = limits::full_retry;
+  /// If set, this is called on the checkpoint thread after a checkpoint that moved all data to the
+  /// table. The store is idle then, so this is a good time to return memory to the system.
+  std::function<void()> at_rest;
+  Duration slow_write = limits::slow_log_write;
+  Duration slow_pause = limits::slow_log_pause;
+  std::size_t fill_bytes = limits::log_fill_bytes;
+  Duration fill_pause = limits::log_fill_pause;
+  /// The space to keep free in the table. With less than this, the store accepts only erasures. Two
+  /// rules adjust this reserve, in this order:
+  /// - It is lowered to at most an eighth of the table's capacity.
+  /// - It is raised to at least what the overlays' data will need, so that all accepted writes fit.
+  std::uint64_t table_reserve_bytes = limits::map_reserve_bytes;
+};
+
+}  // namespace coterie

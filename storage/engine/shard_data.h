@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "storage/engine/checkpointer.h"
+#include "storage/engine/shard_trees.h"
+#include "storage/overlay/overlay.h"
+#include "storage/overlay/overlay_memory.h"
+#include "storage/store.h"
+#include "storage/table/table.h"
+
+namespace coterie {
+
+/// The data of one shard, as reads see it. It has three layers: the active overlay, which receives
+/// new writes; the previous overlay, while it is being checkpointed; and the table. The partitions'
+/// Merkle trees are kept in sync with the records.
+class ShardData {
+ public:
+  /// `checkpointer` holds the previous overlay until a checkpoint has moved it to the table.
+  /// `worker` is the checkpoint thread.
+  ShardData(const Table& table, const Checkpointer& checkpointer, Worker& worker,
+            std::uint32_t partitions);
+
+  /// These functions read one key or scan a range of keys, as Store::read() and Store::scan() do.
+  /// If they need the table, they begin a read transaction, which stays open until
+  /// Table::end_read().
+  [[nodiscard]] Result<Store::Stored> read(Space space, BytesView key) const;
+  [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
+                                  const Store::Visitor& visit) const;
+  /// Returns true if one of the overlays has an entry for the key, so that read() does not need the
+  /// table.
+  [[nodiscard]] bool is_in_memory(Space space, BytesView key) const {
+    return find(space, key) != nullptr;
+  }
+
+  /// Applies a write to the active overlay and to the trees. `position` is the position of its
+  /// append in the log.
+  void apply(LogPosition position, const Write& write);
+  /// Returns what a checkpoint up to `position` must store: the active overlay and the changed
+  /// Merkle tree leaves. Later writes go to a new overlay.
+  [[nodiscard]] Frozen freeze(LogPosition position);
+
+  [[nodiscard]] ShardTrees& trees() { return trees_; }
+  [[nodiscard]] const ShardTrees& trees() const { return trees_; }
+  [[nodiscard]] const Overlay& active() const { return *active_; }
+  [[nodiscard]] OverlayMemory& memory() { return memory_; }
+  /// The combined size of the active overlay and the one that is being checkpointed.
+  [[nodiscard]] std::size_t overlay_bytes() const;
+  [[nodiscard]] std::size_t overlay_records() const;
+
+ private:
+  [[nodiscard]] const OverlayEntry* find(Space space, BytesView key) const;
+  void recount(BytesView key);
+
+  const Table& table_;
+  const Checkpointer& checkpointer_;
+  OverlayMemory memory_;
+  std::unique_ptr<Overlay> active_;
+  ShardTrees trees_;
+};
+
+}  // namespace coterie

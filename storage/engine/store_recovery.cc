@@ -1,0 +1,237 @@
+#include "storage/engine/store_recovery.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "base/codec.h"
+#include "storage/engine/damaged_partitions.h"
+#include "storage/engine/shard_trees.h"
+#include "storage/log/log_reader.h"
+
+namespace coterie {
+
+namespace {
+
+constexpr BytesView identity_key = "store/log";
+constexpr std::uint16_t identity_format = 1;
+
+/// Stored in the table to identify its shard's data: the id of the log, the shard's index, and the
+/// partition and shard counts with which the data was written.
+struct Identity {
+  std::uint64_t log_id = 0;
+  std::uint32_t partitions = 0;
+  std::uint16_t shard = 0;
+  std::uint16_t shards = 0;
+
+  [[nodiscard]] Bytes encode() const {
+    Bytes bytes;
+    ByteWriter writer(bytes);
+    writer.u16(identity_format);
+    writer.u64(log_id);
+    writer.u32(partitions);
+    writer.u16(shard);
+    writer.u16(shards);
+    return bytes;
+  }
+
+  static Result<Identity> decode(BytesView bytes) {
+    ByteReader reader(bytes);
+    const auto format = reader.u16();
+    if (reader.ok() && format > identity_format) {
+      return fail(ErrorCode::unsupported_version,
+                  "the data was written by a newer coterie-node (store format " +
+                      std::to_string(format) + "; this version knows " +
+                      std::to_string(identity_format) + "); use that version or a later one");
+    }
+    Identity identity{.log_id = reader.u64(),
+                      .partitions = reader.u32(),
+                      .shard = reader.u16(),
+                      .shards = reader.u16()};
+    if (!reader.finished())
+      return fail(ErrorCode::corrupt, "the description of the log in the LMDB table is malformed");
+    return identity;
+  }
+};
+
+Result<void> check_identity(const Identity& identity, const LogStoreOptions& options) {
+  const bool same = identity.partitions == options.partitions &&
+                    identity.shard == options.shard.value && identity.shards == options.shards;
+  if (same) return {};
+  return fail(ErrorCode::invalid_argument,
+              "the data belongs to shard " + std::to_string(identity.shard) + " of " +
+                  std::to_string(identity.shards) + " with " + std::to_string(identity.partitions) +
+                  " partitions, not to shard " + std::to_string(options.shard.value) + " of " +
+                  std::to_string(options.shards) + " with " + std::to_string(options.partitions) +
+                  "; both numbers cannot change after the data directory was made");
+}
+
+/// Makes a directory and its parents, durably.
+Result<void> make_directories(FileSystem& files, const std::string& path) {
+  std::string parent;
+  for (std::size_t from = 0; from <= path.size();) {
+    const auto end = std::min(path.find('/', from), path.size());
+    const auto directory = path.substr(0, end);
+    if (auto done = files.make_directory(directory); !done) return done;
+    if (auto done = files.sync_directory(parent); !done) return done;
+    parent = directory;
+    from = end + 1;
+  }
+  return {};
+}
+
+/// Returns all partitions of the shard.
+std::vector<std::uint32_t> all_partitions(const LogStoreOptions& options) {
+  std::vector<std::uint32_t> all;
+  for (std::uint32_t p = options.shard.value; p < options.partitions; p += options.shards) {
+    all.push_back(p);
+  }
+  return all;
+}
+
+std::vector<Bytes> damage_keys(std::span<const std::uint32_t> partitions, std::uint64_t run) {
+  std::vector<Bytes> keys;
+  keys.reserve(partitions.size());
+  for (const auto partition : partitions) {
+    keys.push_back(DamagedPartitions::key(PartitionId{partition}, run));
+  }
+  return keys;
+}
+
+/// Returns the table entries that mark partitions as damaged. They point into `keys` and
+/// `what_happened`.
+std::vector<Table::Entry> damage_entries(std::span<const Bytes> keys, BytesView what_happened) {
+  std::vector<Table::Entry> entries;
+  entries.reserve(keys.size() + 1);
+  for (const auto& key : keys) {
+    entries.push_back({.space = Space::meta, .key = key, .value = what_happened});
+  }
+  return entries;
+}
+
+Result<std::unique_ptr<LogWriter>> begin_run(const LogStoreParts& parts,
+                                             const LogStoreOptions& options, LogEnd end) {
+  auto table = parts.table.position();
+  if (!table) return std::unexpected(std::move(table).error());
+  auto writer = std::make_unique<LogWriter>(
+      parts.files,
+      LogWriter::Options{.directory = options.directory, .segment_bytes = options.segment_bytes},
+      std::move(end));
+  if (auto done = writer->start(*table); !done) return std::unexpected(std::move(done).error());
+  return writer;
+}
+
+/// Creates the log first, and then stores its id in the table. Because of this order, an id without
+/// a log always means that the log was lost.
+Result<RecoveredLog> create(const LogStoreParts& parts, const LogStoreOptions& options) {
+  auto position = parts.table.position();
+  if (!position) return std::unexpected(std::move(position).error());
+  if (position->value != 0) return fail(ErrorCode::corrupt, "the LMDB table does not name its log");
+  if (auto done = make_directories(parts.files, options.directory); !done) {
+    return std::unexpected(std::move(done).error());
+  }
+  // An earlier run may have created log segments but crashed before storing the log's id in the
+  // table. replay_log() finds these segments, so that the new log can reuse them.
+  auto replay =
+      replay_log(parts.files, {.directory = options.directory, .log_id = options.new_log_id},
+                 [](LogPosition, const std::vector<Write>&) -> Result<void> { return {}; });
+  if (!replay) return std::unexpected(std::move(replay).error());
+  const auto run = replay->end.run;
+  auto writer = begin_run(parts, options, std::move(replay->end));
+  if (!writer) return std::unexpected(std::move(writer).error());
+  const auto identity = Identity{.log_id = options.new_log_id,
+                                 .partitions = options.partitions,
+                                 .shard = options.shard.value,
+                                 .shards = options.shards}
+                            .encode();
+  const auto damaged =
+      options.has_lost_all ? all_partitions(options) : std::vector<std::uint32_t>();
+  const auto keys = damage_keys(damaged, run);
+  auto entries = damage_entries(keys, "the node was started without its data");
+  entries.push_back({.space = Space::meta, .key = identity_key, .value = identity});
+  if (auto done = parts.table.commit(entries, LogPosition{}); !done) {
+    return std::unexpected(std::move(done).error());
+  }
+  return RecoveredLog{.writer = *std::move(writer), .note = {}};
+}
+
+/// Applies the writes of one append from the log to `data`.
+Result<void> apply(ShardData& data, LogPosition position, std::vector<Write> writes) {
+  for (auto& write : writes) {
+    if (write.space == Space::records) {
+      const auto old = data.read(write.space, write.key);
+      if (!old) return std::unexpected(old.error());
+      write.old_leaf_hash = stored_leaf_hash(write.key, old->value);
+      write.new_leaf_hash = stored_leaf_hash(write.key, write.value);
+      write.replaces_damaged = old->value.has_value() && write.old_leaf_hash == 0;
+    }
+    data.apply(position, write);
+  }
+  return {};
+}
+
+/// Marks the damaged partitions directly in the table. This bypasses the shard's log, because the
+/// information must be durable before this run starts writing to that log. Returns a message for
+/// the operator.
+Result<std::string> record_damage(const LogStoreParts& parts, const LogStoreOptions& options,
+                                  const LogReplay& replay, LogPosition position) {
+  const auto keys =
+      damage_keys(replay.damaged ? *replay.damaged : all_partitions(options), replay.end.run);
+  const auto entries = damage_entries(keys, replay.what_happened);
+  if (auto done = parts.table.commit(entries, position); !done) {
+    return std::unexpected(std::move(done).error());
+  }
+  return replay.what_happened + "; " + std::to_string(keys.size()) +
+         " partitions must be copied again from other owners";
+}
+
+Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& options,
+                             std::uint64_t log_id, ShardData& data) {
+  auto table = parts.table.position();
+  if (!table) return std::unexpected(std::move(table).error());
+  if (auto done = data.trees().load(parts.table); !done) {
+    return std::unexpected(std::move(done).error());
+  }
+  if (auto done = make_directories(parts.files, options.directory); !done) {
+    return std::unexpected(std::move(done).error());
+  }
+  auto replayed =
+      replay_log(parts.files, {.directory = options.directory, .log_id = log_id, .table = *table},
+                 [&data](LogPosition position, std::vector<Write> writes) {
+                   return apply(data, position, std::move(writes));
+                 });
+  if (!replayed) return std::unexpected(std::move(replayed).error());
+  RecoveredLog log;
+  if (replayed->is_damaged) {
+    // Part of the log is lost, and new appends will continue after that gap. The log position
+    // stored in the table must therefore move past the gap, too. Normally the checkpoint after the
+    // replay moves it. If nothing was replayed, no checkpoint follows, so move it here.
+    const auto position = data.active().is_empty() ? replayed->end.last : *table;
+    auto note = record_damage(parts, options, *replayed, position);
+    if (!note) return std::unexpected(std::move(note).error());
+    log.note = *std::move(note);
+  }
+  auto writer = begin_run(parts, options, std::move(replayed->end));
+  if (!writer) return std::unexpected(std::move(writer).error());
+  log.writer = *std::move(writer);
+  return log;
+}
+
+}  // namespace
+
+Result<RecoveredLog> recover_log(const LogStoreParts& parts, const LogStoreOptions& options,
+                                 ShardData& data) {
+  const auto known = parts.table.get(Space::meta, identity_key);
+  if (!known) return std::unexpected(known.error());
+  if (!*known) return create(parts, options);
+  const auto identity = Identity::decode(**known);
+  if (!identity) return std::unexpected(identity.error());
+  if (auto same = check_identity(*identity, options); !same) {
+    return std::unexpected(std::move(same).error());
+  }
+  return recover(parts, options, identity->log_id, data);
+}
+
+}  // namespace coterie

@@ -1,0 +1,53 @@
+#include "storage/log/log_batches.h"
+
+#include <bit>
+#include <utility>
+
+#include "base/codec.h"
+#include "storage/log/log_format.h"
+
+namespace coterie {
+
+const LogBatch& LogBatches::open() {
+  auto& batch = batches_.emplace_back();
+  batch.bytes = std::exchange(spare_, {});
+  batch.bytes.assign(log_format::header_bytes, '\0');
+  batch.first = LogPosition{last_.value + 1};
+  return batch;
+}
+
+LogPosition LogBatches::add(std::span<const Write> writes) {
+  if (batches_.empty() || is_full()) open();
+  auto& batch = batches_.back();
+  log_format::write_append(batch.bytes, writes);
+  for (const auto& write : writes) {
+    // Each batch of the log lists the partitions that would be damaged if the batch were lost.
+    // Hints do not count, because they concern other nodes' copies.
+    if (write.space == Space::hints) continue;
+    if (write.space != Space::records || write.key.size() < sizeof(Token)) {
+      batch.has_other_spaces = true;
+      continue;
+    }
+    ByteReader reader(write.key);
+    const auto bits = std::countr_zero(options_.partitions);
+    const auto token = reader.u64_sorted();
+    batch.partitions.push_back(bits == 0 ? 0 : static_cast<std::uint32_t>(token >> (64 - bits)));
+  }
+  batch.appends += 1;
+  batch.writes += writes.size();
+  last_.value += 1;
+  return last_;
+}
+
+LogBatch LogBatches::take_oldest(LogPosition synced) {
+  auto batch = std::move(batches_.front());
+  batches_.pop_front();
+  batch.synced = noted_ = synced;
+  return batch;
+}
+
+void LogBatches::reuse(Bytes buffer) {
+  if (buffer.capacity() <= 2 * options_.bytes) spare_ = std::move(buffer);
+}
+
+}  // namespace coterie

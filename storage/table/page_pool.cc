@@ -1,0 +1,152 @@
+#include "storage/table/page_pool.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie {
+
+void PagePool::look() {
+  const Instant now = parts_.clock.now();
+  if (now < look_at_) return;
+  look_at_ = now + limits::cold_look;
+  const auto faults = parts_.faults();
+  if (faults != known_faults_) {
+    known_faults_ = faults;
+    note_faults();
+  }
+  // If no read has waited for the disk for a while, assume that the data is in memory again. If a
+  // background read is still waiting for the disk, it corrects this assumption when it ends.
+  if (is_cold_ && now >= cold_until_) is_cold_ = false;
+}
+
+void PagePool::note_faults() {
+  is_cold_ = true;
+  cold_until_ = parts_.clock.now() + limits::cold_time;
+  reads_in_memory_ = 0;
+}
+
+bool PagePool::fetch(std::vector<Wanted> wanted, Instant until,
+                     std::move_only_function<void()> done) {
+  const Instant now = parts_.clock.now();
+  if (fetching() >= limits::fetches_a_shard) drop_expired(now);
+  if (until <= now || fetching() >= limits::fetches_a_shard) return false;
+  const bool is_range = wanted.size() != 1 || wanted[0].records > 0;
+  const std::size_t ahead = singles_.size() + reading_ + (is_range ? ranges_.size() : 0);
+  // Double the estimated wait, so that half of the time until the deadline remains for the work
+  // after the read.
+  const auto wait = 2 * static_cast<std::int64_t>(ahead) * time_a_read(now);
+  if (until - now < wait) return false;
+  ++fetches_;
+  auto job = std::make_shared<Job>();
+  job->wanted = std::move(wanted);
+  job->until = until;
+  job->done = std::move(done);
+  job->is_range = is_range;
+  (is_range ? ranges_ : singles_).push_back(std::move(job));
+  begin(now);
+  return true;
+}
+
+void PagePool::drop_expired(Instant now) {
+  if (now < drop_at_) return;
+  drop_at_ = now + limits::cold_look;
+  for (auto* queue : {&singles_, &ranges_}) {
+    std::erase_if(*queue, [now](const auto& job) { return job->until <= now; });
+  }
+}
+
+void PagePool::begin(Instant now) {
+  while (reading_ < limits::fetches_begun_a_shard) {
+    auto* queue = next_queue();
+    if (queue == nullptr) return;
+    const auto job = std::move(queue->front());
+    queue->pop_front();
+    if (job->until <= now) continue;
+    if (reading_ == 0) {
+      window_since_ = now;
+      window_reads_ = 0;
+    }
+    ++reading_;
+    if (job->is_range) ++reading_ranges_;
+    read(job);
+  }
+}
+
+/// Returns the queue from which to take the next read, or null. Single-key reads have priority, but
+/// one range read may always run, so that range reads do not starve.
+PagePool::Queue* PagePool::next_queue() {
+  const std::size_t ranges = singles_.empty() ? limits::fetch_ranges_begun : 1;
+  if (!ranges_.empty() && reading_ranges_ < ranges) return &ranges_;
+  return singles_.empty() ? nullptr : &singles_;
+}
+
+void PagePool::read(const std::shared_ptr<Job>& job) {
+  parts_.worker.submit(
+      [job, &table = parts_.table, &clock = parts_.clock, faults = parts_.faults,
+       is_over = is_over_] {
+        if (*is_over || job->until <= clock.now()) return;
+        const auto before = faults();
+        job->read_part(table);
+        job->has_waited = faults() != before;
+      },
+      [this, job] { on_read(job); });
+}
+
+void PagePool::Job::read_part(const Table& table) {
+  std::size_t part = limits::fetch_reader_bytes;
+  for (std::size_t i = 0; i < limits::fetch_reader_records && part > 0 && !is_done(); ++i) {
+    const std::size_t allowed = wanted[next].bytes;
+    if (table.touch(wanted[next])) return;
+    const std::size_t left = wanted[next].bytes;
+    part -= std::min(allowed - left, part);
+    ++next;
+    if (is_done()) return;
+    wanted[next].bytes = std::min(wanted[next].bytes, left);
+    if (left == 0) next = wanted.size();
+  }
+}
+
+void PagePool::on_read(const std::shared_ptr<Job>& job) {
+  const Instant now = parts_.clock.now();
+  --reading_;
+  if (job->is_range) --reading_ranges_;
+  const bool is_done = job->is_done();
+  if (std::exchange(job->has_waited, false)) {
+    note_faults();
+  } else if (is_done && ++reads_in_memory_ >= limits::cold_reads) {
+    is_cold_ = false;
+  }
+  measure(now);
+  if (!is_done && now < job->until) ranges_.push_back(job);
+  begin(now);
+  if (is_done) job->done();
+}
+
+void PagePool::measure(Instant now) {
+  ++window_reads_;
+  const Duration mean = (now - window_since_) / window_reads_;
+  if (now - window_since_ >= limits::fetch_rate_window) {
+    known_time_a_read_ = mean;
+    window_since_ = now;
+    window_reads_ = 0;
+  } else if (reading_ == 0) {
+    // Some threads were idle, so the measured time for a read may be too high. Use it only if it is
+    // lower than the previous estimate.
+    known_time_a_read_ = std::min(known_time_a_read_, mean);
+  }
+}
+
+Duration PagePool::time_a_read(Instant now) const {
+  const Duration passed = now - window_since_;
+  if (reading_ == 0 || passed < limits::fetch_rate_window) return known_time_a_read_;
+  // No read has completed for a while, so the disk may be stalled. The longer this lasts, the
+  // higher the estimated time per read.
+  return std::clamp<Duration>(
+      passed / (window_reads_ + 1), known_time_a_read_,
+      std::max<Duration>(known_time_a_read_, limits::request_deadline_most));
+}
+
+}  // namespace coterie

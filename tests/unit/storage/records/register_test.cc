@@ -1,0 +1,99 @@
+#include "storage/records/register.h"
+
+#include <doctest/doctest.h>
+
+#include "base/limits.h"
+#include "storage/records/record.h"
+
+namespace coterie::register_test {
+namespace {
+
+constexpr BytesView key = "the key";
+
+Register example() {
+  return {.promised = {ConfigurationNumber{2}, 9, RunId{8}},
+          .accepted = {ConfigurationNumber{1}, 3, RunId{7}},
+          .revision = 300,
+          .entries = {{.sort_key = "", .revision = 299, .expires_ms = 5, .value = "one"},
+                      {.sort_key = "b", .revision = 300, .value = "two"}},
+          .clients = {{.id = 6,
+                       .answered_through = 1,
+                       .time_ms = 4,
+                       .outcomes = {{.number = 2, .revision = 300, .reply = "ok"}}}}};
+}
+
+}  // namespace
+
+TEST_CASE("a register's bytes are golden, and are read back") {
+  const Bytes bytes = encode_register(key, example());
+  CHECK(bytes.substr(0, bytes.size() - 8) ==
+        BytesView("\x01"  // format of the record
+                  "\x01"  // kind of the record
+                  "\x18"  // length of the accepted ballot
+                  "\x01\0\0\0\0\0\0\0\x03\0\0\0\0\0\0\0\x07\0\0\0\0\0\0\0"
+                  "\x18"  // length of the promised ballot
+                  "\x02\0\0\0\0\0\0\0\x09\0\0\0\0\0\0\0\x08\0\0\0\0\0\0\0"
+                  "\xac\x02"  // revision
+                  "\x02"      // number of records
+                  "\x00\xab\x02\x05\x03one\0"
+                  "\x01"
+                  "b\xac\x02\x00\x03two\0"
+                  "\x01"  // number of clients
+                  "\x06\0\0\0\0\0\0\0\x01\x04"
+                  "\x01"  // number of outcomes
+                  "\x02\xac\x02\x02ok"
+                  "\0\0\0\0\0",  // no pages
+                  97));
+  CHECK(decode_register(key, bytes) == example());
+  CHECK(is_register(bytes));
+}
+
+TEST_CASE("the bytes of a register with pages are golden, and are read back") {
+  const Register large{.height = 2,
+                       .links = {{.from = "k", .page = {3, 4}, .records = 5, .expires_ms = 6}},
+                       .page_counter = 9,
+                       .held = {{.page = {3, 4}, .record = "p"}},
+                       .dropped = {{.page = {7, 8}, .height = 1}}};
+  const Bytes bytes = encode_register(key, large);
+  CHECK(bytes.substr(7, bytes.size() - 15) ==
+        "\x02\x09"                   // height and page counter
+        "\x01\x03\x04\x01k\x05\x06"  // links
+        "\x01\x03\x04\x01p"          // held pages
+        "\x01\x07\x08\x01");         // dropped pages
+  CHECK(decode_register(key, bytes) == large);
+  CHECK(page_key("k", 258) == BytesView("k\0\0\0\0\0\0\x01\x02", 9));
+  CHECK_FALSE(decode_register(key, encode_register(key, {.height = 1})));
+}
+
+TEST_CASE("damaged registers and other records are refused") {
+  const Bytes good = encode_register(key, example());
+  for (std::size_t i = 0; i < good.size(); ++i) {
+    Bytes bad = good;
+    bad[i] = static_cast<char>(bad[i] ^ 1);
+    CHECK_FALSE(decode_register(key, bad));
+    CHECK_FALSE(decode_register(key, good.substr(0, i)));
+  }
+  CHECK(decode_register("another key", good).error().code == ErrorCode::corrupt);
+  CHECK(decode_record(key, good).error().code == ErrorCode::unsupported_version);
+  const Bytes record = encode_record(key, {});
+  CHECK(decode_register(key, record).error().code == ErrorCode::unsupported_version);
+  CHECK_FALSE(is_register(record));
+}
+
+TEST_CASE("the digest stands for the accepted contents, and not for promises") {
+  Register value = example();
+  const auto digest = [](const Register& of) {
+    const Bytes bytes = encode_register(key, of);
+    CHECK(digest_of_encoded(bytes) == *peek_digest(key, bytes));
+    return digest_of_encoded(bytes);
+  };
+  const std::uint64_t before = digest(value);
+  CHECK(before != 0);
+  value.promised = {};
+  CHECK(digest(value) == before);
+  value.accepted.counter += 1;
+  CHECK(digest(value) != before);
+  CHECK(digest({.promised = value.accepted}) == 0);
+}
+
+}  // namespace coterie::register_test
