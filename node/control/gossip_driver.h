@@ -15,7 +15,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/random.h"
-#include "gossip/cipher.h"
+#include "gossip/encryption/cipher.h"
 #include "gossip/gossip.h"
 #include "gossip/packet.h"
 #include "node/control/calls.h"

@@ -14,8 +14,8 @@
 #include "base/log.h"
 #include "base/security_modes.h"
 #include "base/wire/codec.h"
-#include "gossip/cipher.h"
-#include "gossip/key_set.h"
+#include "gossip/encryption/cipher.h"
+#include "gossip/encryption/key_set.h"
 #include "node/control/calls.h"
 
 namespace coterie {

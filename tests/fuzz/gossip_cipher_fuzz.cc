@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/hash.h"
-#include "gossip/cipher.h"
+#include "gossip/encryption/cipher.h"
 
 using namespace coterie;
 using namespace coterie::gossip;

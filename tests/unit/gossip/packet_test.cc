@@ -11,7 +11,7 @@
 
 #include "base/limits.h"
 #include "base/random.h"
-#include "gossip/encrypted_packet.h"
+#include "gossip/encryption/encrypted_packet.h"
 
 namespace coterie::packet_test {
 

@@ -1,4 +1,4 @@
-#include "gossip/cipher.h"
+#include "gossip/encryption/cipher.h"
 
 #include <doctest/doctest.h>
 

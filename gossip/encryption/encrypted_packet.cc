@@ -1,4 +1,4 @@
-#include "gossip/encrypted_packet.h"
+#include "gossip/encryption/encrypted_packet.h"
 
 #include <sodium.h>
 

@@ -1,4 +1,4 @@
-#include "gossip/cipher.h"
+#include "gossip/encryption/cipher.h"
 
 #include <algorithm>
 #include <utility>

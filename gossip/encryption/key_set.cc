@@ -1,4 +1,4 @@
-#include "gossip/key_set.h"
+#include "gossip/encryption/key_set.h"
 
 #include <sodium.h>
 

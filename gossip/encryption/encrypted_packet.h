@@ -6,8 +6,8 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "gossip/key_set.h"
-#include "gossip/replay_guard.h"
+#include "gossip/encryption/key_set.h"
+#include "gossip/encryption/replay_guard.h"
 
 /// The wire format of an encrypted packet. It is little-endian:
 ///

@@ -10,9 +10,9 @@
 #include "base/instant.h"
 #include "base/security_modes.h"
 #include "gossip/counters.h"
-#include "gossip/encrypted_packet.h"
-#include "gossip/key_set.h"
-#include "gossip/replay_guard.h"
+#include "gossip/encryption/encrypted_packet.h"
+#include "gossip/encryption/key_set.h"
+#include "gossip/encryption/replay_guard.h"
 
 namespace coterie::gossip {
 

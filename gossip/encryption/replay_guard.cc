@@ -1,4 +1,4 @@
-#include "gossip/replay_guard.h"
+#include "gossip/encryption/replay_guard.h"
 
 #include <algorithm>
 
