@@ -86,7 +86,7 @@ inline constexpr std::size_t redis_script_memory_bytes = 64U << 20;
 /// The maximum size of a script's reply.
 inline constexpr std::size_t redis_script_answer_bytes = 16U << 20;
 /// The maximum total number of interpreter steps for the scripts in one request
-/// (node/registers/redis/lua/sandbox.h).
+/// (node/redis/lua/sandbox.h).
 inline constexpr std::size_t redis_script_steps = 20'000'000;
 /// The maximum nesting depth of a script's reply, a Lua table passed to cjson.encode, or a Lua
 /// pattern.

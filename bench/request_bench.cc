@@ -18,7 +18,7 @@
 #include "base/random.h"
 #include "bench/wire_between.h"
 #include "client/core.h"
-#include "node/shard.h"
+#include "node/shard/shard.h"
 #include "ring/birth.h"
 #include "storage/fakes/memory_store.h"
 

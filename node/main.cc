@@ -10,16 +10,16 @@
 
 #include "base/env/posix/descriptors.h"
 #include "base/env/posix/system.h"
-#include "node/accounts/node_accounts.h"
 #include "node/admin/admin.h"
-#include "node/admin/changes_admin.h"
-#include "node/config.h"
-#include "node/node.h"
-#include "node/node_tls.h"
+#include "node/admin/api/changes_admin.h"
+#include "node/config/config.h"
+#include "node/config/settings.h"
+#include "node/process/node.h"
+#include "node/process/node_accounts.h"
+#include "node/process/node_tls.h"
+#include "node/process/signals.h"
+#include "node/process/spd_log.h"
 #include "node/redis/redis_port.h"
-#include "node/settings.h"
-#include "node/signals.h"
-#include "node/spd_log.h"
 
 namespace {
 

@@ -16,9 +16,9 @@
 #include "base/limits.h"
 #include "base/local_user.h"
 #include "node/accounts/visitor.h"
-#include "node/admin/orders.h"
+#include "node/admin/api/orders.h"
+#include "node/admin/api/users_admin.h"
 #include "node/admin/routes.h"
-#include "node/admin/users_admin.h"
 
 namespace coterie::admin {
 namespace guard {

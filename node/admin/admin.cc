@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "node/admin/access.h"
-#include "node/admin/activity_admin.h"
+#include "node/admin/api/activity_admin.h"
 #include "node/admin/routes.h"
 
 namespace coterie::admin {

@@ -2,9 +2,9 @@
 
 #include <memory>
 
-#include "node/accounts/node_accounts.h"
 #include "node/admin/asker.h"
-#include "node/admin/http_door.h"
+#include "node/admin/http/http_door.h"
+#include "node/process/node_accounts.h"
 
 namespace coterie::admin {
 

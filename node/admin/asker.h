@@ -6,7 +6,7 @@
 
 #include "base/instant.h"
 #include "base/limits.h"
-#include "node/admin/source.h"
+#include "node/admin/api/source.h"
 
 namespace coterie::admin {
 

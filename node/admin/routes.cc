@@ -7,20 +7,20 @@
 #include <utility>
 
 #include "base/utf8.h"
-#include "node/admin/activity_admin.h"
-#include "node/admin/change_documents.h"
-#include "node/admin/changes_admin.h"
+#include "node/admin/api/activity_admin.h"
+#include "node/admin/api/change_documents.h"
+#include "node/admin/api/changes_admin.h"
+#include "node/admin/api/documents.h"
+#include "node/admin/api/explain.h"
+#include "node/admin/api/handoff_admin.h"
+#include "node/admin/api/keys_admin.h"
+#include "node/admin/api/repair_admin.h"
+#include "node/admin/api/scrub_admin.h"
 #include "node/admin/console.h"
-#include "node/admin/documents.h"
-#include "node/admin/explain.h"
-#include "node/admin/facts.h"
-#include "node/admin/handoff_admin.h"
-#include "node/admin/keys_admin.h"
-#include "node/admin/metrics.h"
-#include "node/admin/repair_admin.h"
-#include "node/admin/scrub_admin.h"
-#include "node/admin/verdict.h"
-#include "node/cluster_settings.h"
+#include "node/admin/health/facts.h"
+#include "node/admin/health/verdict.h"
+#include "node/admin/metrics/metrics.h"
+#include "node/config/cluster_settings.h"
 
 namespace coterie::admin {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <optional>
 
-#include "node/admin/http_door.h"
-#include "node/admin/source.h"
+#include "node/admin/api/source.h"
+#include "node/admin/http/http_door.h"
 
 namespace coterie::admin {
 

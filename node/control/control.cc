@@ -7,7 +7,7 @@
 #include "base/host.h"
 #include "base/siphash.h"
 #include "base/wire/feature_bits.h"
-#include "node/cluster_settings.h"
+#include "node/config/cluster_settings.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "node/control/vote_messages.h"
+#include "node/control/epochs/vote_messages.h"
 
 namespace coterie {
 

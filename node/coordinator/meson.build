@@ -1,8 +1,8 @@
 coordinator_lib = static_library('coterie_coordinator',
-  'admission.cc', 'applies.cc', 'coordinator.cc', 'gets.cc', 'gets_repair.cc', 'latency_tracker.cc', 'merged_record.cc', 'parts.cc',
-  'peer_load.cc', 'put_votes.cc', 'puts.cc', 'puts_ends.cc', 'puts_moves.cc', 'puts_stand_ins.cc',
-  'read_plan.cc', 'request_memory.cc', 'scan_range.cc', 'scans.cc', 'scans_merge.cc',
-  'timer_wheel.cc', 'visible.cc', 'backup_page.cc',
+  'admission.cc', 'linearizable/applies.cc', 'coordinator.cc', 'reads/gets.cc', 'reads/gets_repair.cc', 'common/latency_tracker.cc', 'reads/merged_record.cc', 'common/parts.cc',
+  'common/peer_load.cc', 'writes/put_votes.cc', 'writes/puts.cc', 'writes/puts_ends.cc', 'writes/puts_moves.cc', 'writes/puts_stand_ins.cc',
+  'reads/read_plan.cc', 'writes/request_memory.cc', 'reads/scan_range.cc', 'reads/scans.cc', 'reads/scans_merge.cc',
+  'common/timer_wheel.cc', 'common/visible.cc', 'reads/backup_page.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, ring, storage, replica, registers])
 coordinator = declare_dependency(link_with: coordinator_lib, include_directories: root,

@@ -8,8 +8,8 @@
 #include "base/env/mailbox.h"
 #include "base/env/timers.h"
 #include "node/accounts/visitor.h"
-#include "node/client_guard.h"
-#include "node/connections.h"
+#include "node/peers/client_guard.h"
+#include "node/peers/connections.h"
 #include "ring/epoch.h"
 
 namespace coterie {

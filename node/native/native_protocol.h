@@ -5,8 +5,8 @@
 
 #include "base/env/turns.h"
 #include "base/ids.h"
-#include "node/connections.h"
-#include "node/ring_view.h"
+#include "node/common/ring_view.h"
+#include "node/peers/connections.h"
 #include "node/service/client_protocol.h"
 #include "node/service/service.h"
 

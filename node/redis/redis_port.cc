@@ -4,9 +4,9 @@
 #include <memory>
 #include <utility>
 
-#include "node/redis/server.h"
-#include "node/redis/service_requests.h"
-#include "node/shard.h"
+#include "node/redis/server/server.h"
+#include "node/service/service_requests.h"
+#include "node/shard/shard.h"
 
 namespace coterie::redis {
 namespace {

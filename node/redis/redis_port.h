@@ -1,8 +1,8 @@
 #pragma once
 
 #include "node/accounts/accounts.h"
-#include "node/config.h"
-#include "node/port.h"
+#include "node/common/port.h"
+#include "node/config/config.h"
 
 namespace coterie::redis {
 

@@ -9,8 +9,8 @@
 
 #include "base/limits.h"
 #include "base/wire/batch.h"
+#include "node/redis/commands/run.h"
 #include "node/registers/backup.h"
-#include "node/registers/redis/run.h"
 
 namespace coterie::registers {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "base/env/clock.h"
 #include "base/ids.h"
-#include "node/coordinator/placement.h"
-#include "node/peer_links.h"
-#include "node/ring_view.h"
-#include "node/transfer/record_hints.h"
+#include "node/common/ring_view.h"
+#include "node/coordinator/common/placement.h"
+#include "node/peers/peer_links.h"
+#include "node/transfer/hinted_handoff/record_hints.h"
 
 namespace coterie::service {
 

@@ -7,7 +7,7 @@
 #include "base/limits.h"
 #include "base/spare_buffers.h"
 #include "base/wire/codec.h"
-#include "node/coordinator/scan_range.h"
+#include "node/coordinator/reads/scan_range.h"
 #include "node/service/backup_range.h"
 #include "storage/records/key.h"
 

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "base/check.h"
-#include "node/replica/merge.h"
-#include "node/replica/mint.h"
+#include "node/replica/rules/merge.h"
+#include "node/replica/rules/mint.h"
 #include "storage/records/versions.h"
 #include "tests/explore/world_key.h"
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "node/replica/partition_copy.h"
-#include "node/transfer/purge_round.h"
+#include "node/replica/rules/partition_copy.h"
+#include "node/transfer/purge/purge_round.h"
 #include "storage/records/record.h"
 #include "tests/explore/records.h"
 
@@ -93,8 +93,8 @@ struct Action {
 
 /// Three owners of one key, clients, and the messages between them. It uses the production code of
 /// versions, copies and purge rounds, and joins them in the same way as node/local_copies*.cc,
-/// node/coordinator and node/transfer/purge.cc. Messages may arrive late, in any order, or never.
-/// Whatever an owner stores is durable at once. The world can be copied.
+/// node/coordinator and node/transfer/purge/purge.cc. Messages may arrive late, in any order, or
+/// never. Whatever an owner stores is durable at once. The world can be copied.
 class World {
  public:
   World(const Scope& scope, Records& records);

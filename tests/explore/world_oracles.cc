@@ -43,8 +43,8 @@ std::string World::violation() const {
   return read_violation(all);
 }
 
-/// Checks a strict read of these owners. As in node/coordinator/gets_repair.cc, owners that are
-/// behind a purge do not count. If fewer than R are left, there is no read to check.
+/// Checks a strict read of these owners. As in node/coordinator/reads/gets_repair.cc, owners that
+/// are behind a purge do not count. If fewer than R are left, there is no read to check.
 std::string World::read_violation(const std::vector<std::size_t>& asked) const {
   Generation purged;
   bool differs = false;

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "node/replica/purge.h"
+#include "node/replica/rules/purge.h"
 #include "tests/explore/world.h"
 #include "tests/explore/world_key.h"
 

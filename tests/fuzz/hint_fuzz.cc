@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "node/transfer/hint_format.h"
+#include "node/transfer/hinted_handoff/hint_format.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace coterie;

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "node/admin/access.h"
 #include "tests/unit/accounts/bench.h"
-#include "tests/unit/redis/rig.h"
+#include "tests/unit/redis/server/rig.h"
 
 using namespace coterie;
 

@@ -5,8 +5,8 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "node/redis/reader.h"
-#include "node/registers/redis/request.h"
+#include "node/redis/formats/request.h"
+#include "node/redis/server/reader.h"
 
 using namespace coterie;
 

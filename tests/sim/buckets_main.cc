@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/wire/batch.h"
-#include "node/transfer/hint_format.h"
+#include "node/transfer/hinted_handoff/hint_format.h"
 #include "ring/bucket_entries.h"
 #include "ring/transition/entries.h"
 #include "storage/records/key.h"

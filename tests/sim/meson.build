@@ -36,18 +36,18 @@ test('sim cluster corpus', sim_cluster, args: ['--corpus', files('corpus')],
 near = {'aged hint': '216', 'early noop': '78', 'early parked': '68', 'old batch': '36',
         'purge ungenerated': '352'}
 foreach plant : [
-  ['early answer', '../../node/durable_gate.cc'],
-  ['vote twice', '../../node/coordinator/puts.cc'],
-  ['no merge', '../../node/coordinator/merged_record.cc'],
+  ['early answer', '../../node/replica/copies/durable_gate.cc'],
+  ['vote twice', '../../node/coordinator/writes/puts.cc'],
+  ['no merge', '../../node/coordinator/reads/merged_record.cc'],
   ['keep covered', '../../storage/records/versions.cc'],
-  ['lone dot', '../../node/local_copies.cc'],
-  ['kept actor', '../../node/held_copies.cc', '../../node/replica/mint.cc'],
-  ['early noop', '../../node/local_copies.cc'],
-  ['early parked', '../../node/peer_requests.cc'],
+  ['lone dot', '../../node/replica/copies/local_copies.cc'],
+  ['kept actor', '../../node/replica/copies/held_copies.cc', '../../node/replica/rules/mint.cc'],
+  ['early noop', '../../node/replica/copies/local_copies.cc'],
+  ['early parked', '../../node/shard/peer_requests.cc'],
   ['old batch', '../../storage/log/log_reader.cc', '../../storage/log/log_writer.cc'],
-  ['purge away', '../../node/transfer/purge.cc', '../../node/transfer/purge_round.cc'],
-  ['aged hint', '../../node/transfer/record_hints.cc', '../../node/transfer/handoff.cc'],
-  ['purge ungenerated', '../../node/replica/partition_copy.cc'],
+  ['purge away', '../../node/transfer/purge/purge.cc', '../../node/transfer/purge/purge_round.cc'],
+  ['aged hint', '../../node/transfer/hinted_handoff/record_hints.cc', '../../node/transfer/hinted_handoff/handoff.cc'],
+  ['purge ungenerated', '../../node/replica/rules/partition_copy.cc'],
 ]
   name = plant[0].underscorify()
   test('sim cluster sees ' + plant[0], executable('sim_cluster_' + name,
@@ -64,8 +64,8 @@ sim_clock = executable('sim_clock', 'clock_main.cc', override_options: 'unity=of
   implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [node, sim_env])
 test('sim clock', sim_clock, args: ['--seeds', '40', '--small', '3'], suite: 'sim', timeout: 300)
-foreach name, file : {'lone clock': '../../node/control/cluster_clock.cc',
-                      'lww loser': '../../node/replica/mint.cc'}
+foreach name, file : {'lone clock': '../../node/control/members/cluster_clock.cc',
+                      'lww loser': '../../node/replica/rules/mint.cc'}
   test('sim clock sees ' + name, executable('sim_clock_' + name.underscorify(), files(file),
     objects: sim_clock.extract_objects('clock_main.cc'),
     link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.underscorify().to_upper(),
@@ -83,7 +83,7 @@ test('sim handoff', sim_handoff, args: ['--seeds', '30', '--small', '2'],
 test('sim anti-entropy', sim_handoff, args: ['--anti-entropy', '--seeds', '30', '--small', '2'],
   suite: 'sim', timeout: 300)
 test('sim handoff sees drop hint', executable('sim_handoff_drop_hint',
-  files('../../node/transfer/handoff_replay.cc'),
+  files('../../node/transfer/hinted_handoff/handoff_replay.cc'),
   objects: sim_handoff.extract_objects('handoff_main.cc'),
   link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_DROP_HINT', implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [node, sim_env]),
@@ -131,9 +131,9 @@ foreach plant : [
   ['skipped fence', '../../ring/transition/step.cc'],
   ['fences by w', '../../ring/transition/step.cc'],
   ['early delete', '../../ring/transition/configuration.cc'],
-  ['kept actor', '../../node/held_copies.cc', '../../node/replica/mint.cc'],
-  ['unfenced replica', '../../node/replica/partition_copy.cc'],
-  ['unnoticed restore', '../../node/control/life_marks.cc'],
+  ['kept actor', '../../node/replica/copies/held_copies.cc', '../../node/replica/rules/mint.cc'],
+  ['unfenced replica', '../../node/replica/rules/partition_copy.cc'],
+  ['unnoticed restore', '../../node/control/recovery/life_marks.cc'],
 ]
   name = plant[0].underscorify()
   test('sim changes sees ' + plant[0], executable('sim_changes_' + name,

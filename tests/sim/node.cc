@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "node/identity.h"
+#include "node/common/identity.h"
 
 namespace coterie::sim {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "node/config.h"
-#include "node/lifecycle.h"
+#include "node/config/config.h"
+#include "node/process/lifecycle.h"
 #include "tests/sim/env/clocks.h"
 #include "tests/sim/env/datagrams.h"
 #include "tests/sim/env/file.h"

@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "base/check.h"
-#include "node/recover_as.h"
+#include "node/process/recover_as.h"
 #include "tests/sim/node.h"
 
 namespace coterie::sim {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "node/control/epoch_log.h"
+#include "node/control/epochs/epoch_log.h"
 #include "ring/epoch_codec.h"
 #include "tests/sim/scale_heap.h"
 

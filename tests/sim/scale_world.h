@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/log.h"
-#include "node/config.h"
+#include "node/config/config.h"
 #include "node/control/control.h"
 #include "tests/sim/env/clocks.h"
 #include "tests/sim/env/datagrams.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "node/shard_loops.h"
+#include "node/process/shard_loops.h"
 #include "storage/engine/log_store.h"
 #include "tests/sim/env/transport.h"
 #include "tests/sim/story.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/coordinator/scan_range.h"
+#include "node/coordinator/reads/scan_range.h"
 #include "storage/records/key.h"
 #include "tests/sim/workload.h"
 

@@ -42,7 +42,7 @@ BAD = {
         ("ring/token.cc", '#include "base/env/clock.h"\n'),
         ("client/a.cc", '#include "storage/records/record.h"\n'),
         ("node/coordinator/put.cc", '#include "storage/engine/log_store.h"\n'),
-        ("node/node.cc", '#include "tests/sim/world.h"\n'),
+        ("node/process/node.cc", '#include "tests/sim/world.h"\n'),
     ],
     "every_source_is_in_a_room": [("util/misc.cc", ""), ("main.cc", "")],
     "includes_are_full_paths": [

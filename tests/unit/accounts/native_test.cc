@@ -5,10 +5,10 @@
 #include "base/wire/batch.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
-#include "node/coordinator/scan_range.h"
+#include "node/coordinator/reads/scan_range.h"
 #include "node/native/native_guard.h"
 #include "tests/unit/accounts/bench.h"
-#include "tests/unit/node/shard_world.h"
+#include "tests/unit/node/shard/shard_world.h"
 
 namespace coterie::accounts::test {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <doctest/doctest.h>
 
-#include "node/redis/acl_rules.h"
+#include "node/redis/server/acl_rules.h"
 #include "tests/unit/accounts/bench.h"
-#include "tests/unit/redis/rig.h"
+#include "tests/unit/redis/server/rig.h"
 
 namespace coterie::accounts::test {
 namespace {

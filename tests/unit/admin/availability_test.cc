@@ -1,4 +1,4 @@
-#include "node/admin/availability.h"
+#include "node/admin/health/availability.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "node/admin/changes_admin.h"
+#include "node/admin/api/changes_admin.h"
 
 #include <chrono>
 #include <type_traits>

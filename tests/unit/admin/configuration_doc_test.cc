@@ -7,7 +7,7 @@
 #include <regex>
 #include <sstream>
 
-#include "node/settings.h"
+#include "node/config/settings.h"
 
 using namespace coterie;
 

@@ -8,8 +8,8 @@
 #include "base/limits.h"
 #include "client/admin_tool/doctor/bundle.h"
 #include "client/admin_tool/doctor/report.h"
-#include "node/admin/activity_admin.h"
-#include "node/admin/documents.h"
+#include "node/admin/api/activity_admin.h"
+#include "node/admin/api/documents.h"
 #include "tests/unit/admin/samples.h"
 
 namespace coterie::doctor_test {

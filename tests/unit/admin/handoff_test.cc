@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/transfer_views.h"
-#include "node/admin/handoff_admin.h"
+#include "node/admin/api/handoff_admin.h"
 #include "tests/unit/admin/samples.h"
 
 using namespace coterie;

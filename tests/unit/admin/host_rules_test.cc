@@ -1,4 +1,4 @@
-#include "node/admin/host_rules.h"
+#include "node/admin/http/host_rules.h"
 
 #include <doctest/doctest.h>
 

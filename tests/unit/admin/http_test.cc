@@ -14,7 +14,7 @@
 
 #include "base/limits.h"
 #include "client/admin_tool/fetch.h"
-#include "node/admin/http_door.h"
+#include "node/admin/http/http_door.h"
 #include "node/admin/routes.h"
 #include "tests/unit/admin/door.h"
 #include "tests/unit/admin/samples.h"

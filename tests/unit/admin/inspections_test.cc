@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "node/inspections.h"
+#include "node/shard/inspections.h"
 #include "tests/unit/admin/samples.h"
 #include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/noting_transport.h"

@@ -1,4 +1,4 @@
-#include "node/admin/metrics.h"
+#include "node/admin/metrics/metrics.h"
 
 #include <doctest/doctest.h>
 

@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/removal.h"
-#include "node/admin/change_documents.h"
-#include "node/admin/documents.h"
+#include "node/admin/api/change_documents.h"
+#include "node/admin/api/documents.h"
 #include "ring/transition/entries.h"
 #include "tests/unit/admin/samples.h"
 

@@ -4,7 +4,7 @@
 
 #include "client/admin_tool/repair_views.h"
 #include "client/admin_tool/transfer_views.h"
-#include "node/admin/repair_admin.h"
+#include "node/admin/api/repair_admin.h"
 #include "storage/records/key.h"
 #include "tests/unit/admin/samples.h"
 

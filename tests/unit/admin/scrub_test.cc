@@ -4,9 +4,9 @@
 
 #include "client/admin_tool/scrub_command.h"
 #include "client/admin_tool/transfer_views.h"
-#include "node/admin/documents.h"
-#include "node/admin/metrics.h"
-#include "node/admin/scrub_admin.h"
+#include "node/admin/api/documents.h"
+#include "node/admin/api/scrub_admin.h"
+#include "node/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"
 
 namespace coterie::scrub_test {

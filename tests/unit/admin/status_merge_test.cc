@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/status_merge.h"
-#include "node/admin/documents.h"
+#include "node/admin/api/documents.h"
 #include "tests/unit/admin/samples.h"
 
 namespace coterie::status_merge_test {

@@ -1,4 +1,4 @@
-#include "node/admin/verdict.h"
+#include "node/admin/health/verdict.h"
 
 #include <doctest/doctest.h>
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "node/coordinator/scan_range.h"
+#include "node/coordinator/reads/scan_range.h"
 #include "tests/unit/coordinator/cluster.h"
 
 using namespace coterie;

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "node/replica/merge.h"
-#include "node/replica/mint.h"
-#include "node/replica/read.h"
+#include "node/replica/rules/merge.h"
+#include "node/replica/rules/mint.h"
+#include "node/replica/rules/read.h"
 #include "storage/records/key.h"
 
 namespace coterie::test {

@@ -1,6 +1,6 @@
 // What the nodes of a test cluster do with linearizable partition keys, and how they answer scans.
 
-#include "node/replica/register_votes.h"
+#include "node/replica/rules/register_votes.h"
 #include "tests/unit/coordinator/cluster.h"
 
 namespace coterie::test {

@@ -13,8 +13,8 @@ test('unit coordinator', unit_coordinator)
 # Planted bugs in requests while owners change. The file with the bug is linked before the library,
 # so it replaces the library's version.
 foreach plant : [
-  ['w plus pending', '../../../node/coordinator/puts.cc'],
-  ['carried votes', '../../../node/coordinator/puts_moves.cc'],
+  ['w plus pending', '../../../node/coordinator/writes/puts.cc'],
+  ['carried votes', '../../../node/coordinator/writes/puts_moves.cc'],
 ]
   name = plant[0].underscorify()
   test('unit coordinator sees ' + plant[0], executable('unit_coordinator_' + name,

@@ -1,4 +1,4 @@
-#include "node/coordinator/parts.h"
+#include "node/coordinator/common/parts.h"
 
 #include <doctest/doctest.h>
 
@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "base/random.h"
-#include "node/coordinator/asked_quorum.h"
-#include "node/coordinator/latency_tracker.h"
-#include "node/coordinator/peer_load.h"
-#include "node/coordinator/request_memory.h"
-#include "node/coordinator/slab.h"
-#include "node/coordinator/timer_wheel.h"
+#include "node/coordinator/common/asked_quorum.h"
+#include "node/coordinator/common/latency_tracker.h"
+#include "node/coordinator/common/peer_load.h"
+#include "node/coordinator/common/slab.h"
+#include "node/coordinator/common/timer_wheel.h"
+#include "node/coordinator/writes/request_memory.h"
 
 using namespace coterie;
 using namespace coterie::coordinator;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "node/coordinator/parts.h"
+#include "node/coordinator/common/parts.h"
 #include "tests/unit/coordinator/cluster.h"
 
 namespace coterie::put_test {

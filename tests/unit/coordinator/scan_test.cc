@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "node/coordinator/scan_range.h"
+#include "node/coordinator/reads/scan_range.h"
 #include "ring/token.h"
 #include "storage/records/key.h"
 #include "storage/records/register.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "node/coordinator/parts.h"
-#include "node/coordinator/scan_range.h"
+#include "node/coordinator/common/parts.h"
+#include "node/coordinator/reads/scan_range.h"
 #include "tests/unit/coordinator/cluster.h"
 
 namespace coterie::stand_in_test {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "node/config.h"
+#include "node/config/config.h"
 #include "ring/birth.h"
 #include "ring/epoch.h"
 

@@ -1,0 +1,32 @@
+#pragma once
+
+#include "base/error.h"
+#include "node/admin/api/orders.h"
+#include "node/control/orders/topology.h"
+
+namespace coterie::admin {
+
+/// Reads the orders "create_bucket" and "set_bucket". Both have the field "name".
+/// - "create_bucket" takes the settings of a [[bucket]] in a configuration file. "r" and "w"
+///   default to a majority of the copies.
+/// - "set_bucket" can change only "r", "w" and "time_to_live_s".
+/// Errors: invalid_argument.
+[[nodiscard]] Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas);
+
+/// Parses the order "delete_bucket". Its fields are "name" and "confirmed"; the latter must be
+/// true.
+[[nodiscard]] Result<topology::Order> deletion_order(const Order& order);
+
+/// Parses the order "stage_bucket", which creates a staging bucket. It has the same fields as
+/// "create_bucket", plus "revision_base". The bucket's name is `staging_prefix` followed by the
+/// field "name".
+[[nodiscard]] Result<topology::Order> staging_order(Order order, std::uint32_t replicas);
+
+/// Parses the order "finish_restore". Its fields are "prefix" and "names", a space-separated list.
+[[nodiscard]] topology::Order restore_order(const Order& order);
+
+/// Parses the order "force_lineage". The field "lost" is a comma-separated list of the full ids of
+/// the lost nodes. The field "confirmed" is true or false. Errors: invalid_argument.
+[[nodiscard]] Result<topology::Order> lineage_order(const Order& order);
+
+}  // namespace coterie::admin

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/process/node.h"
+
+namespace coterie::admin {
+
+/// Returns the name that the stage has in JSON: "stable", "open", "cut_over" or "aborting".
+[[nodiscard]] const char* name(Stage stage);
+
+/// Merges the stream status of all shards of a node into one. The streams are sorted by partition.
+[[nodiscard]] transfer::StreamsStatus streams_of(const std::vector<ShardStatus>& shards);
+
+/// Returns the response to GET and POST /v1/changes. It lists the staged changes, the plan for them
+/// and its effects, and the changes in progress.
+[[nodiscard]] std::string changes_document(NodeId self, const topology::Answer& answer);
+
+/// Returns the response to GET /v1/transfers. It lists the changes of owners that this node knows
+/// to be in progress, and this node's incoming streams.
+[[nodiscard]] std::string transfers_document(const NodeStatus& status);
+
+}  // namespace coterie::admin

@@ -1,0 +1,264 @@
+#include "node/admin/api/changes_admin.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "node/admin/api/bucket_orders.h"
+#include "node/admin/api/change_documents.h"
+#include "node/admin/api/orders.h"
+#include "node/admin/health/availability.h"
+#include "node/admin/health/facts.h"
+
+namespace coterie::admin {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+std::unexpected<Error> wrong_order(std::string words) {
+  return fail(ErrorCode::invalid_argument, std::move(words));
+}
+
+std::set<NodeId> reachable_in(const NodeStatus& status) {
+  std::set<NodeId> out;
+  for (const auto& peer : status.view->peers) {
+    if (peer.node == status.node || sight_of(peer) == Sight::alive) out.insert(peer.node);
+  }
+  return out;
+}
+
+std::string named(NodeId node) {
+  return "node " + short_name(node);
+}
+
+/// Returns an error if the node may still be alive. If a live node were removed as dead, writes
+/// that only this node holds would be lost, and clients might still get old data from it.
+Result<void> check_dead(const NodeStatus& status, NodeId node) {
+  const auto* peer = status.view->peer(node);
+  if (peer == nullptr) return {};
+  const Sight sight = node == status.node ? Sight::alive : sight_of(*peer);
+  if (sight == Sight::alive) {
+    return fail(ErrorCode::refused, named(node) +
+                                        " is alive; use `cluster-admin leave`, or `replace` "
+                                        "without --dead, so that it hands over its data first");
+  }
+  if (sight == Sight::suspect) {
+    return fail(
+        ErrorCode::refused,
+        named(node) + " does not answer, but is not declared dead yet; try again in a few seconds");
+  }
+  return {};
+}
+
+/// Says what an operator must do before `node` can be stopped or leave.
+std::string what_first(const NodeStatus& status, NodeId node) {
+  std::string away;
+  std::string removed;
+  std::string refilling;
+  const auto reachable = reachable_in(status);
+  const auto unsure = status.view->unsure_copies();
+  const auto add = [](std::string& names, NodeId one) {
+    names += (names.empty() ? "" : ", ") + short_name(one);
+  };
+  for (const auto& member : status.view->epoch->members()) {
+    if (member.id == node) continue;
+    const auto* peer = status.view->peer(member.id);
+    if (!reachable.contains(member.id)) {
+      add(peer != nullptr && peer->is_removed ? removed : away, member.id);
+    } else if (unsure.contains(member.id)) {
+      add(refilling, member.id);
+    }
+  }
+  std::string out;
+  const auto say = [&out](const char* before, const std::string& names, const char* after) {
+    if (!names.empty()) out += (out.empty() ? "" : " and ") + (before + names) + after;
+  };
+  say("start ", away, " first");
+  say("wait until ", removed, " has been removed");
+  say("wait until ", refilling, " has been refilled");
+  return out.empty() ? "add nodes first" : out;
+}
+
+Result<void> check_needed(const NodeStatus& status, const Order& order, NodeId node) {
+  const auto force = flag_in(order, "force");
+  if (!force) return std::unexpected(force.error());
+  const std::string why = *force ? std::string() : why_needed(status, node);
+  if (why.empty()) return {};
+  return fail(ErrorCode::refused,
+              why + ": " + what_first(status, node) +
+                  "; --force does it anyway, and requests for these partitions are then refused");
+}
+
+Result<Address> address_in(const Order& order) {
+  auto address = Address::parse(field(order, "address"));
+  if (!address) return wrong_order("\"address\": " + address.error().message);
+  return address;
+}
+
+Result<std::optional<std::uint32_t>> weight_in(const Order& order) {
+  if (!order.contains("weight")) return std::nullopt;
+  const auto weight = number_in(order, "weight");
+  if (!weight) return std::unexpected(weight.error());
+  // Clamp to 32 bits, so that a huge weight does not wrap around to a valid one. The allowed range
+  // is checked when the change is staged.
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(*weight, UINT32_MAX));
+}
+
+Result<topology::Order> join(const Order& order) {
+  const auto address = address_in(order);
+  if (!address) return std::unexpected(address.error());
+  const auto weight = weight_in(order);
+  if (!weight) return std::unexpected(weight.error());
+  topology::JoinAt out{.gossip = *address, .weight = *weight, .zone = {}};
+  if (order.contains("zone")) out.zone = field(order, "zone");
+  return topology::Stage{std::move(out)};
+}
+
+Result<topology::Order> replace(const NodeStatus& status, const Order& order, NodeId node) {
+  const auto by = address_in(order);
+  if (!by) return std::unexpected(by.error());
+  const auto is_dead = flag_in(order, "dead");
+  if (!is_dead) return std::unexpected(is_dead.error());
+  if (*is_dead) {
+    if (const auto fine = check_dead(status, node); !fine) return std::unexpected(fine.error());
+  }
+  return topology::Stage{topology::ReplaceBy{.node = node, .by = *by, .is_dead = *is_dead}};
+}
+
+Result<topology::Order> weigh(const Order& order, NodeId node) {
+  const auto weight = weight_in(order);
+  if (!weight) return std::unexpected(weight.error());
+  if (!*weight) return wrong_order("state the new weight in \"weight\"");
+  return topology::Stage{plan::StagedChange{plan::Weigh{.node = node, .weight = **weight}}};
+}
+
+Result<topology::Order> replicas_order(const Order& order) {
+  const auto count = number_in(order, "replicas");
+  if (!count) return std::unexpected(count.error());
+  const auto clamped = static_cast<std::uint32_t>(std::min<std::uint64_t>(*count, UINT32_MAX));
+  return topology::Stage{plan::StagedChange{plan::Replicas{.count = clamped}}};
+}
+
+Result<topology::Order> staged(const NodeStatus& status, const Order& order) {
+  const std::string what = field(order, "what");
+  if (what == "join") return join(order);
+  if (what == "replicas") return replicas_order(order);
+  constexpr std::array of_members = {"leave", "replace", "weight", "zone", "remove"};
+  if (std::ranges::find(of_members, what) == of_members.end()) {
+    return wrong_order("\"what\" should be join, leave, replace, weight, zone, replicas or remove");
+  }
+  const auto node = node_in(order, "node");
+  if (!node) return std::unexpected(node.error());
+  if (what == "replace") return replace(status, order, *node);
+  if (what == "weight") return weigh(order, *node);
+  if (what == "zone") {
+    return topology::Stage{
+        plan::StagedChange{plan::Rezone{.node = *node, .zone = field(order, "zone")}}};
+  }
+  if (what == "remove") {
+    if (const auto fine = check_dead(status, *node); !fine) return std::unexpected(fine.error());
+  }
+  if (const auto fine = check_needed(status, order, *node); !fine) {
+    return std::unexpected(fine.error());
+  }
+  if (what == "leave") return topology::Stage{plan::StagedChange{plan::Leave{.node = *node}}};
+  return topology::Stage{plan::StagedChange{plan::Remove{.node = *node}}};
+}
+
+Result<topology::Order> committed(const Order& order) {
+  const std::string text = field(order, "hash");
+  std::uint64_t hash = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), hash, 16);
+  if (text.size() != 16 || error != std::errc{} || end != text.data() + text.size()) {
+    return wrong_order("\"hash\" should be the 16 hexadecimal digits that `plan` shows");
+  }
+  const auto force = flag_in(order, "force");
+  if (!force) return std::unexpected(force.error());
+  return topology::Commit{.hash = hash, .is_forced = *force};
+}
+
+Result<topology::Order> order_of(const NodeStatus& status, const Order& order) {
+  const std::string action = field(order, "action");
+  if (action == "stage") return staged(status, order);
+  if (action == "clear") return topology::Clear{};
+  if (action == "commit") return committed(order);
+  if (action == "create_bucket" || action == "set_bucket") {
+    return bucket_order(order, status.view->epoch->replicas());
+  }
+  if (action == "delete_bucket") return deletion_order(order);
+  if (action == "stage_bucket") return staging_order(order, status.view->epoch->replicas());
+  if (action == "finish_restore") return restore_order(order);
+  if (action == "fence_buckets") return topology::FenceBuckets{};
+  if (action == "force_lineage") return lineage_order(order);
+  if (action == "unstage") {
+    const auto node = node_in(order, "node");
+    if (!node) return std::unexpected(node.error());
+    return topology::Unstage{.node = *node};
+  }
+  const bool is_pause = action == "pause";
+  if (!is_pause && action != "resume" && action != "abort") {
+    return wrong_order(
+        "\"action\" should be stage, unstage, clear, commit, abort, pause, resume, create_bucket, "
+        "set_bucket, delete_bucket, stage_bucket, finish_restore, fence_buckets or force_lineage");
+  }
+  const auto change = number_in(order, "change");
+  if (!change) return std::unexpected(change.error());
+  if (action == "abort") return topology::Abort{.change = *change};
+  return topology::Pause{.change = *change, .is_paused = is_pause};
+}
+
+Result<std::string> document_of(const NodeStatus& status, const Result<topology::Answer>& answer) {
+  if (!answer) return std::unexpected(answer.error());
+  return changes_document(status.node, *answer);
+}
+
+}  // namespace
+
+std::string why_needed(const NodeStatus& status, NodeId node) {
+  const auto rest =
+      resting_on(*status.view->epoch, reachable_in(status), status.view->unsure_copies(), node);
+  if (rest.empty()) return {};
+  return "without " + named(node) + " " + std::to_string(rest.size()) + " of " +
+         std::to_string(status.view->epoch->partitions()) + " partitions would have no quorum";
+}
+
+void warn_of_stop(Node& node, Log& log) {
+  (void)node.ask_status([&log](const NodeStatus& status) {
+    if (status.view == nullptr) return;
+    const std::string why = why_needed(status, status.node);
+    if (!why.empty()) log.warn("node", "this node stops as ordered, although " + why);
+  });
+}
+
+Result<std::string> look_at_changes(const NodeStatus& status, const Source& source) {
+  return document_of(status, source.order(topology::Look{}));
+}
+
+Result<std::string> act_on_changes(const NodeStatus& status, const HttpRequest& request,
+                                   const Source& source) {
+  const auto fields = read_order(request);
+  if (!fields) return std::unexpected(fields.error());
+  const auto order = order_of(status, *fields);
+  if (!order) return std::unexpected(order.error());
+  return document_of(status, source.order(*order));
+}
+
+Result<std::string> drain(const NodeStatus& status, const HttpRequest& request,
+                          const Source& source) {
+  const auto order = read_order(request);
+  if (!order) return std::unexpected(order.error());
+  if (const auto fine = check_needed(status, *order, status.node); !fine) {
+    return std::unexpected(fine.error());
+  }
+  source.stop();
+  const Json out = {{"format", 1}, {"action", "drain"}, {"node", to_hex(status.node)}};
+  return out.dump(2) + "\n";
+}
+
+}  // namespace coterie::admin

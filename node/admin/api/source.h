@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "node/control/orders/topology.h"
+#include "node/process/node.h"
+#include "node/shard/inspections.h"
+
+namespace coterie::admin {
+
+/// A task that runs on a shard's thread. It returns how many things it has changed or started.
+using ShardTask = std::function<Result<std::uint64_t>(Shard&)>;
+
+/// The admin door calls these functions to get its answers from the node. Each call waits for the
+/// node's threads for a limited time, and never blocks them. May be called from any thread. Errors:
+/// unavailable if there is no answer in time or the node is stopping.
+struct Source {
+  std::function<Result<NodeStatus>()> status;
+  /// Returns what each owner of a partition holds for a key.
+  std::function<Result<std::vector<Inspection>>(PartitionId partition, Bytes key)> inspect;
+  /// Runs a task on each shard of this node and returns the results in shard order. Returns an
+  /// error if any shard cannot be reached; the task may still have run on the others.
+  std::function<Result<std::vector<Result<std::uint64_t>>>(ShardTask)> on_all_shards;
+  /// Carries out an operator's order on the ring or its buckets, such as staging a join
+  /// (Control::order()). Returns the resulting state of the ring.
+  std::function<Result<topology::Answer>(const topology::Order&)> order;
+  /// Carries out an operator's order to list or rotate the gossip keys (Control::order_keys()).
+  std::function<Result<KeyReport>(const KeyOrder&)> order_keys;
+  /// Starts a clean shutdown of this node, like Node::stop(), and returns without waiting.
+  std::function<void()> stop;
+  /// Fetches the activity reports of all nodes.
+  std::function<Result<activity::NodeReports>()> activity;
+};
+
+}  // namespace coterie::admin

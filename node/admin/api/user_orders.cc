@@ -1,0 +1,152 @@
+#include "node/admin/api/user_orders.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "base/base64.h"
+#include "node/accounts/passwords.h"
+
+namespace coterie::admin {
+namespace on_users {
+namespace {
+
+using accounts::Role;
+using accounts::User;
+using accounts::UserTable;
+
+bool is_set(const Order& order, const std::string& flag) {
+  return field(order, flag) == "true";
+}
+
+Result<accounts::Grant> grant_in(const Order& order) {
+  const auto* role = std::ranges::find(accounts::role_names, field(order, "role"));
+  if (role == std::end(accounts::role_names)) {
+    return fail(ErrorCode::invalid_argument, "name a role: read, write, admin or monitor");
+  }
+  accounts::Grant grant{.role = static_cast<Role>(role - std::begin(accounts::role_names)),
+                        .bucket = field(order, "bucket"),
+                        .prefix = field(order, "prefix")};
+  if (order.contains("bucket")) grant.scope = accounts::Scope::bucket;
+  if (is_set(order, "channels")) grant.scope = accounts::Scope::channels;
+  const int scopes =
+      order.contains("bucket") + is_set(order, "channels") + is_set(order, "all_buckets");
+  if (scopes > 1 || (scopes == 0 && (grant.role == Role::read || grant.role == Role::write))) {
+    return fail(
+        ErrorCode::invalid_argument,
+        "say what the role is for, with one of --bucket NAME, --all-buckets and --channels");
+  }
+  return grant;
+}
+
+Result<void> grant(const Order& order, User& user) {
+  const auto named = grant_in(order);
+  if (!named) return std::unexpected(named.error());
+  user.add(*named);
+  return {};
+}
+
+Result<void> revoke(const Order& order, User& user) {
+  const auto named = grant_in(order);
+  if (!named) return std::unexpected(named.error());
+  if (std::erase(user.grants, *named) > 0) return {};
+  return fail(ErrorCode::not_found,
+              user.name + " has no such grant; name it as `cluster-admin user list` shows it");
+}
+
+Result<void> set_password(const Order& order, User& user) {
+  auto& hashes = user.password_hashes;
+  if (is_set(order, "no_password") == order.contains("password")) {
+    return fail(ErrorCode::invalid_argument, R"(give either "password" or "no_password")");
+  }
+  user.is_enabled = true;
+  if (!order.contains("password")) {
+    hashes.clear();
+    return {};
+  }
+  const auto hash = accounts::hash_password(field(order, "password"), hashes);
+  if (!hash) return std::unexpected(hash.error());
+  if (!is_set(order, "keep_old")) hashes.clear();
+  if (std::ranges::count(hashes, *hash) == 0) hashes.push_back(*hash);
+  return {};
+}
+
+Result<void> create(const Order& order, UserTable& table) {
+  User user{.name = field(order, "name")};
+  if (table.users.contains(user.name)) {
+    return fail(ErrorCode::refused, "there is a user " + user.name + " already");
+  }
+  const auto has = [&order](const char* key) { return order.contains(key); };
+  if (has("role") || has("bucket") || has("all_buckets") || has("channels") || has("prefix")) {
+    if (auto done = grant(order, user); !done) return done;
+  }
+  if (auto done = set_password(order, user); !done) return done;
+  table.users.emplace(user.name, user);
+  return {};
+}
+
+Result<void> no_such_user(const Order& order) {
+  return fail(ErrorCode::not_found, "there is no user \"" + field(order, "name") + '"');
+}
+
+template <Result<void> (*Change)(const Order&, User&)>
+Result<void> on_one(const Order& order, UserTable& table) {
+  const auto found = table.users.find(field(order, "name"));
+  return found == table.users.end() ? no_such_user(order) : Change(order, found->second);
+}
+
+Result<void> delete_one(const Order& order, UserTable& table) {
+  return table.users.erase(field(order, "name")) > 0 ? Result<void>() : no_such_user(order);
+}
+
+Result<void> import_part(const Order& order, UserTable& table) {
+  auto part = accounts::decode_user_table(from_base64(field(order, "accounts")).value_or(""));
+  if (!part) return fail(ErrorCode::invalid_argument, part.error().message);
+  table.users.merge(part->users);
+  table.redis_buckets.merge(part->redis_buckets);
+  return {};
+}
+
+struct Action {
+  std::string_view name;
+  Result<void> (*run)(const Order&, UserTable&);
+  // The names of the fields that an order for this action may have, each with a space before and
+  // after it.
+  std::string_view fields;
+};
+
+constexpr Action actions[] = {
+    {"create", create, " name password no_password role bucket all_buckets channels prefix "},
+    {"grant", on_one<grant>, " name role bucket all_buckets channels prefix "},
+    {"revoke", on_one<revoke>, " name role bucket all_buckets channels prefix force "},
+    {"password", on_one<set_password>, " name password no_password keep_old force "},
+    {"delete", delete_one, " name force "},
+    {"import", import_part, " accounts "},
+};
+
+}  // namespace
+}  // namespace on_users
+
+Result<accounts::Edit> user_edit(const Order& order) {
+  const std::string asked = field(order, "action");
+  const auto* action = std::ranges::find(on_users::actions, asked, &on_users::Action::name);
+  if (action == std::end(on_users::actions)) {
+    return fail(ErrorCode::invalid_argument,
+                "\"action\" should be create, grant, revoke, password, delete, export or import");
+  }
+  // Reject unknown fields. Ignoring a misspelled "prefix", for example, would grant access to the
+  // whole bucket.
+  const auto stray = std::ranges::find_if(order, [action](const auto& entry) {
+    return entry.first != "action" && !action->fields.contains(' ' + entry.first + ' ');
+  });
+  if (stray != order.end()) {
+    return fail(ErrorCode::invalid_argument, asked + " takes no \"" + stray->first + '"');
+  }
+  for (const char* flag : {"no_password", "keep_old", "all_buckets", "channels", "force"}) {
+    if (const auto value = flag_in(order, flag); !value) return std::unexpected(value.error());
+  }
+  return accounts::Edit{.apply = std::bind_front(action->run, order),
+                        .may_remove_last_administrator = on_users::is_set(order, "force")};
+}
+
+}  // namespace coterie::admin

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string>
+
+#include "node/accounts/accounts.h"
+#include "node/admin/http/http_door.h"
+
+/// The handlers for /v1/users (docs/accounts.md). The caller must already have checked that the
+/// request comes from an administrator.
+namespace coterie::admin {
+
+[[nodiscard]] Result<std::string> users_document(accounts::Accounts& accounts);
+[[nodiscard]] Result<std::string> act_on_users(accounts::Accounts& accounts,
+                                               const HttpRequest& request);
+
+/// Returns the name of `mode` as it is written in the accounts.mode setting.
+[[nodiscard]] const char* mode_name(AccountsMode mode);
+
+}  // namespace coterie::admin

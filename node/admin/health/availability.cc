@@ -1,0 +1,197 @@
+#include "node/admin/health/availability.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstddef>
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "base/limits.h"
+#include "ring/plan/balance.h"
+#include "ring/transition/entries.h"
+#include "ring/transition/joint_quorum.h"
+#include "ring/transition/place_quorum.h"
+
+namespace coterie::admin {
+namespace {
+
+using transition::Places;
+
+/// A condition for a quorum: `needed` of the nodes in `owners` must answer.
+struct Need {
+  Places owners = 0;
+  std::uint32_t needed = 0;
+};
+
+/// The highest R and W of all buckets, or a majority of the owners if there are no buckets.
+struct Greatest {
+  transition::Needed r;
+  transition::Needed w;
+};
+
+Greatest greatest_of(const Epoch& epoch) {
+  Greatest out;
+  for (const auto& bucket : epoch.buckets()) {
+    const Bucket after = transition::among_new(epoch, bucket);
+    out.r = {std::max(out.r.of_old, bucket.r), std::max(out.r.of_new, after.r)};
+    out.w = {std::max(out.w.of_old, bucket.w), std::max(out.w.of_new, after.w)};
+  }
+  const transition::Needed majority{epoch.replicas() / 2 + 1, epoch.new_replicas() / 2 + 1};
+  if (epoch.buckets().empty()) out = {.r = majority, .w = majority};
+  return out;
+}
+
+/// The nodes that hold or are receiving a copy of one partition, and which of them are reachable.
+class Holders {
+ public:
+  Holders(const Epoch& epoch, PartitionId partition, const Greatest& greatest,
+          const std::set<NodeId>& reachable, const MarkedCopies& unsure)
+      : epoch_(epoch) {
+    const auto configuration = epoch.at(partition);
+    const auto groups = transition::groups_of(configuration);
+    needs_ = {{groups.old_owners, greatest.w.of_old},
+              {groups.new_owners, greatest.w.of_new},
+              {groups.readers(), greatest.r.of_readers(groups.stage)}};
+    std::erase_if(needs_, [](const Need& need) { return need.owners == 0; });
+    nodes_ = transition::Quorum::of_write(configuration, 1).targets();
+    for (std::size_t place = 0; place < nodes_.size(); ++place) {
+      if (!reachable.contains(nodes_[place])) continue;
+      const bool is_unsure = is_marked(unsure, nodes_[place], partition, epoch.partitions());
+      (is_unsure ? refilling_ : up_) |= Places{1} << place;
+    }
+  }
+
+  [[nodiscard]] const std::vector<NodeId>& nodes() const { return nodes_; }
+  [[nodiscard]] bool is_up(std::size_t place) const { return (up_ >> place & 1) != 0; }
+  [[nodiscard]] bool is_refilling() const { return refilling_ != 0; }
+  [[nodiscard]] bool is_full() const { return up_ == (Places{1} << nodes_.size()) - 1; }
+
+  /// Returns how many more nodes the partition can lose in the worst case and still reach its
+  /// quorums. Returns nullopt if a quorum is already unreachable.
+  [[nodiscard]] std::optional<std::uint32_t> spare() const {
+    std::uint32_t out = epoch_.replicas();
+    for (const auto& need : needs_) {
+      const auto up = static_cast<std::uint32_t>(std::popcount(need.owners & up_));
+      if (up < need.needed) return std::nullopt;
+      out = std::min(out, up - need.needed);
+    }
+    return out;
+  }
+
+  /// Returns how many whole zones the partition can lose in the worst case and still reach its
+  /// quorums. Call this only if all quorums are currently reachable.
+  [[nodiscard]] std::uint32_t spare_zones() const {
+    auto out = static_cast<std::uint32_t>(limits::zones);
+    for (const auto& need : needs_) {
+      std::map<std::string_view, std::uint32_t> by_zone;
+      std::uint32_t up = 0;
+      for (std::size_t place = 0; place < nodes_.size(); ++place) {
+        if (!is_up(place) || (need.owners >> place & 1) == 0) continue;
+        ++up;
+        ++by_zone[epoch_.member(nodes_[place])->zone];
+      }
+      out = std::min(out, plan::zones_to_spare(by_zone, up - need.needed));
+    }
+    return out;
+  }
+
+ private:
+  const Epoch& epoch_;
+  std::vector<Need> needs_;
+  std::vector<NodeId> nodes_;
+  Places up_ = 0;
+  // The reachable nodes whose copies are unsure, and so count towards no quorum.
+  Places refilling_ = 0;
+};
+
+/// Finds the partitions that can tolerate the fewest additional node failures. Partitions must be
+/// added in ascending order.
+class Thinnest {
+ public:
+  void add(PartitionId partition, const Holders& holders) {
+    const auto spare = holders.spare();
+    if (is_any_ && spare > out_.spare) return;
+    if (!is_any_ || spare < out_.spare) start_with(spare);
+    ++out_.partitions;
+    if (out_.first.size() < limits::partitions_named) out_.first.push_back(partition);
+    for (std::size_t place = 0; place < holders.nodes().size(); ++place) {
+      if (holders.is_up(place)) {
+        resting_on_.insert(holders.nodes()[place]);
+      } else {
+        ++lacking_[holders.nodes()[place]];
+      }
+    }
+  }
+
+  ThinPartitions take() {
+    // There is nothing to report if even the most vulnerable partitions have all their copies
+    // available.
+    if (lacking_.empty()) return {};
+    for (const auto& [node, partitions] : lacking_) out_.lacking.push_back({node, partitions});
+    out_.resting_on.assign(resting_on_.begin(), resting_on_.end());
+    return std::move(out_);
+  }
+
+ private:
+  void start_with(std::optional<std::uint32_t> spare) {
+    is_any_ = true;
+    out_ = {.spare = spare};
+    lacking_.clear();
+    resting_on_.clear();
+  }
+
+  bool is_any_ = false;
+  ThinPartitions out_;
+  std::map<NodeId, std::uint32_t> lacking_;
+  std::set<NodeId> resting_on_;
+};
+
+}  // namespace
+
+Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachable,
+                             const MarkedCopies& unsure) {
+  const Greatest greatest = greatest_of(epoch);
+  Availability out{.partitions = epoch.partitions(),
+                   .quorum = std::max(greatest.r.of_old, greatest.w.of_old)};
+  std::uint32_t nodes = epoch.replicas();
+  auto zones = static_cast<std::uint32_t>(limits::zones);
+  Thinnest thinnest;
+  for (std::uint32_t p = 0; p < epoch.partitions(); ++p) {
+    const Holders holders(epoch, PartitionId{p}, greatest, reachable, unsure);
+    if (epoch.stage(PartitionId{p}) != Stage::stable) ++out.changing;
+    if (holders.is_refilling()) ++out.refilling;
+    thinnest.add(PartitionId{p}, holders);
+    const auto spare = holders.spare();
+    if (!spare) {
+      ++out.without_quorum;
+      continue;
+    }
+    ++(holders.is_full() ? out.full : out.short_of_copies);
+    nodes = std::min(nodes, *spare);
+    zones = std::min(zones, holders.spare_zones());
+  }
+  if (out.without_quorum == 0) {
+    out.nodes_may_fail = nodes;
+    out.zones_may_fail = zones;
+  }
+  out.thin = thinnest.take();
+  return out;
+}
+
+std::vector<PartitionId> resting_on(const Epoch& epoch, const std::set<NodeId>& reachable,
+                                    const MarkedCopies& unsure, NodeId node) {
+  auto others = reachable;
+  others.erase(node);
+  const Greatest greatest = greatest_of(epoch);
+  std::vector<PartitionId> out;
+  for (const auto partition : epoch.partitions_held_by(node)) {
+    const auto has_quorum = [&](const std::set<NodeId>& with) {
+      return Holders(epoch, partition, greatest, with, unsure).spare().has_value();
+    };
+    if (has_quorum(reachable) && !has_quorum(others)) out.push_back(partition);
+  }
+  return out;
+}
+
+}  // namespace coterie::admin

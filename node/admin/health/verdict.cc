@@ -1,0 +1,379 @@
+#include "node/admin/health/verdict.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <map>
+#include <set>
+#include <string_view>
+
+#include "base/address.h"
+#include "base/limits.h"
+#include "node/admin/health/tls_facts.h"
+#include "node/admin/health/voters.h"
+
+namespace coterie::admin {
+namespace {
+
+std::string number(std::uint64_t value, const char* thing) {
+  return std::to_string(value) + " " + thing + (value == 1 ? "" : "s");
+}
+
+std::string time_text(std::int64_t ms) {
+  if (ms < 10'000) return std::to_string(ms) + " ms";
+  const std::int64_t seconds = ms / 1000;
+  if (seconds < 120) return std::to_string(seconds) + " s";
+  if (seconds < 7200) return std::to_string(seconds / 60) + " minutes";
+  return std::to_string(seconds / 3600) + " hours";
+}
+
+std::string start_again(const MemberFacts& member) {
+  const auto address = Address::parse(member.door);
+  return "start coterie-node " + (address ? "on " + address->host : std::string("there")) +
+         " again";
+}
+
+std::string title(const MemberFacts& member) {
+  return "node " + short_name(member.node) + " (zone " + member.zone + ")";
+}
+
+/// Describes how unavailable nodes affect client requests.
+std::string consequence(const Availability& now) {
+  if (now.without_quorum > 0) {
+    return "no quorum for " + number(now.without_quorum, "partition") + " of " +
+           std::to_string(now.partitions) + ": their reads and writes are refused";
+  }
+  const std::string kept =
+      "all " + std::to_string(now.partitions) + " partitions keep their quorum";
+  if (now.nodes_may_fail == 0) return kept + ", but no further node may fail";
+  return kept + ", " + number(now.nodes_may_fail, "more node") + " may fail";
+}
+
+bool is_silent(const MemberFacts& member) {
+  return member.silence && member.sight != Sight::alive && !member.is_removed;
+}
+
+/// Returns a stable, machine-readable name for the reason why no gossip arrives from a member.
+const char* code_of(Silence why) {
+  switch (why) {
+    case Silence::other_key:
+      return "gossip_key_differs";
+    case Silence::other_cluster:
+      return "cluster_differs";
+    case Silence::other_node:
+      return "node_exchanged";
+    case Silence::no_packets:
+      break;
+  }
+  return "packets_blocked";
+}
+
+/// Reports members that are running but whose gossip does not arrive. Members with the same cause
+/// are grouped into one problem.
+void judge_silences(const Facts& facts, const Availability& now, std::vector<Problem>& out) {
+  std::map<Silence, std::vector<std::string>> doors;
+  for (const auto& member : facts.members) {
+    if (is_silent(member)) doors[*member.silence].push_back(member.door);
+  }
+  for (const auto& [why, of] : doors) {
+    out.push_back({now.without_quorum > 0 ? Level::critical : Level::degraded,
+                   code_of(why),
+                   words(why, of) + "; " + consequence(now),
+                   {}});
+  }
+}
+
+void judge_member(const MemberFacts& member, const Availability& now, std::vector<Problem>& out) {
+  if (is_silent(member)) return;
+  const Level level = now.without_quorum > 0 ? Level::critical : Level::degraded;
+  const std::string then = "; " + consequence(now) + "; ";
+  if (member.is_removed) {
+    out.push_back({level,
+                   "node_removed",
+                   title(member) + " is being removed as dead" + then +
+                       "do not start it again; `cluster-admin transfers` shows the progress",
+                   {}});
+    return;
+  }
+  switch (member.sight) {
+    case Sight::alive:
+      return;
+    case Sight::suspect:
+      out.push_back({level,
+                     "node_suspect",
+                     title(member) + " does not answer probes" + then +
+                         "it will be declared dead in a few seconds if it still does not answer",
+                     {}});
+      return;
+    case Sight::dead:
+      out.push_back(
+          {level, "node_dead", title(member) + " is dead" + then + start_again(member), {}});
+      return;
+    case Sight::left:
+      out.push_back(
+          {level, "node_stopped", title(member) + " was stopped" + then + start_again(member), {}});
+      return;
+    case Sight::unheard:
+      out.push_back(
+          {level,
+           "node_unheard",
+           title(member) + " has sent nothing since this node started" + then +
+               "start it, or check whether gossip (UDP and TCP) passes between the two nodes",
+           {}});
+      return;
+  }
+}
+
+void judge_refills(const Facts& facts, const Availability& now, std::vector<Problem>& out) {
+  if (now.refilling == 0) return;
+  std::string names;
+  for (const auto& member : facts.members) {
+    if (member.sight != Sight::alive || !facts.unsure.contains(member.node)) continue;
+    names += (names.empty() ? "" : ", ") + short_name(member.node);
+  }
+  out.push_back({now.without_quorum > 0 ? Level::critical : Level::degraded,
+                 "copies_refilling",
+                 "copies of " + number(now.refilling, "partition") + " at " + names +
+                     " answer no reads yet, because the node is starting or still copies their "
+                     "data from other nodes; " +
+                     consequence(now) + "; do not stop or remove another node until this has ended",
+                 {}});
+}
+
+void judge_epochs(const Facts& facts, std::vector<Problem>& out) {
+  for (const auto& member : facts.members) {
+    const bool is_known = member.sight == Sight::alive && member.epoch != EpochNumber{};
+    if (!is_known || !member.is_epoch_late || member.epoch == facts.epoch->number()) continue;
+    const bool is_behind = member.epoch < facts.epoch->number();
+    out.push_back({Level::degraded,
+                   "epoch_differs",
+                   title(member) + " is at epoch " + std::to_string(member.epoch.lineage) + "." +
+                       std::to_string(member.epoch.number) + ", and this node is at " +
+                       std::to_string(facts.epoch->number().lineage) + "." +
+                       std::to_string(facts.epoch->number().number) + "; " +
+                       (is_behind ? "it" : "this node") +
+                       " fetches the newer epoch; look again in a few seconds",
+                   {}});
+  }
+}
+
+void judge_shard(const Facts& facts, const ShardFacts& shard, std::vector<Problem>& out) {
+  const std::string which =
+      "node " + short_name(facts.self) + ", shard " + std::to_string(shard.shard) + ": ";
+  if (shard.store == ShardFacts::Store::stopped) {
+    out.push_back(
+        {Level::critical, "store_stopped",
+         which + "the disk failed (" + shard.reason +
+             "), and its partitions are not served; check the disk, then restart the node",
+         facts.self});
+  } else if (shard.store == ShardFacts::Store::read_only) {
+    out.push_back({Level::degraded, "store_read_only",
+                   which + "does not accept writes (" + shard.reason +
+                       "); free disk space, and it accepts writes again by itself",
+                   facts.self});
+  } else if (shard.is_behind) {
+    out.push_back({Level::degraded, "store_behind",
+                   which + "writes are slowed down, because the disk is too slow for them; use a "
+                           "faster disk or add nodes",
+                   facts.self});
+  }
+  if (shard.copies_in_doubt > 0) {
+    const bool is_one = shard.copies_in_doubt == 1;
+    out.push_back({Level::degraded, "copies_in_doubt",
+                   which + "the machine restarted while the node ran, and " +
+                       std::to_string(shard.copies_in_doubt) + " partition cop" +
+                       (is_one ? "y answers" : "ies answer") +
+                       " no reads of interval buckets until compared with the other owners; start "
+                       "the nodes that are away",
+                   facts.self});
+  }
+  if (shard.copies_without_votes > 0) {
+    out.push_back({Level::degraded, "copies_without_votes",
+                   which + number(shard.copies_without_votes, "refilled partition") +
+                       " cannot vote in linearizable buckets, because promises may be forgotten; "
+                       "run `cluster-admin bucket fence`",
+                   facts.self});
+  }
+}
+
+void judge_scrub(const Facts& facts, const ShardFacts& shard, std::vector<Problem>& out) {
+  const std::string which =
+      "node " + short_name(facts.self) + ", shard " + std::to_string(shard.shard) + ": ";
+  if (shard.damaged_records > 0) {
+    const bool is_one = shard.damaged_records == 1;
+    out.push_back({Level::degraded, "records_damaged",
+                   which + number(shard.damaged_records, "record") + " with a bad checksum wait" +
+                       (is_one ? "s" : "") +
+                       " for a good copy from another owner; start the nodes that are away, and "
+                       "check the disk of this node",
+                   facts.self});
+  }
+  if (shard.unreadable > 0) {
+    out.push_back(
+        {Level::degraded, "table_unreadable",
+         which + number(shard.unreadable, "range") + " of keys in its table on disk " +
+             "cannot be read (" + shard.scrub_trouble +
+             "); other owners serve these keys; see docs/operations.md, \"A damaged table\"",
+         facts.self});
+  }
+}
+
+void judge_self(const Facts& facts, std::vector<Problem>& out) {
+  if (facts.double_trouble) {
+    out.push_back({Level::degraded, "node_id_twice", *facts.double_trouble, facts.self});
+  }
+  if (facts.shards.size() < facts.shards_expected) {
+    out.push_back({Level::degraded, "shards_silent",
+                   "node " + short_name(facts.self) + ": " +
+                       std::to_string(facts.shards_expected - facts.shards.size()) + " of " +
+                       number(facts.shards_expected, "shard") +
+                       " did not answer, because the node is starting or overloaded; if this does "
+                       "not end, read its log",
+                   facts.self});
+  }
+  if (!facts.descriptor_shortage.empty()) {
+    out.push_back({Level::degraded, "descriptors_short",
+                   "node " + short_name(facts.self) + ": " + facts.descriptor_shortage,
+                   facts.self});
+  }
+  for (const auto& shard : facts.shards) {
+    judge_shard(facts, shard, out);
+    judge_scrub(facts, shard, out);
+  }
+}
+
+void judge_clock(const Facts& facts, std::vector<Problem>& out) {
+  const auto& clock = facts.clock;
+  const std::string who = "node " + short_name(facts.self);
+  const std::string bound =
+      std::to_string(std::chrono::milliseconds(limits::max_clock_skew).count()) + " ms";
+  if (clock.is_clamped) {
+    out.push_back({Level::degraded, "clock_clamped",
+                   who + "'s clock is " + time_text(std::abs(clock.ahead_ms)) + " " +
+                       (clock.ahead_ms > 0 ? "ahead of" : "behind") +
+                       " the median of the cluster's clocks, so its timestamps are kept within " +
+                       bound + " of the median; synchronise its clock with NTP",
+                   facts.self});
+  } else if (clock.disputed_by_ms > 0) {
+    out.push_back({Level::degraded, "clocks_disputed",
+                   who + " sees clocks " + time_text(clock.disputed_by_ms) +
+                       " apart, and no majority of clocks agrees within " + bound +
+                       ", so it is unknown which clock is right; synchronise all clocks with NTP",
+                   facts.self});
+  }
+}
+
+std::string all_is_well(const Epoch& epoch, const Availability& now) {
+  if (const auto risk = one_copy(epoch); !risk.empty()) return risk + "; otherwise all is well";
+  std::string text = "all is well";
+  if (now.nodes_may_fail == 0) return text;
+  text += ": any " + number(now.nodes_may_fail, "node") + " may fail";
+  std::set<std::string_view> zones;
+  for (const auto& member : epoch.members()) zones.insert(member.zone);
+  // If all nodes are in one zone, the text does not mention zones.
+  if (now.zones_may_fail == 0 && zones.size() > 1) {
+    text += ", but not a whole zone, because the nodes are in only " +
+            std::to_string(zones.size()) + " zones";
+  }
+  return text;
+}
+
+/// Several problem texts may end with the same sentence, `consequence`. Removes that sentence from
+/// all but the first.
+void say_once(const std::string& consequence, std::vector<Problem>& problems) {
+  bool is_said = false;
+  for (auto& problem : problems) {
+    const auto at = problem.text.find("; " + consequence);
+    if (at == std::string::npos) continue;
+    if (is_said) problem.text.erase(at, consequence.size() + 2);
+    is_said = true;
+  }
+}
+
+}  // namespace
+
+const char* name(Sight sight) {
+  switch (sight) {
+    case Sight::alive:
+      return "alive";
+    case Sight::suspect:
+      return "suspect";
+    case Sight::dead:
+      return "dead";
+    case Sight::left:
+      return "left";
+    case Sight::unheard:
+      break;
+  }
+  return "unheard";
+}
+
+const char* name(Level level) {
+  switch (level) {
+    case Level::ok:
+      return "ok";
+    case Level::degraded:
+      return "degraded";
+    case Level::forming:
+      return "forming";
+    case Level::critical:
+      break;
+  }
+  return "critical";
+}
+
+std::string one_copy(const Epoch& epoch) {
+  if (epoch.new_replicas() > 1 || epoch.members().size() == 1) return "";
+  return "the cluster keeps only one copy of each record, so the data of a node is unavailable "
+         "while the node is down, and lost if its disk fails; to have more copies, run "
+         "`cluster-admin replicas " +
+         std::to_string(std::min<std::size_t>(3, epoch.members().size())) + "`";
+}
+
+Verdict judge(const Facts& facts) {
+  Verdict out;
+  if (facts.epoch == nullptr) {
+    for (const auto& blocker : facts.blockers) {
+      out.problems.push_back({Level::forming, "forming", blocker, {}});
+    }
+    out.level = Level::forming;
+    out.text = facts.blockers.empty() ? "the cluster is forming" : facts.blockers.front();
+    return out;
+  }
+  if (!facts.blockers.empty() || facts.epoch->member(facts.self) == nullptr) {
+    // This node is not a member, and only members can judge the state of the cluster.
+    out.text = facts.blockers.empty() ? "node " + short_name(facts.self) +
+                                            " is not a member of the cluster and serves no data"
+                                      : facts.blockers.front();
+    out.problems.push_back({Level::degraded, "not_a_member", out.text, facts.self});
+    out.level = Level::degraded;
+    return out;
+  }
+  std::set<NodeId> reachable;
+  for (const auto& member : facts.members) {
+    if (member.sight == Sight::alive) reachable.insert(member.node);
+  }
+  out.availability = availability_of(*facts.epoch, reachable, facts.unsure);
+  judge_silences(facts, out.availability, out.problems);
+  for (const auto& member : facts.members) judge_member(member, out.availability, out.problems);
+  judge_refills(facts, out.availability, out.problems);
+  judge_voters(facts, out.availability, out.problems);
+  judge_self(facts, out.problems);
+  judge_tls(facts, out.problems);
+  judge_clock(facts, out.problems);
+  judge_epochs(facts, out.problems);
+  judge_lagging(facts, out.problems);
+  std::ranges::stable_sort(out.problems, std::ranges::greater{}, &Problem::level);
+  say_once(consequence(out.availability), out.problems);
+  if (out.problems.empty()) {
+    out.text = all_is_well(*facts.epoch, out.availability);
+    return out;
+  }
+  out.level = out.problems.front().level;
+  out.text = out.problems.front().text;
+  if (out.problems.size() > 1)
+    out.text += " (and " + number(out.problems.size() - 1, "more problem") + ")";
+  return out;
+}
+
+}  // namespace coterie::admin

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+#include "node/config/config.h"
+
+namespace coterie::admin {
+
+/// Checks the `Host` and `Origin` headers of requests to the admin door. A web page cannot forge
+/// these headers. So other sites cannot use the admin door through an operator's browser, even if
+/// an attacker's host name resolves to this node (DNS rebinding). This class does no I/O.
+class HostRules {
+ public:
+  /// Accepts IP addresses, localhost and the host names in `names`. "*.example.org" stands for all
+  /// names that end with ".example.org".
+  explicit HostRules(std::vector<std::string> names = {});
+
+  /// Checks a request's `Host` and `Origin` headers. Pass an empty string for a missing header. If
+  /// the request is not allowed, returns `refused` with a message that names the setting that would
+  /// allow it.
+  [[nodiscard]] Result<void> check(std::string_view host, std::string_view origin) const;
+
+ private:
+  [[nodiscard]] bool is_known(std::string_view name) const;
+
+  std::vector<std::string> names_;
+};
+
+/// Returns the rules for a node. They accept the host names in the sections [doors] and [advertise]
+/// of the configuration, those in admin.allowed_hosts, and the name of this machine (`machine`).
+[[nodiscard]] HostRules host_rules(const Config& config, const std::string& machine);
+
+}  // namespace coterie::admin

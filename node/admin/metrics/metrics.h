@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string>
+
+#include "node/admin/health/verdict.h"
+#include "node/process/node.h"
+
+namespace coterie::admin {
+
+/// Returns a node's metrics in the text format of Prometheus, version 0.0.4. Their names begin with
+/// `coterie_`, except for the standard `process_` metrics.
+[[nodiscard]] std::string metrics_text(const NodeStatus& status, const Verdict& verdict);
+
+}  // namespace coterie::admin

@@ -1,0 +1,85 @@
+#include "node/common/ring_view.h"
+
+#include <algorithm>
+
+#include "base/codec.h"
+#include "base/limits.h"
+
+namespace coterie {
+namespace {
+
+constexpr std::uint8_t meta_format = 1;
+
+void write_address(ByteWriter& writer, const Address& address) {
+  writer.sized(address.host);
+  writer.u16(address.port);
+}
+
+Address read_address(ByteReader& reader) {
+  Address out;
+  out.host = reader.sized();
+  out.port = reader.u16();
+  return out;
+}
+
+}  // namespace
+
+Bytes encode_meta(const MemberMeta& meta) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.u8(meta_format);
+  write_address(writer, meta.client);
+  write_address(writer, meta.peer);
+  write_address(writer, meta.admin);
+  writer.u16(meta.shards);
+  writer.u64(meta.run.value);
+  writer.sized(meta.zone);
+  writer.varint(meta.weight);
+  writer.sized(meta.build);
+  writer.sized(meta.unsure);
+  if (meta.redis.port != 0 || meta.features != 0) write_address(writer, meta.redis);
+  if (meta.features != 0) writer.varint(meta.features);
+  return out;
+}
+
+Result<MemberMeta> decode_meta(BytesView bytes) {
+  ByteReader reader(bytes);
+  if (const auto format = reader.u8(); reader.ok() && format != meta_format) {
+    return fail(
+        ErrorCode::unsupported_version,
+        "the gossip about a member has an unknown format; another node runs a newer version");
+  }
+  MemberMeta meta;
+  meta.client = read_address(reader);
+  meta.peer = read_address(reader);
+  meta.admin = read_address(reader);
+  meta.shards = reader.u16();
+  meta.run = RunId{reader.u64()};
+  meta.zone = reader.sized();
+  meta.weight = static_cast<std::uint32_t>(reader.varint());
+  meta.build = reader.sized();
+  // Older versions do not send the remaining fields.
+  if (reader.left() > 0) meta.unsure = reader.sized();
+  if (reader.left() > 0) meta.redis = read_address(reader);
+  if (reader.left() > 0) meta.features = reader.varint();
+  // Ignore any remaining bytes: newer versions may append more fields.
+  if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
+    return fail(ErrorCode::corrupt, "the gossip about a member is malformed");
+  }
+  return meta;
+}
+
+const PeerView* RingView::peer(NodeId node) const {
+  const auto found = std::ranges::lower_bound(peers, node, {}, &PeerView::node);
+  return found != peers.end() && found->node == node ? &*found : nullptr;
+}
+
+MarkedCopies RingView::unsure_copies() const {
+  MarkedCopies out;
+  for (const PeerView& peer : peers) {
+    if (!peer.meta.unsure.empty()) out.emplace(peer.node, peer.meta.unsure);
+  }
+  return out;
+}
+
+}  // namespace coterie

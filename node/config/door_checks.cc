@@ -1,0 +1,183 @@
+#include "node/config/door_checks.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "base/host.h"
+#include "base/limits.h"
+
+namespace coterie {
+namespace {
+
+/// A door, with its listening address and its advertised address.
+struct Door {
+  std::string key;
+  Address listens;
+  Address announced;
+  bool is_announced_itself = false;  // true if [advertise] has an entry for this door
+
+  /// Returns a configuration error with the message `what`. The error names this door's setting,
+  /// such as redis.listen.
+  [[nodiscard]] Complaint complaint(const std::string& what) const {
+    return key == "redis" ? Complaint{"redis", "listen", what} : Complaint{"doors", key, what};
+  }
+  [[nodiscard]] std::string setting() const {
+    return key == "redis" ? "redis.listen" : "doors." + key;
+  }
+};
+
+std::vector<Door> doors_of(const Config& config) {
+  const Announced told = announced(config);
+  const auto& said = config.advertise;
+  std::vector<Door> out = {{"client", config.doors.client, told.client, said.client.has_value()},
+                           {"peer", config.doors.peer, told.peer, said.peer.has_value()},
+                           {"gossip", config.doors.gossip, told.gossip, said.gossip.has_value()},
+                           {"admin", config.doors.admin, told.admin, said.admin.has_value()}};
+  if (config.redis.listen) {
+    out.push_back({"redis", *config.redis.listen, told.redis, said.redis.has_value()});
+  }
+  return out;
+}
+
+/// Returns true if a node cannot listen on both addresses at the same time.
+bool collide(const Address& a, const Address& b) {
+  const auto host = [](const Address& address) {
+    return address.host == "localhost" ? std::string_view("127.0.0.1") : address.host;
+  };
+  return a.port == b.port &&
+         (host(a) == host(b) || is_wildcard_host(a.host) || is_wildcard_host(b.host));
+}
+
+bool is_loopback(const Address& address, const Surroundings& surroundings) {
+  if (is_loopback_host(address.host)) return true;
+  if (is_numeric_host(address.host) || surroundings.look_up == nullptr) return false;
+  const auto found = surroundings.look_up(address);
+  return found && std::ranges::all_of(
+                      *found, [](const Address& each) { return is_loopback_host(each.host); });
+}
+
+/// Lists the TLS and account settings that the door still needs to prevent unauthorized access.
+/// Returns an empty string if none is missing.
+std::string missing_protection(const Door& door, const Config& config) {
+  std::string out;
+  if (config.tls.mode != TlsMode::require) out = "tls.mode = \"require\"";
+  if (config.tls.certificate.empty()) out = "tls.certificate";
+  const bool is_for_nodes = door.key == "peer" || door.key == "gossip";
+  if (is_for_nodes || config.accounts.mode == AccountsMode::required) return out;
+  return out + (out.empty() ? "" : " and ") + "accounts.mode = \"required\"";
+}
+
+void check_listening(const Door& door, const Config& config, const Surroundings& surroundings,
+                     std::vector<Complaint>& out) {
+  const auto complain = [&](const std::string& what) { out.push_back(door.complaint(what)); };
+  if (door.listens.port == 0) complain("needs a port from 1 to 65535");
+  if (is_wildcard_host(door.listens.host) && is_wildcard_host(door.announced.host)) {
+    complain(door.listens.host +
+             " means all addresses of this machine, and the other nodes must know which one to "
+             "connect to: set advertise.host = \"NAME\" to the name or IP address of this machine");
+  }
+  const std::string missing = missing_protection(door, config);
+  if (!config.doors.insecure && !missing.empty() && !is_loopback(door.listens, surroundings)) {
+    complain(
+        door.listens.text() +
+        " is not a loopback address, and everybody who reaches it could use the cluster; set " +
+        missing +
+        " (see docs/security.md), listen on 127.0.0.1, or set doors.insecure = true if you trust "
+        "the network");
+  }
+}
+
+void check_announced(const Door& door, std::vector<Complaint>& out) {
+  if (!door.is_announced_itself) return;
+  if (door.announced.port == 0) {
+    out.push_back({"advertise", door.key, "needs a port from 1 to 65535"});
+  }
+  if (is_wildcard_host(door.announced.host)) {
+    out.push_back({"advertise", door.key,
+                   "nobody can connect to " + door.announced.host +
+                       "; write the name or IP address at which other nodes reach this machine"});
+  }
+}
+
+}  // namespace
+
+std::vector<Complaint> check_doors(const Config& config, const Surroundings& surroundings) {
+  std::vector<Complaint> out;
+  const auto doors = doors_of(config);
+  for (const Door& door : doors) {
+    check_listening(door, config, surroundings, out);
+    check_announced(door, out);
+    for (const Door& other : doors) {
+      if (&other == &door) break;
+      if (collide(door.listens, other.listens)) {
+        out.push_back(door.complaint("has the same port as doors." + other.key +
+                                     "; each door needs its own port"));
+      } else if (door.announced == other.announced) {
+        out.push_back({"advertise", door.key,
+                       door.announced.text() + " is also the advertised address of doors." +
+                           other.key + "; each door needs its own address"});
+      }
+    }
+  }
+  if (is_wildcard_host(config.advertise.host)) {
+    out.push_back({"advertise", "host",
+                   "nobody can connect to " + config.advertise.host +
+                       "; write the name or IP address at which other nodes reach this machine"});
+  }
+  // The advertised host names and the zone name must fit into the node's gossip metadata, which has
+  // a size limit.
+  const std::size_t bytes = doors[0].announced.host.size() + doors[1].announced.host.size() +
+                            doors[3].announced.host.size() + announced(config).redis.host.size() +
+                            config.node.zone.size();
+  if (bytes > limits::gossip_meta_bytes - 100) {
+    out.push_back({"advertise", "host",
+                   "the host names in the advertised addresses are too long; use shorter names or "
+                   "IP addresses"});
+  }
+  return out;
+}
+
+std::vector<Complaint> check_tls(const Config::Tls& tls, bool is_mode_stated) {
+  const bool has_files =
+      !(tls.certificate + tls.key + tls.authority + tls.client_authority).empty();
+  if (!has_files && !is_mode_stated) return {};
+  const std::string what =
+      "is missing; TLS needs tls.certificate, tls.key and tls.authority, which `cluster-admin "
+      "certificates` can make";
+  std::vector<Complaint> out;
+  if (tls.certificate.empty()) out.push_back({"tls", "certificate", what});
+  if (tls.key.empty()) out.push_back({"tls", "key", what});
+  if (tls.authority.empty()) out.push_back({"tls", "authority", what});
+  return out;
+}
+
+std::vector<Complaint> check_members(const Config& config, const Surroundings& surroundings) {
+  const auto& members = config.cluster.initial_members;
+  // `initial_members` may be empty: an operator will then add the node to an existing cluster.
+  if (members.empty()) return {};
+  std::vector<Complaint> out;
+  const auto complain = [&out](const std::string& what) {
+    out.push_back({"cluster", "initial_members", what});
+  };
+  const auto doors = doors_of(config);
+  const Address& own = doors[2].announced;
+  for (const Address& member : members) {
+    if (member.port == 0 || is_wildcard_host(member.host)) {
+      complain("nobody can connect to " + member.text());
+    }
+    for (const Door& door : doors) {
+      if (door.key == "gossip" || member != door.announced) continue;
+      complain(member.text() + " is the address of this node's " + door.setting() +
+               "; the list needs gossip addresses, and that of this node is " + own.text());
+    }
+  }
+  const bool is_born = surroundings.is_member && surroundings.is_member(config.node.data_directory);
+  if (out.empty() && !is_born && std::ranges::find(members, own) == members.end()) {
+    complain("does not contain the gossip address that this node advertises, " + own.text() +
+             "; add it to the list, or set advertise.gossip to the address in the list that "
+             "belongs to this node");
+  }
+  return out;
+}
+
+}  // namespace coterie

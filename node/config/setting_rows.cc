@@ -1,0 +1,36 @@
+#include "node/config/setting_rows.h"
+
+namespace coterie::values {
+
+void add_security_rows(std::vector<Setting>& out) {
+  out.push_back(path_row(
+      "tls", "certificate",
+      "This node's certificate, as PEM. If it is empty, the node uses no TLS.",
+      [](auto& c) -> auto& { return c.tls.certificate; }));
+  out.push_back(path_row(
+      "tls", "key", "The private key of the certificate, as PEM.",
+      [](auto& c) -> auto& { return c.tls.key; }));
+  out.push_back(path_row(
+      "tls", "authority",
+      "The certificates of the cluster's authority, which signs the certificates of nodes and "
+      "users.",
+      [](auto& c) -> auto& { return c.tls.authority; }));
+  out.push_back(path_row(
+      "tls", "client_authority",
+      "Further authorities that may sign the certificates of users, but not of nodes.",
+      [](auto& c) -> auto& { return c.tls.client_authority; }));
+  out.push_back(choice_row(
+      "tls", "oldest_version", "The oldest version of TLS that the node takes: `1.3` or `1.2`.",
+      {"1.2", "1.3"}, [](auto& c) -> auto& { return c.tls.oldest_version; }));
+  out.push_back(choice_row(
+      "tls", "mode",
+      "With `require`, a node with a certificate refuses plain traffic. For an upgrade, `accept` "
+      "and `send` take both kinds; only `send` encrypts what goes to other nodes.",
+      {"accept", "send", "require"}, [](auto& c) -> auto& { return c.tls.mode; }));
+  out.push_back(choice_row(
+      "accounts", "mode",
+      "Whether clients log in: `off`, `required`, or for an upgrade `optional`.",
+      {"off", "optional", "required"}, [](auto& c) -> auto& { return c.accounts.mode; }));
+}
+
+}  // namespace coterie::values

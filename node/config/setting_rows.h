@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "node/config/setting_values.h"
+#include "node/config/settings.h"
+
+/// Helpers for defining the rows of the settings table. Their `place` parameter is a function that
+/// returns a reference to the setting's field in a Config.
+namespace coterie::values {
+
+/// Builds the function for Setting::set. That function parses a value with `parse` and stores the
+/// result in the Config, or returns the parser's error.
+template <class Parse, class Place>
+decltype(Setting::set) set_with(Parse parse, Place place) {
+  return
+      [parse = std::move(parse), place](Config& config, const SettingValue& value) -> Result<void> {
+        auto parsed = parse(value);
+        if (!parsed) return std::unexpected(parsed.error());
+        place(config) =
+            static_cast<std::remove_reference_t<decltype(place(config))>>(*std::move(parsed));
+        return {};
+      };
+}
+
+inline auto whole(std::int64_t least, std::int64_t most) {
+  return [least, most](const SettingValue& value) { return integer(value, least, most); };
+}
+
+inline std::string quoted(const std::string& text) {
+  return "\"" + text + "\"";
+}
+
+template <class Place>
+Setting path_row(std::string_view section, std::string_view key, std::string_view meaning,
+                 Place place) {
+  return {section, key, "path", meaning, set_with(path, place), [place](const Config& c) {
+            return values::quoted(place(c));
+          }};
+}
+
+/// Returns the table row for an enum setting. `names` lists the names of the enum's values, in
+/// order.
+template <class Place>
+Setting choice_row(std::string_view section, std::string_view key, std::string_view meaning,
+                   const std::vector<std::string>& names, Place place) {
+  const auto parse = [names](const SettingValue& value) -> Result<std::size_t> {
+    const auto* text = std::get_if<std::string>(&value);
+    std::string all;
+    for (std::size_t i = 0; i < names.size(); ++i) {
+      if (text != nullptr && *text == names[i]) return i;
+      all += (i == 0 ? "" : " or ") + values::quoted(names[i]);
+    }
+    return should_be(all);
+  };
+  return {section, key, "", meaning, set_with(parse, place), [names, place](const Config& c) {
+            return values::quoted(names[std::to_underlying(place(c))]);
+          }};
+}
+
+void add_security_rows(std::vector<Setting>& out);
+
+}  // namespace coterie::values

@@ -1,0 +1,464 @@
+#include "node/config/settings.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/config/setting_rows.h"
+
+namespace coterie {
+namespace {
+
+using Set = std::function<Result<void>(Config&, const SettingValue&)>;
+using Show = std::function<std::string(const Config&)>;
+
+using namespace values;
+
+std::string list_of(const std::vector<Address>& list) {
+  std::string out = "[";
+  for (const auto& entry : list) {
+    if (out.size() > 1) out += ", ";
+    out += quoted(entry.text());
+  }
+  return out + "]";
+}
+
+std::string list_of(const std::vector<std::string>& list) {
+  std::string names;
+  for (const auto& name : list) names += (names.empty() ? "" : ", ") + quoted(name);
+  return "[" + names + "]";
+}
+
+void add_node(std::vector<Setting>& out) {
+  out.push_back({"node", "data_directory", "path",
+                 "The directory in which this node keeps its data. The node makes it if it does "
+                 "not exist. Required.",
+                 set_with(
+                     path, [](Config & c) -> auto& { return c.node.data_directory; }),
+                 [](const Config& c) { return quoted(c.node.data_directory); }});
+  out.push_back(
+      {"node", "shards", "threads",
+       "The number of threads that serve requests. Each thread holds its own part of the node's "
+       "data. 0 means one per core, but at most 8. Fixed when the data directory is made.",
+       set_with(
+           whole(0, limits::shards_most), [](Config & c) -> auto& { return c.node.shards; }),
+       [](const Config& c) { return std::to_string(c.node.shards); }});
+  out.push_back({"node", "zone", "name",
+                 "The zone of this node. Give the same zone to nodes that may fail together, such "
+                 "as those in one rack. The cluster spreads the copies of a record over zones.",
+                 set_with(
+                     zone, [](Config & c) -> auto& { return c.node.zone; }),
+                 [](const Config& c) { return quoted(c.node.zone); }});
+  out.push_back(
+      {"node", "weight", "share",
+       "How much data this node holds, compared with the other nodes. A node with weight 2 holds "
+       "about twice as much as one with weight 1.",
+       set_with(
+           whole(1, limits::weight_most), [](Config & c) -> auto& { return c.node.weight; }),
+       [](const Config& c) { return std::to_string(c.node.weight); }});
+}
+
+void add_doors(std::vector<Setting>& out) {
+  const auto door = [&out](std::string_view key, std::string_view meaning,
+                           Address Config::Doors::*member) {
+    out.push_back({"doors", key, "host:port", meaning,
+                   set_with(
+                       address, [member](Config & c) -> auto& { return c.doors.*member; }),
+                   [member](const Config& c) { return quoted((c.doors.*member).text()); }});
+  };
+  door("client", "The address at which the node listens for clients (TCP, native protocol).",
+       &Config::Doors::client);
+  door("peer", "The address at which it listens for replication from other nodes (TCP).",
+       &Config::Doors::peer);
+  door(
+      "gossip",
+      "The address at which it listens for gossip from other nodes (UDP and TCP on the same port).",
+      &Config::Doors::gossip);
+  door("admin",
+       "The address at which it listens for `cluster-admin` and for requests for metrics (HTTP).",
+       &Config::Doors::admin);
+  out.push_back({"doors", "insecure", "",
+                 "Allows doors to listen beyond loopback although TLS and accounts are not "
+                 "required. Everybody who reaches such a door can use it. "
+                 "Set it only in a trusted network.",
+                 set_with(
+                     truth, [](Config & c) -> auto& { return c.doors.insecure; }),
+                 [](const Config& c) { return c.doors.insecure ? "true" : "false"; }});
+}
+
+void add_advertise(std::vector<Setting>& out) {
+  out.push_back({"advertise", "host", "host",
+                 "The name or IP address at which clients and other nodes reach this node. It "
+                 "holds for every door without a setting of its own below. If it is empty, the "
+                 "node advertises the addresses at which it listens.",
+                 set_with(
+                     host, [](Config & c) -> auto& { return c.advertise.host; }),
+                 [](const Config& c) { return quoted(c.advertise.host); }});
+  const auto door = [&out](std::string_view key, std::string_view meaning,
+                           std::optional<Address> Config::Advertise::*member) {
+    out.push_back(
+        {"advertise", key, "host:port", meaning,
+         set_with(
+             optional_address, [member](Config & c) -> auto& { return c.advertise.*member; }),
+         [member](const Config& c) {
+           const auto& said = c.advertise.*member;
+           return quoted(said ? said->text() : "");
+         }});
+  };
+  door("client",
+       "The address that clients connect to, if it differs from `advertise.host` with the port in "
+       "`doors.client`.",
+       &Config::Advertise::client);
+  door("peer", "The same for replication between nodes (`doors.peer`).", &Config::Advertise::peer);
+  door("gossip", "The same for gossip (`doors.gossip`).", &Config::Advertise::gossip);
+  door("admin", "The same for `cluster-admin` (`doors.admin`).", &Config::Advertise::admin);
+  door("redis", "The same for clients of Redis Cluster (`redis.listen`).",
+       &Config::Advertise::redis);
+}
+
+Result<std::vector<std::string>> bucket_names(const SettingValue& value) {
+  const auto* names = std::get_if<std::vector<std::string>>(&value);
+  const auto is_fine = [names](const std::string& name) {
+    return word(name, limits::bucket_name_bytes) && std::ranges::count(*names, name) == 1;
+  };
+  if (names == nullptr || names->size() > limits::buckets ||
+      !std::ranges::all_of(*names, is_fine)) {
+    return should_be(R"(a list of different bucket names, as in ["redis", "sessions"])");
+  }
+  return *names;
+}
+
+void add_redis(std::vector<Setting>& out) {
+  out.push_back(
+      {"redis", "listen", "host:port",
+       "The address at which the node listens for Redis clients. If it is empty, the node does not "
+       "serve the Redis protocol.",
+       set_with(
+           optional_address, [](Config & c) -> auto& { return c.redis.listen; }),
+       [](const Config& c) { return quoted(c.redis.listen ? c.redis.listen->text() : ""); }});
+  out.push_back({"redis", "databases", "bucket names",
+                 "The buckets of the Redis databases 0, 1, 2 and so on. Each must be linearizable, "
+                 "or eventual with the resolver `lww`. Write the same list on every node.",
+                 set_with(
+                     bucket_names, [](Config & c) -> auto& { return c.redis.databases; }),
+                 [](const Config& c) { return list_of(c.redis.databases); }});
+  out.push_back(
+      {"redis", "atomic", "bucket names",
+       "The databases in which a transaction or script may use any keys. All keys of such a "
+       "database lie on one set of owners. Write the same list on every node, before the first "
+       "write: keys that were written with the other choice are not found.",
+       set_with(
+           bucket_names, [](Config & c) -> auto& { return c.redis.atomic; }),
+       [](const Config& c) { return list_of(c.redis.atomic); }});
+}
+
+void add_admin(std::vector<Setting>& out) {
+  out.push_back({"admin", "allowed_hosts", "names",
+                 "Further host names that a request to the admin door may use. `localhost` and the "
+                 "names in `[doors]` and `[advertise]` are always allowed. `*.example.org` allows "
+                 "all names that end with `.example.org`.",
+                 set_with(
+                     host_names, [](Config & c) -> auto& { return c.admin.allowed_hosts; }),
+                 [](const Config& c) { return list_of(c.admin.allowed_hosts); }});
+}
+
+void add_cluster(std::vector<Setting>& out) {
+  out.push_back({"cluster", "name", "name",
+                 "The cluster's name. A node ignores nodes with another cluster name. Fixed once "
+                 "the node belongs to a cluster.",
+                 set_with([](const SettingValue& v) { return word(v, limits::cluster_name_bytes); },
+                          [](Config & c) -> auto& { return c.cluster.name; }),
+                 [](const Config& c) { return quoted(c.cluster.name); }});
+  out.push_back(
+      {"cluster", "initial_members", "host:port, ...",
+       "The gossip addresses of all nodes that make a new cluster, including this node. Write the "
+       "same list on each of them. Later, a node uses the list only to find the others. If the "
+       "list is empty, the node waits until an operator joins it to a cluster.",
+       set_with(
+           addresses, [](Config & c) -> auto& { return c.cluster.initial_members; }),
+       [](const Config& c) { return list_of(c.cluster.initial_members); }});
+  out.push_back(
+      {"cluster", "replicas", "copies",
+       "N, the number of nodes that hold a copy of each record in a new cluster. Later, "
+       "`cluster-admin replicas` changes it.",
+       set_with(
+           whole(1, limits::replicas_most), [](Config & c) -> auto& { return c.cluster.replicas; }),
+       [](const Config& c) { return std::to_string(c.cluster.replicas); }});
+  out.push_back({"cluster", "partitions", "partitions",
+                 "Q, the number of partitions into which the ring is divided. It must be a power "
+                 "of two. Fixed when the cluster is made.",
+                 set_with(
+                     partitions, [](Config & c) -> auto& { return c.cluster.partitions; }),
+                 [](const Config& c) { return std::to_string(c.cluster.partitions); }});
+  out.push_back(
+      {"cluster", "gossip_key", "hex digits",
+       "A secret of 32 hexadecimal digits, the same on every node. A node drops gossip packets "
+       "that were made without it. If it is empty, the node still drops packets of other clusters, "
+       "but it does not detect forged ones.",
+       set_with(
+           gossip_key, [](Config & c) -> auto& { return c.cluster.gossip_key; }),
+       [](const Config& c) { return quoted(c.cluster.gossip_key.empty() ? "" : "(secret)"); }});
+}
+
+void add_anti_entropy(std::vector<Setting>& out) {
+  using Part = Config::AntiEntropy;
+  out.push_back({"anti_entropy", "enabled", "",
+                 "Compare copies on a schedule. With `false`, the node still refills copies that "
+                 "are known to lack data.",
+                 set_with(
+                     truth, [](Config & c) -> auto& { return c.anti_entropy.enabled; }),
+                 [](const Config& c) { return c.anti_entropy.enabled ? "true" : "false"; }});
+  const auto number = [&out](std::string_view key, std::string_view unit, std::string_view meaning,
+                             auto Part::*member, std::int64_t least, std::int64_t most) {
+    out.push_back(
+        {"anti_entropy", key, unit, meaning,
+         set_with(
+             whole(least, most), [member](Config & c) -> auto& { return c.anti_entropy.*member; }),
+         [member](const Config& c) { return std::to_string(c.anti_entropy.*member); }});
+  };
+  number("interval_s", "seconds",
+         "The time between two comparisons of the same two copies. It varies at random by a tenth.",
+         &Part::interval_s, 1, 31 * 86400);
+  number("pause_ms", "ms",
+         "How long a comparison waits before it checks a difference again. Differences that come "
+         "from writes in progress disappear meanwhile.",
+         &Part::pause_ms, 0, 60000);
+  number(
+      "bytes_a_second", "bytes",
+      "The most data that each shard sends and receives in a second to compare and repair copies.",
+      &Part::bytes_a_second, 1024, std::int64_t{1} << 40);
+  number("cpu_percent", "percent",
+         "The most time of a shard's thread that comparisons and repairs may use.",
+         &Part::cpu_percent, 1, 100);
+  number("from_hour", "hour (UTC)",
+         "Scheduled comparisons begin only between this hour and `to_hour`. If both are equal, "
+         "they begin at any time.",
+         &Part::from_hour, 0, 23);
+  number("to_hour", "hour (UTC)", "The end of the period that begins at `from_hour`.",
+         &Part::to_hour, 0, 23);
+}
+
+void add_streams(std::vector<Setting>& out) {
+  out.push_back({"streams", "bytes_a_second", "bytes a second",
+                 "The most data that this node receives in a second for partitions that a change "
+                 "of the ring gives to it.",
+                 set_with(
+                     whole(1 << 10, std::int64_t{1} << 40),
+                     [](Config & c) -> auto& { return c.streams.bytes_a_second; }),
+                 [](const Config& c) { return std::to_string(c.streams.bytes_a_second); }});
+}
+
+void add_rest(std::vector<Setting>& out) {
+  out.push_back({"limits", "value_bytes", "bytes", "The largest value that a client may put.",
+                 set_with(
+                     whole(1, static_cast<std::int64_t>(limits::value_bytes_most)),
+                     [](Config & c) -> auto& { return c.limits.value_bytes; }),
+                 [](const Config& c) { return std::to_string(c.limits.value_bytes); }});
+  out.push_back({"limits", "in_flight_bytes", "bytes",
+                 "The greatest size of all requests in progress on one shard together. Further "
+                 "requests are refused as `overloaded`.",
+                 set_with(
+                     whole(1 << 20, std::int64_t{1} << 36),
+                     [](Config & c) -> auto& { return c.limits.in_flight_bytes; }),
+                 [](const Config& c) { return std::to_string(c.limits.in_flight_bytes); }});
+  out.push_back({"handoff", "bytes_a_second", "bytes a second",
+                 "The most data that this node sends in a second to nodes that missed writes, for "
+                 "all of them together.",
+                 set_with(
+                     whole(1 << 10, std::int64_t{1} << 40),
+                     [](Config & c) -> auto& { return c.handoff.bytes_a_second; }),
+                 [](const Config& c) { return std::to_string(c.handoff.bytes_a_second); }});
+  out.push_back({"handoff", "window", "records",
+                 "The most records that one shard sends to such a node before the node confirms "
+                 "them. The shard sends fewer while clients wait.",
+                 set_with(
+                     whole(1, static_cast<std::int64_t>(limits::peer_calls_a_shard)),
+                     [](Config & c) -> auto& { return c.handoff.window; }),
+                 [](const Config& c) { return std::to_string(c.handoff.window); }});
+  out.push_back({"purge", "enabled", "",
+                 "Purge deleted and expired records, and shorten contexts that have become long.",
+                 set_with(
+                     truth, [](Config & c) -> auto& { return c.purge.enabled; }),
+                 [](const Config& c) { return std::string(c.purge.enabled ? "true" : "false"); }});
+  out.push_back(
+      {"purge", "interval_seconds", "s",
+       "The pause after this node has purged all its partitions, before it begins again.",
+       set_with(
+           whole(1, 7 * 86400), [](Config & c) -> auto& { return c.purge.interval_seconds; }),
+       [](const Config& c) { return std::to_string(c.purge.interval_seconds); }});
+  out.push_back(
+      {"scrub", "interval_s", "seconds",
+       "The pause between two scrubs. With 0, the node scrubs only when an operator asks for it.",
+       set_with(
+           whole(0, 366 * 86400), [](Config & c) -> auto& { return c.scrub.interval_s; }),
+       [](const Config& c) { return std::to_string(c.scrub.interval_s); }});
+  out.push_back({"scrub", "bytes_a_second", "bytes",
+                 "The most data that a scrub reads in a second, for all shards together.",
+                 set_with(
+                     whole(1 << 16, std::int64_t{1} << 40),
+                     [](Config & c) -> auto& { return c.scrub.bytes_a_second; }),
+                 [](const Config& c) { return std::to_string(c.scrub.bytes_a_second); }});
+}
+
+void add_log(std::vector<Setting>& out) {
+  out.push_back({"log", "level", "",
+                 "The least severe lines that the node logs: `debug`, `info`, `warn` or `error`.",
+                 set_with(
+                     level, [](Config & c) -> auto& { return c.log.level; }),
+                 [](const Config& c) { return quoted(c.log.level); }});
+  out.push_back({"log", "file", "path",
+                 "The file to which the node writes its log. If it is empty, the node logs to "
+                 "standard error.",
+                 set_with(
+                     path, [](Config & c) -> auto& { return c.log.file; }),
+                 [](const Config& c) { return quoted(c.log.file); }});
+  out.push_back(choice_row(
+      "log", "format", "`text`, or `json` for one JSON object on each line.", {"text", "json"},
+      [](auto& c) -> auto& { return c.log.format; }));
+  out.push_back(path_row(
+      "log", "audit_file",
+      "The file for the audit log. If it is empty, the audit lines go to the node's log.",
+      [](auto& c) -> auto& { return c.log.audit_file; }));
+  out.push_back({"log", "slow_ms", "ms",
+                 "A request that takes longer leaves a line in the log. With 0, none does.",
+                 set_with(
+                     whole(0, 3600000), [](Config & c) -> auto& { return c.log.slow_ms; }),
+                 [](const Config& c) { return std::to_string(c.log.slow_ms); }});
+}
+
+template <class Choice>
+auto choose(std::vector<std::pair<std::string_view, Choice>> choices, Choice Bucket::*member) {
+  return [choices = std::move(choices), member](Bucket& bucket,
+                                                const SettingValue& value) -> Result<void> {
+    const auto* text = std::get_if<std::string>(&value);
+    std::string names;
+    for (const auto& [name, choice] : choices) {
+      if (text != nullptr && *text == name) {
+        bucket.*member = choice;
+        return {};
+      }
+      names += (names.empty() ? "" : " or ") + quoted(std::string(name));
+    }
+    return should_be(names);
+  };
+}
+
+BucketSetting copies(std::string_view key, std::string_view meaning,
+                     std::uint32_t Bucket::*member) {
+  return {key, "copies", meaning,
+          [member](Bucket& bucket, const SettingValue& value) -> Result<void> {
+            const auto number = integer(value, 1, limits::replicas_most);
+            if (!number) return std::unexpected(number.error());
+            bucket.*member = static_cast<std::uint32_t>(*number);
+            return {};
+          },
+          [member](const Bucket& b) { return std::to_string(b.*member); }};
+}
+
+Result<void> set_ttl(Bucket& bucket, const SettingValue& value) {
+  const auto number = integer(value, 0, std::int64_t{100} * 365 * 86400);
+  if (!number) return std::unexpected(number.error());
+  bucket.default_ttl = std::chrono::seconds(*number);
+  return {};
+}
+
+Result<void> set_sloppy(Bucket& bucket, const SettingValue& value) {
+  const auto flag = truth(value);
+  if (!flag) return std::unexpected(flag.error());
+  bucket.sloppy = *flag;
+  return {};
+}
+
+}  // namespace
+
+const std::vector<Setting>& all_settings() {
+  static const std::vector<Setting> settings = [] {
+    std::vector<Setting> out;
+    add_node(out);
+    add_doors(out);
+    add_advertise(out);
+    add_redis(out);
+    add_admin(out);
+    add_cluster(out);
+    add_security_rows(out);
+    add_anti_entropy(out);
+    add_streams(out);
+    add_rest(out);
+    add_log(out);
+    return out;
+  }();
+  return settings;
+}
+
+const std::vector<BucketSetting>& bucket_settings() {
+  static const std::vector<BucketSetting> settings = {
+      {"name", "name", "The name by which clients address the bucket. Required.",
+       [](Bucket& bucket, const SettingValue& value) -> Result<void> {
+         auto name = word(value, limits::bucket_name_bytes);
+         if (!name) return std::unexpected(name.error());
+         bucket.name = *std::move(name);
+         return {};
+       },
+       [](const Bucket& b) { return quoted(b.name); }},
+      copies("r", "R, the number of owners that must answer a read.", &Bucket::r),
+      copies("w",
+             "W, the number of owners that must store a write before the client gets its answer.",
+             &Bucket::w),
+      {"sloppy", "", "Let fallbacks take the place of owners that cannot be reached.", set_sloppy,
+       [](const Bucket& b) { return b.sloppy ? "true" : "false"; }},
+      {"durability", "",
+       "With \"commit\", an owner syncs a write to disk before it acknowledges it. With "
+       "\"interval\", it acknowledges the write first and syncs it at most 100 ms later.",
+       choose<Durability>({{"commit", Durability::commit}, {"interval", Durability::interval}},
+                          &Bucket::durability),
+       [](const Bucket& b) {
+         return quoted(b.durability == Durability::commit ? "commit" : "interval");
+       }},
+      {"resolver", "",
+       "How concurrent writes to a key are resolved. \"siblings\" keeps all their values, \"lww\" "
+       "only the last one.",
+       choose<Resolver>({{"siblings", Resolver::siblings}, {"lww", Resolver::lww}},
+                        &Bucket::resolver),
+       [](const Bucket& b) {
+         return quoted(b.resolver == Resolver::siblings ? "siblings" : "lww");
+       }},
+      {"time_to_live_s", "seconds",
+       "The time after which a value expires, unless the put states its own time to live. With 0, "
+       "values do not expire.",
+       set_ttl,
+       [](const Bucket& b) {
+         return std::to_string(
+             std::chrono::duration_cast<std::chrono::seconds>(b.default_ttl).count());
+       }},
+      {"kind", "",
+       "\"eventual\": an owner takes a write although others cannot be reached, and the resolver "
+       "decides on concurrent values. \"linearizable\": changes happen one after the other, and "
+       "may "
+       "have conditions.",
+       choose<BucketKind>(
+           {{"eventual", BucketKind::eventual}, {"linearizable", BucketKind::linearizable}},
+           &Bucket::kind),
+       [](const Bucket& b) { return quoted(b.is_linearizable() ? "linearizable" : "eventual"); }},
+  };
+  return settings;
+}
+
+std::string settings_table() {
+  std::string out = "| setting | default | unit | meaning |\n|---|---|---|---|\n";
+  const auto add = [&out](const std::string& name, const std::string& shown, std::string_view unit,
+                          std::string_view meaning) {
+    out += "| `" + name + "` | `" + shown + "` | " + std::string(unit) + " | " +
+           std::string(meaning) + " |\n";
+  };
+  const Config config;
+  for (const auto& setting : all_settings()) {
+    add(std::string(setting.section) + "." + std::string(setting.key), setting.show(config),
+        setting.unit, setting.meaning);
+  }
+  const Bucket bucket;
+  for (const auto& setting : bucket_settings()) {
+    add("bucket." + std::string(setting.key), setting.show(bucket), setting.unit, setting.meaning);
+  }
+  return out;
+}
+
+}  // namespace coterie

@@ -1,0 +1,180 @@
+#include "node/control/members/gossip_driver.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/check.h"
+#include "base/gossip_limits.h"
+#include "base/hash.h"
+#include "base/limits.h"
+#include "base/wire/codec.h"
+#include "node/common/ring_view.h"
+#include "ring/partition_marks.h"
+
+namespace coterie {
+namespace {
+
+constexpr auto exchange_timeout = std::chrono::seconds(5);
+constexpr auto leave_patience = std::chrono::seconds(1);
+
+}  // namespace
+
+GossipDriver::GossipDriver(Seams seams, gossip::Gossip::Options options,
+                           std::unique_ptr<gossip::PacketSeal> seal, Random random)
+    : seams_(std::move(seams)),
+      seal_(std::move(seal)),
+      gossip_(seams_.clock.now(), std::move(options), *seal_, random),
+      cipher_(seams_.keys.make_cipher(seams_.clock.now(), gossip_.self().id)) {}
+
+GossipDriver::~GossipDriver() {
+  seams_.timers.cancel(timer_);
+  seams_.timers.cancel(leave_timer_);
+}
+
+/// Performs the actions that the gossip protocol has queued in the outbox.
+void GossipDriver::perform() {
+  gossip::Outbox work;
+  std::swap(work, outbox_);
+  for (const auto& packet : work.packets) send(packet);
+  for (const auto& request : work.exchanges) exchange(request);
+  for (const auto& event : work.events) take(event);
+  seams_.on_step(!work.events.empty());
+  wake_at(work.wake);
+  if (on_left_ && gossip_.may_stop()) std::exchange(on_left_, nullptr)();
+}
+
+void GossipDriver::send(const gossip::OutPacket& packet) {
+  if (!cipher_) return datagrams_->send(packet.to, packet.bytes);
+  if (const auto bytes = cipher_->send(seams_.clock.now(), packet.bytes)) {
+    datagrams_->send(packet.to, *bytes);
+  }
+}
+
+void GossipDriver::take(const gossip::Event& event) {
+  switch (event.kind) {
+    case gossip::EventKind::updated:
+    case gossip::EventKind::suspect:
+    case gossip::EventKind::dead:
+    case gossip::EventKind::alive_again:
+      // Resolve the member's host name again, because it may come back with a different IP address.
+      datagrams_->doubt(event.member.address);
+      [[fallthrough]];
+    case gossip::EventKind::joined:
+      // Push the gossip keys to the member. A member that still has tls.mode "accept" opens no TLS
+      // connections, so it cannot request the keys itself.
+      if (seams_.keys.mode() == TlsMode::send) seams_.keys.share_with(event.member.address);
+      break;
+    default:
+      break;
+  }
+  seams_.on_event(event);
+}
+
+void GossipDriver::wake_at(Instant when) {
+  seams_.timers.cancel(timer_);
+  const Duration after = std::max(Duration{0}, when - seams_.clock.now());
+  timer_ = seams_.timers.start(after, [this] {
+    gossip_.on_timer(seams_.clock.now(), outbox_);
+    perform();
+  });
+}
+
+void GossipDriver::exchange(const gossip::OutExchange& exchange) {
+  seams_.keys.share_with(exchange.to);
+  const auto make = [&exchange](std::uint64_t id) {
+    return wire::encode(wire::PushPull{.state = exchange.request}, wire::Kind::push_pull,
+                        {.request_id = id});
+  };
+  seams_.calls.call(exchange.to, make, exchange_timeout, [this, to = exchange.to](auto reply) {
+    const auto body = reply ? wire::decode<wire::PushPull>(reply->body)
+                            : Result<wire::PushPull>(std::unexpected(reply.error()));
+    if (body) {
+      gossip_.on_stream_reply(seams_.clock.now(), to, body->state, outbox_);
+    } else {
+      gossip_.on_stream_failed(seams_.clock.now(), to, outbox_);
+    }
+    perform();
+  });
+}
+
+Result<Bytes> GossipDriver::answer(BytesView body, const wire::Envelope& envelope) {
+  const auto message = wire::decode<wire::PushPull>(body);
+  const auto state = message
+                         ? gossip_.on_stream_request(seams_.clock.now(), message->state, outbox_)
+                         : Result<Bytes>(std::unexpected(message.error()));
+  perform();
+  if (!state) return std::unexpected(state.error());
+  return wire::encode(wire::PushPull{.state = *state}, wire::Kind::push_pull_reply, envelope);
+}
+
+void GossipDriver::on_datagram(const Address& from, BytesView packet) {
+  if (!cipher_) return take_plain(from, packet);
+  const auto received = cipher_->receive(seams_.clock.now(), packet);
+  if (received.reply) datagrams_->send(from, *received.reply);
+  if (received.other_key_at) on_other_key(*received.other_key_at);
+  for (const Bytes& plain : received.packets) take_plain(from, plain);
+}
+
+/// Starts a key exchange after a packet arrived with an unknown gossip key. Anyone can forge such a
+/// packet, so connect to the known address of the member it names, not to its source address.
+void GossipDriver::on_other_key(std::uint32_t sender) {
+  const Instant now = seams_.clock.now();
+  if (now < next_key_exchange_) return;
+  next_key_exchange_ = now + limits::gossip_unknown_key_pause;
+  for (const auto* member : gossip_.members()) {
+    if (gossip::short_id(member->id) == sender) seams_.keys.share_with(member->address);
+  }
+}
+
+void GossipDriver::take_plain(const Address& from, BytesView packet) {
+  gossip_.on_packet(seams_.clock.now(), seams_.clock.wall_now(), from, packet, outbox_);
+  perform();
+}
+
+void GossipDriver::join(const std::vector<Address>& seeds) {
+  gossip_.join(seams_.clock.now(), seeds, outbox_);
+  perform();
+}
+
+void GossipDriver::greet(const Epoch& epoch) {
+  std::vector<Address> strangers;
+  for (const Member& member : epoch.members()) {
+    if (gossip_.find(member.id) != nullptr || !greeted_.insert(member.id).second) continue;
+    if (const auto address = Address::parse(member.address)) strangers.push_back(*address);
+  }
+  if (!strangers.empty()) join(strangers);
+}
+
+void GossipDriver::leave(std::function<void()> done) {
+  on_left_ = std::move(done);
+  gossip_.leave(seams_.clock.now(), outbox_);
+  perform();
+  leave_timer_ = seams_.timers.start(leave_patience, [this] {
+    if (on_left_) std::exchange(on_left_, nullptr)();
+  });
+}
+
+void GossipDriver::on_epoch(const Epoch& epoch) {
+  gossip_.set_cluster_id(epoch.cluster().is_zero() ? 0 : hash64(to_hex(epoch.cluster())));
+  gossip_.set_epoch({.number = epoch.number(), .hash = epoch.hash()});
+}
+
+void GossipDriver::note_unsure(BytesView marks) {
+  auto meta = decode_meta(gossip_.self().meta);
+  check(meta.has_value(), "this node has made its own meta");
+  meta->unsure = marks;
+  Bytes bytes = encode_meta(*meta);
+  if (bytes.size() > limits::gossip_meta_bytes) {
+    // The list of unsure partitions does not fit into this node's gossip metadata, for example
+    // because the addresses are long. Report all partitions as unsure instead, which takes the
+    // fewest bytes.
+    meta->unsure = all_partitions;
+    bytes = encode_meta(*meta);
+  }
+  if (bytes.size() > limits::gossip_meta_bytes) return;
+  gossip_.set_local_meta(seams_.clock.now(), std::move(bytes), outbox_);
+  if (datagrams_ != nullptr) perform();
+}
+
+}  // namespace coterie

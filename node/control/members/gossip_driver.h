@@ -1,0 +1,99 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "base/address.h"
+#include "base/bytes.h"
+#include "base/env/clock.h"
+#include "base/env/datagrams.h"
+#include "base/env/timers.h"
+#include "base/error.h"
+#include "base/ids.h"
+#include "base/random.h"
+#include "gossip/encryption/cipher.h"
+#include "gossip/gossip.h"
+#include "gossip/packet.h"
+#include "node/control/members/calls.h"
+#include "node/control/members/gossip_keys.h"
+#include "ring/epoch.h"
+
+namespace coterie {
+
+/// Connects gossip, which does no I/O, with the network and the timers.
+class GossipDriver {
+ public:
+  struct Seams {
+    const Clock& clock;
+    Timers& timers;
+    Calls& calls;
+    GossipKeys& keys;
+    std::function<void(const gossip::Event&)> on_event;
+    /// Called each time gossip has processed an input, such as a packet or a timer. Any events that
+    /// the input caused have already gone to on_event.
+    std::function<void(bool has_events)> on_step;
+  };
+  GossipDriver(Seams seams, gossip::Gossip::Options options,
+               std::unique_ptr<gossip::PacketSeal> seal, Random random);
+  GossipDriver(const GossipDriver&) = delete;
+  GossipDriver& operator=(const GossipDriver&) = delete;
+  ~GossipDriver();
+
+  /// Sets the socket through which gossip packets are sent. Call this once, before any other
+  /// function except note_unsure() and on_epoch().
+  void attach(Datagrams& datagrams) { datagrams_ = &datagrams; }
+  void join(const std::vector<Address>& seeds);
+  /// Gives gossip the addresses of any members of `epoch` that gossip does not know yet. Gossip
+  /// then contacts them, which is how a new member learns about the cluster.
+  void greet(const Epoch& epoch);
+  /// Announces to the other nodes that this node is leaving. Calls `done` when they have been told,
+  /// or after one second at the latest.
+  void leave(std::function<void()> done);
+  void on_datagram(const Address& from, BytesView packet);
+  /// Replies to a peer's request to exchange member tables.
+  [[nodiscard]] Result<Bytes> answer(BytesView body, const wire::Envelope& envelope);
+
+  /// Sets the newest epoch. Every packet from then on carries its number.
+  void on_epoch(const Epoch& epoch);
+  /// Tells the other nodes which of this node's copies are unsure and must not count towards a
+  /// quorum. See Control::note_unsure().
+  void note_unsure(BytesView marks);
+
+  [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_; }
+  [[nodiscard]] const gossip::PacketSeal& seal() const { return *seal_; }
+  [[nodiscard]] gossip::Counters counters() const {
+    return cipher_ ? cipher_->add_drops(gossip_.counters()) : gossip_.counters();
+  }
+
+ private:
+  void perform();
+  void send(const gossip::OutPacket& packet);
+  void take_plain(const Address& from, BytesView packet);
+  void on_other_key(std::uint32_t sender);
+  void exchange(const gossip::OutExchange& exchange);
+  void take(const gossip::Event& event);
+  void wake_at(Instant when);
+
+  Seams seams_;
+  std::unique_ptr<gossip::PacketSeal> seal_;
+  gossip::Gossip gossip_;
+  // Encrypts and decrypts gossip packets. Set only if this node has a certificate.
+  std::optional<gossip::Cipher> cipher_;
+  // The earliest time at which a packet encrypted with an unknown key may trigger another key
+  // exchange.
+  Instant next_key_exchange_;
+  gossip::Outbox outbox_;
+  Datagrams* datagrams_ = nullptr;
+  // Members of the epoch that gossip did not know and was therefore told to contact. This is done
+  // only once for each member.
+  std::set<NodeId> greeted_;
+  TimerId timer_;
+  std::function<void()> on_left_;
+  TimerId leave_timer_;
+};
+
+}  // namespace coterie

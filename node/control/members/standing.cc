@@ -1,0 +1,107 @@
+#include "node/control/members/standing.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace coterie {
+namespace {
+
+/// Returns the message that tells the operator what to do when this node has no data but uses the
+/// address of an existing member.
+std::string wiped(const Member& member) {
+  const auto id = to_hex(member.id);
+  return "this node has no data and a new id, but the cluster has a member " + id +
+         " with the same address; if the data of that member is lost, run `cluster-admin replace " +
+         id + " " + member.address +
+         "` at another member, or start this node with `coterie-node --recover-as " + id +
+         " --config FILE`; otherwise start that member again with its data directory";
+}
+
+}  // namespace
+
+wire::NodeStanding Standing::get() const {
+  if (seams_.members.epoch() != nullptr) {
+    return seams_.members.is_member() ? wire::NodeStanding::member : wire::NodeStanding::former;
+  }
+  if (options_.has_data) return wire::NodeStanding::damaged;
+  return options_.has_initial_members ? wire::NodeStanding::forming : wire::NodeStanding::waiting;
+}
+
+std::vector<std::string> Standing::blockers() const {
+  if (const auto& restored = seams_.restore.restored()) return {*restored};
+  const auto& own = seams_.restore.own();
+  const bool is_refused = seams_.members.is_named() && !seams_.members.is_member();
+  const bool has_no_epoch = seams_.members.epoch() == nullptr;
+  if (own.recovery() && !is_refused && (has_no_epoch || own.is_without_life())) {
+    return {"this node starts without data as node " + to_hex(seams_.members.self()) +
+            " and waits for a member of its cluster; if this takes longer than a minute, write the "
+            "addresses of members into cluster.initial_members"};
+  }
+  if (!has_no_epoch) return blockers_of_member();
+  const auto standing = get();
+  if (standing == wire::NodeStanding::damaged) {
+    return {
+        "the data directory holds data but no epoch; restore epochs/ from a backup, or empty the "
+        "directory"};
+  }
+  if (foreign_ != nullptr) {
+    const auto& members = foreign_->members();
+    const auto at_own = std::ranges::find(members, options_.address, &Member::address);
+    if (at_own != members.end()) return {wiped(*at_own)};
+  }
+  if (standing == wire::NodeStanding::forming && foreign_ == nullptr) return missing_founders();
+  if (standing == wire::NodeStanding::forming) {
+    return {
+        "the nodes in cluster.initial_members already belong to a cluster; to join this node to "
+        "it, start the node without cluster.initial_members; to make a new cluster, name only "
+        "nodes that belong to no cluster"};
+  }
+  return {"this node waits until it is joined to a cluster; run `cluster-admin join " +
+          options_.address +
+          "` at a member; to make a new cluster instead, name all its nodes in "
+          "cluster.initial_members"};
+}
+
+/// Returns a message for the operator if this node has left the cluster, was removed, or is being
+/// removed. Otherwise returns an empty list. Call this only once the node has an epoch.
+std::vector<std::string> Standing::blockers_of_member() const {
+  if (seams_.members.is_member()) return {};
+  const auto epoch = std::to_string(seams_.members.epoch()->number().number);
+  if (seams_.members.is_named()) {
+    return {"this node is being removed as dead (epoch " + epoch +
+            ") and serves no data; stop it, and start it again only if that change is aborted"};
+  }
+  return {
+      "this node left the cluster or was removed from it (epoch " + epoch +
+      ") and serves no data, so its data can be deleted; to use the machine again, empty the data "
+      "directory, start the node without cluster.initial_members, and run `cluster-admin join " +
+      options_.address + "` at a member"};
+}
+
+/// Returns the reasons why the cluster has not formed yet. The list starts with one line for each
+/// node that is running but whose gossip does not arrive.
+std::vector<std::string> Standing::missing_founders() const {
+  std::vector<std::string> out;
+  for (const auto& [door, why] : seams_.silent_nodes.known()) {
+    out.push_back(words(why, {door.text()}));
+  }
+  for (auto& line : seams_.founding.blockers()) {
+    if (std::ranges::count(out, line) == 0) out.push_back(std::move(line));
+  }
+  for (auto& line : out) line.insert(0, "the cluster is forming: ");
+  return out;
+}
+
+void Standing::report() {
+  auto lines = blockers();
+  if (lines == reported_) return;
+  for (const auto& line : lines) seams_.log.info("cluster", line);
+  reported_ = std::move(lines);
+}
+
+void Standing::note_foreign(const std::shared_ptr<const Epoch>& epoch) {
+  if (foreign_ == nullptr || epoch->number() > foreign_->number()) foreign_ = epoch;
+  report();
+}
+
+}  // namespace coterie

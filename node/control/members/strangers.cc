@@ -1,0 +1,61 @@
+#include "node/control/members/strangers.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "ring/transition/entries.h"
+
+namespace coterie {
+
+Strangers::Strangers(const Seams& seams, const Options& options)
+    : members_(seams.members),
+      gossip_(seams.gossip.gossip()),
+      initial_members_(options.initial_members),
+      questions_({.calls = seams.calls,
+                  .epochs = seams.epochs,
+                  .gossip = gossip_,
+                  .seal = seams.gossip.seal()},
+                 options.cluster_name, options.run),
+      silent_nodes_({.timers = seams.timers,
+                     .log = seams.log,
+                     .calls = seams.calls,
+                     .silent = [this] { return unheard(); },
+                     .question = [this](auto id) { return questions_.seal_question(id); }}),
+      doubles_({.clock = seams.clock,
+                .timers = seams.timers,
+                .log = seams.log,
+                .calls = seams.calls,
+                .introduction = [this](auto id) { return questions_.introduction(id); },
+                .on_copy = seams.on_copy},
+               {.node = members_.self(),
+                .run = options.run,
+                .door = gossip_.self().address,
+                .is_bound_there = options.is_bound_at_door}) {}
+
+/// Returns the nodes from which gossip is expected but does not arrive. Gossip is expected from all
+/// members or, before the first epoch, from the nodes that are to form the new cluster.
+std::vector<SilentNodes::Door> Strangers::unheard() const {
+  std::set<Address> heard = {gossip_.self().address};
+  for (const auto* member : gossip_.members()) {
+    if (members_.is_heard(member->id)) heard.insert(member->address);
+  }
+  std::vector<SilentNodes::Door> out;
+  const auto& epoch = members_.epoch();
+  if (epoch == nullptr) {
+    for (const Address& address : initial_members_) {
+      if (!heard.contains(address)) out.push_back({.address = address, .node = {}});
+    }
+  } else if (members_.is_member()) {
+    for (const Member& member : epoch->members()) {
+      const auto address = members_.address_of(member.id);
+      if (!address || heard.contains(*address)) continue;
+      if (transition::is_removed(*epoch, member.id)) continue;
+      out.push_back({.address = *address, .node = member.id});
+    }
+  }
+  std::ranges::sort(out, {}, &SilentNodes::Door::address);
+  return out;
+}
+
+}  // namespace coterie

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/address.h"
+#include "base/env/clock.h"
+#include "base/env/timers.h"
+#include "base/ids.h"
+#include "base/log.h"
+#include "node/control/epochs/epoch_log.h"
+#include "node/control/members/calls.h"
+#include "node/control/members/door_questions.h"
+#include "node/control/members/doubles.h"
+#include "node/control/members/gossip_driver.h"
+#include "node/control/members/membership.h"
+#include "node/control/members/silent_nodes.h"
+
+namespace coterie {
+
+/// Handles two problems: nodes whose gossip does not reach this node, and other processes that use
+/// this node's id.
+class Strangers {
+ public:
+  struct Seams {
+    const Clock& clock;
+    Timers& timers;
+    Log& log;
+    Calls& calls;
+    const EpochLog& epochs;
+    const Membership& members;
+    const GossipDriver& gossip;
+    /// Called when this process turns out to be running on a duplicate of another process's data
+    /// directory. This process must then stop.
+    std::function<void(std::string why)> on_copy;
+  };
+  struct Options {
+    std::string cluster_name;
+    std::vector<Address> initial_members;
+    RunId run;
+    /// True if this node listens for gossip on exactly the IP address and port that it announces.
+    /// No other process can then listen there.
+    bool is_bound_at_door = false;
+  };
+  Strangers(const Seams& seams, const Options& options);
+
+  [[nodiscard]] const DoorQuestions& questions() const { return questions_; }
+  [[nodiscard]] SilentNodes& silent_nodes() { return silent_nodes_; }
+  [[nodiscard]] const SilentNodes& silent_nodes() const { return silent_nodes_; }
+  [[nodiscard]] Doubles& doubles() { return doubles_; }
+  [[nodiscard]] const Doubles& doubles() const { return doubles_; }
+
+ private:
+  [[nodiscard]] std::vector<SilentNodes::Door> unheard() const;
+
+  const Membership& members_;
+  const gossip::Gossip& gossip_;
+  std::vector<Address> initial_members_;
+  DoorQuestions questions_;
+  SilentNodes silent_nodes_;
+  Doubles doubles_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,81 @@
+#include "node/control/members/view_publisher.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "ring/transition/entries.h"
+
+namespace coterie {
+namespace {
+
+// A peer is reported as late once its epoch has differed from ours for this long.
+constexpr auto epochs_differ_most = std::chrono::seconds(3);
+
+wire::Liveness liveness_of(gossip::MemberState state) {
+  switch (state) {
+    case gossip::MemberState::alive:
+      return wire::Liveness::alive;
+    case gossip::MemberState::suspect:
+      return wire::Liveness::suspect;
+    case gossip::MemberState::dead:
+      return wire::Liveness::dead;
+    case gossip::MemberState::left:
+      return wire::Liveness::left;
+  }
+  return wire::Liveness::dead;
+}
+
+}  // namespace
+
+std::shared_ptr<const RingView> ViewPublisher::look() const {
+  const auto& epoch = epochs_.newest();
+  if (epoch == nullptr) return nullptr;
+  const NodeId self = gossip_.self().id;
+  auto view = std::make_shared<RingView>();
+  view->epoch = epoch;
+  view->clock = clock_.bounds();
+  for (const auto* member : gossip_.members()) {
+    // Omit a stopped node from the view, unless the epoch still lists it as a member.
+    const bool has_stopped =
+        member->state == gossip::MemberState::dead || member->state == gossip::MemberState::left;
+    const bool counts = epoch->member(member->id) != nullptr || member->id == self;
+    if (has_stopped && !counts) continue;
+    PeerView peer{.node = member->id,
+                  .gossip = member->address,
+                  .liveness = liveness_of(member->state),
+                  .epoch = member->epoch.number,
+                  .is_epoch_late = member->epoch_differed >= epochs_differ_most};
+    if (member->id == self) peer.epoch = epoch->number();
+    if (auto meta = decode_meta(member->meta)) peer.meta = *std::move(meta);
+    view->peers.push_back(std::move(peer));
+  }
+  for (const auto& member : epoch->members()) {
+    if (gossip_.find(member.id) != nullptr) continue;
+    const auto address = Address::parse(member.address);
+    view->peers.push_back({.node = member.id, .gossip = address.value_or(Address{})});
+  }
+  for (PeerView& peer : view->peers) {
+    peer.is_removed = transition::is_removed(*epoch, peer.node);
+    if (peer.is_removed) peer.liveness = wire::Liveness::dead;
+  }
+  std::ranges::sort(view->peers, {}, &PeerView::node);
+  return view;
+}
+
+void ViewPublisher::on_step(bool has_events) {
+  if (const bool moved = clock_.judge(); moved || has_events) publish();
+}
+
+void ViewPublisher::publish() {
+  auto view = look();
+  if (view == nullptr) return;
+  if (view_ != nullptr && view_->epoch == view->epoch && view_->peers == view->peers &&
+      view_->clock == view->clock) {
+    return;
+  }
+  view_ = std::move(view);
+  on_view_(view_);
+}
+
+}  // namespace coterie

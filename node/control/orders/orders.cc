@@ -1,0 +1,234 @@
+#include "node/control/orders/orders.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "base/limits.h"
+#include "base/wire/feature_bits.h"
+#include "node/common/deletion_support.h"
+#include "node/control/orders/known_kinds.h"
+#include "ring/bucket_entries.h"
+#include "ring/transition/entries.h"
+
+namespace coterie {
+
+using topology::Answer;
+
+namespace {
+
+/// Returns the change with this id, if it can still be aborted or paused. Otherwise the error says
+/// why not.
+Result<Change*> open_change(EpochContents& next, std::uint64_t id) {
+  const auto found = std::ranges::find(next.changes, id, &Change::id);
+  const auto which = "change " + std::to_string(id);
+  if (found == next.changes.end()) {
+    return fail(ErrorCode::not_found, "no " + which + " is under way");
+  }
+  if (found->stage == Stage::cut_over) {
+    return fail(ErrorCode::refused,
+                which +
+                    " cannot be aborted any more, because the new owners already answer reads; it "
+                    "ends by itself, and you can change the ring back afterwards");
+  }
+  if (found->stage == Stage::aborting) {
+    return fail(ErrorCode::refused, which + " is already being aborted and ends by itself");
+  }
+  return &*found;
+}
+
+Result<void> change_entry(EpochContents& next, const topology::Abort& order) {
+  if (const auto change = open_change(next, order.change); !change) {
+    return std::unexpected(change.error());
+  }
+  return transition::take_step(next, order.change, transition::Step::abort);
+}
+
+Result<void> change_entry(EpochContents& next, const topology::Pause& order) {
+  const auto change = open_change(next, order.change);
+  if (!change) return std::unexpected(change.error());
+  if ((*change)->is_paused == order.is_paused) {
+    return fail(ErrorCode::refused, "change " + std::to_string(order.change) +
+                                        (order.is_paused ? " is paused" : " is not paused") +
+                                        " already");
+  }
+  return transition::pause_change(next, order.change, order.is_paused);
+}
+
+Result<void> change_entry(EpochContents& next, const topology::SetBucket& order) {
+  return set_bucket(next, order.name, order.settings);
+}
+
+Result<void> change_entry(EpochContents& next, const topology::FenceBuckets& /*order*/) {
+  return transition::open_fence(next);
+}
+
+Result<void> change_entry(EpochContents& next, const topology::FinishRestore& order) {
+  return finish_restore(next, order.prefix, order.names);
+}
+
+}  // namespace
+
+Orders::Orders(const Seams& seams, Options options)
+    : log_(seams.log),
+      epochs_(seams.epochs),
+      members_(seams.members),
+      decisions_(seams.decisions),
+      changes_(seams.changes),
+      survey_(seams.survey),
+      staging_(seams.files),
+      planner_({.log = seams.log,
+                .epochs = seams.epochs,
+                .members = seams.members,
+                .staging = staging_,
+                .unsure_copies = seams.unsure_copies},
+               options.stream_bytes_a_second),
+      queue_({.clock = seams.clock,
+              .timers = seams.timers,
+              .members = seams.members,
+              .decisions = seams.decisions}),
+      stage_orders_({.epochs = seams.epochs,
+                     .members = seams.members,
+                     .survey = seams.survey,
+                     .staging = staging_,
+                     .queue = queue_},
+                    std::move(options.cluster_name)),
+      forced_lineage_({.log = seams.log,
+                       .members = seams.members,
+                       .survey = seams.survey,
+                       .adopt = seams.adopt}) {}
+
+void Orders::on_epoch() {
+  const auto dropped = staging_.dropped().size();
+  if (auto kept = staging_.settle(*epochs_.newest(), epochs_.former()); !kept) {
+    log_.error("changes", "the list of staged changes cannot be stored: " + kept.error().message);
+  }
+  for (auto i = dropped; i < staging_.dropped().size(); ++i) {
+    log_.warn("changes", "a staged change was dropped: " + staging_.dropped()[i]);
+  }
+}
+
+void Orders::take(topology::Order order, Answered done) {
+  if (under_way_ >= limits::ring_orders) {
+    done(fail(ErrorCode::overloaded,
+              "this node already works on too many changes of the ring; try again later"));
+    return;
+  }
+  ++under_way_;
+  auto counted = [this, done = std::move(done)](Result<Answer> answer) mutable {
+    --under_way_;
+    done(std::move(answer));
+  };
+  std::visit([&](const auto& each) { carry_out(each, std::move(counted)); }, order);
+}
+
+void Orders::carry_out(const topology::Stage& order, Answered done) {
+  stage_orders_.stage(order, [this, done = std::move(done)](Result<void> result) mutable {
+    answer_after(std::move(result), std::move(done));
+  });
+}
+
+void Orders::carry_out(const topology::Unstage& order, Answered done) {
+  answer_after(staging_.remove(order.node), std::move(done));
+}
+
+void Orders::carry_out(const topology::Clear& /*order*/, Answered done) {
+  answer_after(staging_.clear(), std::move(done));
+}
+
+void Orders::carry_out(const topology::ForceLineage& order, Answered done) {
+  forced_lineage_.begin(order, [this, done = std::move(done)](Result<void> result) mutable {
+    answer_after(std::move(result), std::move(done));
+  });
+}
+
+void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
+  const auto propose = [this, order](const FactsByAddress& facts, Answered then) {
+    const auto create = [this, order, facts](EpochContents& next) -> Result<void> {
+      if (order.bucket.is_staging()) {
+        if (auto fine = check_deletion_support(next, members_); !fine) return fine;
+      } else if (order.bucket.is_system()) {
+        auto fine =
+            check_members_know(next.members, facts, wire::accounts_feature,
+                               "the first user can be created only when all members know accounts");
+        if (!fine) return fine;
+      } else if (order.bucket.is_linearizable()) {
+        if (auto fine = check_members_know(next.members, facts); !fine) return fine;
+      }
+      return create_bucket(next, order.bucket);
+    };
+    queue_.propose(create, [this, then = std::move(then)](Result<void> result) mutable {
+      answer_after(std::move(result), std::move(then));
+    });
+  };
+  if (!order.bucket.is_linearizable() || order.bucket.is_staging()) {
+    return propose({}, std::move(done));
+  }
+  auto ended = std::make_shared<Answered>(std::move(done));
+  survey_.ask(members_.addresses(), false,
+              [propose, ended](const FactsByAddress& facts) { propose(facts, std::move(*ended)); });
+}
+
+void Orders::carry_out(const topology::DeleteBucket& order, Answered done) {
+  const auto remove = [this, order](EpochContents& next) -> Result<void> {
+    if (auto fine = check_deletion_support(next, members_); !fine) return fine;
+    return delete_bucket(next, order.name);
+  };
+  queue_.propose(remove, [this, done = std::move(done)](Result<void> result) mutable {
+    answer_after(std::move(result), std::move(done));
+  });
+}
+
+template <class Entry>
+void Orders::carry_out(const Entry& order, Answered done) {
+  queue_.propose([order](EpochContents& next) { return change_entry(next, order); },
+                 [this, done = std::move(done)](Result<void> result) mutable {
+                   answer_after(std::move(result), std::move(done));
+                 });
+}
+
+void Orders::carry_out(const topology::Commit& order, Answered done) {
+  auto ended = std::make_shared<Answered>(std::move(done));
+  survey_.ask(planner_.nodes(), true, [this, order, ended](const FactsByAddress& facts) {
+    queue_.when_free([this, order, ended, facts] {
+      auto next = planner_.commit(order, facts);
+      if (!next) return (*ended)(std::unexpected(std::move(next.error())));
+      const auto& changes = (*next)->contents().changes;
+      std::optional<std::uint64_t> begun = (*next)->number().number;
+      if (changes.empty() || changes.back().id != *begun) begun.reset();
+      decisions_.propose(*std::move(next), [this, ended, begun](Result<void> result) {
+        answer_after(std::move(result), [ended, begun](Result<Answer> answer) {
+          if (answer) answer->begun = begun;
+          (*ended)(std::move(answer));
+        });
+      });
+    });
+  });
+}
+
+void Orders::answer_after(Result<void> result, Answered done) {
+  if (!result) return done(std::unexpected(std::move(result.error())));
+  carry_out(topology::Look{}, std::move(done));
+}
+
+void Orders::carry_out(const topology::Look& /*order*/, Answered done) {
+  const auto look = [this](const FactsByAddress& facts) {
+    Answer out{.epoch = epochs_.newest(),
+               .staged = staging_.staged(),
+               .plan = std::nullopt,
+               .report = {},
+               .why_no_plan = {},
+               .changes = changes_.progress(),
+               .begun = std::nullopt,
+               .dropped = staging_.dropped()};
+    planner_.describe(facts, out);
+    return out;
+  };
+  if (!planner_.current_plan()) return done(look({}));
+  auto ended = std::make_shared<Answered>(std::move(done));
+  survey_.ask(planner_.nodes(), true,
+              [look, ended](const FactsByAddress& facts) { (*ended)(look(facts)); });
+}
+
+}  // namespace coterie

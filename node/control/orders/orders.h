@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/env/clock.h"
+#include "base/env/file.h"
+#include "base/env/timers.h"
+#include "base/error.h"
+#include "base/log.h"
+#include "node/control/epochs/epoch_decisions.h"
+#include "node/control/epochs/epoch_log.h"
+#include "node/control/epochs/running_changes.h"
+#include "node/control/members/membership.h"
+#include "node/control/orders/epoch_queue.h"
+#include "node/control/orders/forced_lineage.h"
+#include "node/control/orders/node_survey.h"
+#include "node/control/orders/planner.h"
+#include "node/control/orders/stage_orders.h"
+#include "node/control/orders/staging.h"
+#include "node/control/orders/topology.h"
+
+namespace coterie {
+
+/// Executes operators' orders that concern the ring. Each reply describes the ring's current state.
+class Orders {
+ public:
+  struct Seams {
+    const Clock& clock;
+    Timers& timers;
+    FileSystem& files;
+    Log& log;
+    const EpochLog& epochs;
+    const Membership& members;
+    EpochDecisions& decisions;
+    const RunningChanges& changes;
+    const NodeSurvey& survey;
+    /// Stores an epoch and makes it the newest one.
+    std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
+    /// Returns the unsure copies, which do not count towards any quorum.
+    std::function<MarkedCopies()> unsure_copies;
+  };
+  struct Options {
+    std::string cluster_name;
+    std::uint64_t stream_bytes_a_second = 0;
+  };
+  using Answered = std::move_only_function<void(Result<topology::Answer>)>;
+
+  Orders(const Seams& seams, Options options);
+
+  /// Reads the changes that earlier runs have staged. Errors: io.
+  [[nodiscard]] Result<void> open() { return staging_.open(); }
+  /// Call this whenever the node learns a newer epoch. Drops staged changes that are no longer
+  /// possible.
+  void on_epoch();
+  /// Executes an order. The node must already have an epoch. See Control::order() for `done` and
+  /// the errors.
+  void take(topology::Order order, Answered done);
+
+ private:
+  void carry_out(const topology::Look& order, Answered done);
+  void carry_out(const topology::Stage& order, Answered done);
+  void carry_out(const topology::Unstage& order, Answered done);
+  void carry_out(const topology::Clear& order, Answered done);
+  void carry_out(const topology::Commit& order, Answered done);
+  void carry_out(const topology::ForceLineage& order, Answered done);
+  void carry_out(const topology::CreateBucket& order, Answered done);
+  void carry_out(const topology::DeleteBucket& order, Answered done);
+  /// Executes all other orders, such as SetBucket, Abort and Pause. Proposes a new epoch with the
+  /// change that the order asks for, and answers with the result.
+  template <class Entry>
+  void carry_out(const Entry& order, Answered done);
+  void answer_after(Result<void> result, Answered done);
+
+  Log& log_;
+  const EpochLog& epochs_;
+  const Membership& members_;
+  EpochDecisions& decisions_;
+  const RunningChanges& changes_;
+  const NodeSurvey& survey_;
+  Staging staging_;
+  Planner planner_;
+  EpochQueue queue_;
+  StageOrders stage_orders_;
+  ForcedLineage forced_lineage_;
+  std::size_t under_way_ = 0;  // the number of orders in progress
+};
+
+}  // namespace coterie

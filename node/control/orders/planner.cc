@@ -1,0 +1,226 @@
+#include "node/control/orders/planner.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <span>
+#include <utility>
+#include <variant>
+
+#include "base/wire/feature_bits.h"
+#include "node/control/orders/known_kinds.h"
+#include "ring/birth.h"
+#include "ring/plan/members.h"
+
+namespace coterie {
+
+using plan::StagedChange;
+
+namespace {
+
+const Member* newcomer_of(const StagedChange& change) {
+  if (const auto* join = std::get_if<plan::Join>(&change)) return &join->member;
+  if (const auto* replace = std::get_if<plan::Replace>(&change)) return &replace->by;
+  return nullptr;
+}
+
+bool has_answered(const FactsByAddress& answers, NodeId node) {
+  return std::ranges::any_of(
+      answers, [node](const auto& entry) { return entry.second && entry.second->node == node; });
+}
+
+/// If too many voters are unreachable for an epoch to be decided, returns a message that lists
+/// them. Otherwise returns an empty string.
+std::string too_many_away(std::span<const NodeId> voters, const FactsByAddress& answers) {
+  std::size_t away = 0;
+  std::string names;
+  for (const NodeId voter : voters) {
+    if (has_answered(answers, voter)) continue;
+    names += (++away == 1 ? "" : ", ") + to_hex(voter);
+  }
+  if (2 * away < voters.size()) return {};
+  return std::to_string(away) + " of the " + std::to_string(voters.size()) +
+         " voters do not answer (" + names + ")";
+}
+
+/// Returns true if the plan is not worth committing: it could only change the voters, and one of
+/// the planned voters is unreachable.
+bool has_nothing_to_do(const plan::Plan& plan, const FactsByAddress& answers) {
+  return plan.staged.empty() && plan.handovers.empty() &&
+         !std::ranges::all_of(plan.next.voters(),
+                              [&answers](NodeId voter) { return has_answered(answers, voter); });
+}
+
+/// Refuses a resize unless all members run a version that supports resizing. Members that the plan
+/// removes as dead are not checked.
+Result<void> check_resize(const plan::Plan& plan, const FactsByAddress& answers) {
+  if (!plan.next.is_resizing()) return {};
+  std::vector<Member> members = plan.next.contents().members;
+  std::erase_if(members, [&plan](const Member& member) {
+    return std::ranges::binary_search(plan.removed, member.id);
+  });
+  return check_members_know(members, answers, wire::resize_feature,
+                            "the number of copies can change only when all members can take part");
+}
+
+}  // namespace
+
+bool takes_for_dead(const StagedChange& change, NodeId node) {
+  const auto* remove = std::get_if<plan::Remove>(&change);
+  const auto* replace = std::get_if<plan::Replace>(&change);
+  return (remove != nullptr && remove->node == node) ||
+         (replace != nullptr && replace->is_dead && replace->node == node);
+}
+
+std::string still_answers(NodeId node) {
+  return "node " + to_hex(node) +
+         " answers, so it is not dead; use `leave` or `replace`, or stop it for good first";
+}
+
+const Result<plan::Plan>& Planner::current_plan() {
+  const auto& base = seams_.epochs.newest();
+  if (!planned_ || planned_->base != base || planned_->staged != seams_.staging.staged()) {
+    planned_.emplace(base, seams_.staging.staged(),
+                     plan::make_plan(*base, seams_.staging.staged(), seams_.epochs.former()));
+  }
+  return planned_->plan;
+}
+
+std::vector<Address> Planner::nodes() const {
+  std::vector<Address> out = seams_.members.addresses();
+  for (const StagedChange& change : seams_.staging.staged()) {
+    const auto* member = newcomer_of(change);
+    const auto address =
+        member == nullptr ? std::nullopt : std::optional(Address::parse(member->address));
+    if (address && *address) out.push_back(**address);
+  }
+  std::ranges::sort(out);
+  out.erase(std::ranges::unique(out).begin(), out.end());
+  return out;
+}
+
+plan::PlanReport Planner::report_on(const plan::Plan& plan, const FactsByAddress& answers) const {
+  const Epoch& base = *seams_.epochs.newest();
+  plan::PlanFacts facts;
+  facts.partition_bytes.resize(base.partitions());
+  facts.bytes_a_second_most = stream_bytes_a_second_;
+  std::vector<NodeId> answered;
+  for (const auto& [address, answer] : answers) {
+    if (!answer) continue;
+    answered.push_back(answer->node);
+    const auto& sizes = answer->sizes;
+    facts.free_bytes[answer->node] = sizes.free_bytes;
+    facts.held_bytes[answer->node] = sizes.data_bytes;
+    facts.shards[answer->node] = answer->shards;
+    for (std::size_t i = 0; i < sizes.partitions.size(); ++i) {
+      if (sizes.partitions[i] >= base.partitions()) continue;
+      auto& bytes = facts.partition_bytes[sizes.partitions[i]];
+      bytes = std::max(bytes, sizes.partition_bytes[i]);
+    }
+    const auto rate = sizes.stream_bytes_a_second;
+    const bool is_slower = facts.bytes_a_second == 0 || rate < facts.bytes_a_second;
+    if (rate != 0 && is_slower) facts.bytes_a_second = rate;
+  }
+  facts.unsure = seams_.unsure_copies();
+  std::vector<std::string> troubles;
+  for (const Member& member : plan.next.members()) {
+    if (std::ranges::count(answered, member.id) != 0) continue;
+    facts.unreachable.push_back(member.id);
+    if (base.member(member.id) == nullptr) {
+      troubles.push_back("node " + to_hex(member.id) + " at " + member.address +
+                         " should become a member, but does not answer");
+    }
+  }
+  auto report = plan::report_of(base, plan, facts);
+  report.problems.insert(report.problems.end(), troubles.begin(), troubles.end());
+  return report;
+}
+
+/// Returns an error if too few voters are reachable to agree on a new epoch.
+Result<void> Planner::check_voters(const FactsByAddress& answers) const {
+  const auto away = too_many_away(seams_.epochs.newest()->voters(), answers);
+  if (away.empty()) return {};
+  return fail(ErrorCode::unavailable, away +
+                                          ", so the ring cannot be changed; start them again, or "
+                                          "use `force-lineage` if they are lost for good");
+}
+
+/// Returns an error if the plan must not be committed, not even by force.
+Result<void> Planner::check(const plan::Plan& plan, const FactsByAddress& answers) const {
+  if (auto fine = check_voters(answers); !fine) return fine;
+  if (auto fine = check_resize(plan, answers); !fine) return fine;
+  // A majority of the voters must be reachable, both during the change and after it.
+  for (const auto& voters : {plan.next.contents().voters, choose_voters(plan.members)}) {
+    const auto away = too_many_away(voters, answers);
+    if (away.empty()) continue;
+    return fail(ErrorCode::refused,
+                "after this change, " + away +
+                    ", so the ring could not be changed again; start them again, or also stage "
+                    "`remove` or `replace --dead` for those that are lost for good");
+  }
+  for (const StagedChange& change : plan.staged) {
+    for (const auto& [address, answer] : answers) {
+      if (answer && takes_for_dead(change, answer->node)) {
+        return fail(ErrorCode::refused, still_answers(answer->node));
+      }
+    }
+    const auto* member = newcomer_of(change);
+    const auto found = member == nullptr ? answers.end() : answers.find(member->address);
+    if (found != answers.end() && found->second && found->second->node != member->id) {
+      return fail(ErrorCode::refused, "the node at " + member->address +
+                                          " is not the one that was staged; stage it again");
+    }
+    if (found == answers.end() || !found->second) continue;
+    // Check again that the new node supports the cluster's features, because a linearizable bucket
+    // may have been created since the join was staged.
+    if (auto fine = check_newcomer_knows(*found->second, plan.next); !fine) return fine;
+  }
+  const auto report = plan::report_of(*seams_.epochs.newest(), plan, {});
+  for (const auto& step : report.steps) {
+    if (step.not_met == 0) continue;
+    return fail(ErrorCode::refused, "reads could miss acknowledged writes at step \"" +
+                                        std::string(name(step.step)) + "\"; this cannot be forced");
+  }
+  return {};
+}
+
+void Planner::describe(const FactsByAddress& answers, topology::Answer& out) {
+  const auto& plan = current_plan();
+  if (!plan) {
+    if (!seams_.staging.staged().empty()) out.why_no_plan = plan.error().message;
+    return;
+  }
+  if (has_nothing_to_do(*plan, answers)) return;
+  out.plan = *plan;
+  out.report = report_on(*plan, answers);
+  if (const auto fine = check(*plan, answers); !fine) out.report.why_never = fine.error().message;
+}
+
+Result<std::shared_ptr<const Epoch>> Planner::commit(const topology::Commit& order,
+                                                     const FactsByAddress& answers) {
+  const auto& plan = current_plan();
+  if (!plan) return std::unexpected(plan.error());
+  if (plan->hash != order.hash) {
+    return fail(ErrorCode::refused,
+                "the ring or the staged changes differ from this plan; run `plan` again");
+  }
+  if (has_nothing_to_do(*plan, answers)) {
+    return fail(ErrorCode::refused,
+                "nothing is staged, and every partition already has the right owners");
+  }
+  if (auto fine = check(*plan, answers); !fine) {
+    return std::unexpected(std::move(fine.error()));
+  }
+  const auto problems = report_on(*plan, answers).problems;
+  if (!problems.empty() && !order.is_forced) {
+    std::string why = problems.front();
+    for (std::size_t i = 1; i < problems.size(); ++i) why += "; " + problems[i];
+    return fail(ErrorCode::refused, why + "; use --force to commit anyway");
+  }
+  for (const auto& problem : problems) {
+    seams_.log.warn("changes", "an operator forced this change although " + problem);
+  }
+  seams_.log.info("changes", "an operator committed plan " + to_hex(plan->hash));
+  return std::make_shared<const Epoch>(plan->next);
+}
+
+}  // namespace coterie

@@ -1,0 +1,62 @@
+#include "node/control/recovery/witness.h"
+
+#include <memory>
+#include <utility>
+
+#include "base/limits.h"
+#include "node/common/identity.h"
+
+namespace coterie {
+namespace {
+
+constexpr const char* marks_path = "marks";
+
+}  // namespace
+
+Result<void> Witness::open() {
+  const auto bytes = read_file(seams_.files, marks_path);
+  if (!bytes) return std::unexpected(bytes.error());
+  if (!*bytes) return {};
+  const auto decoded = marks_.decode(**bytes);
+  if (decoded || decoded.error().code != ErrorCode::corrupt) return decoded;
+  // A corrupt "marks" file is not fatal, because other nodes remember the same marks.
+  seams_.log.error("marks", decoded.error().message + "; the node makes a new one");
+  return {};
+}
+
+std::optional<wire::LifeMark> Witness::take(const wire::LifeMark& told) {
+  if (!seams_.takes_marks) return std::nullopt;
+  const auto* known = told.is_recovering ? marks_.find(told.node) : &marks_.take(told);
+  const auto out = known == nullptr ? std::nullopt : std::optional(*known);
+  if (marks_.has_weighty_change()) keep(true);
+  return out;
+}
+
+void Witness::on_interval() {
+  if (++intervals_ % limits::marks_kept_every == 0) keep(false);
+}
+
+void Witness::keep(bool at_once) {
+  if (!marks_.has_changed() || is_keeping_) return;
+  auto bytes = marks_.encode();
+  const auto complain = [this](const Result<void>& kept) {
+    if (!kept) seams_.log.warn("marks", kept.error().message);
+  };
+  if (at_once || seams_.worker == nullptr) {
+    return complain(replace_file(seams_.files, marks_path, bytes));
+  }
+  is_keeping_ = true;
+  // Passes the result from the worker thread that writes the file back to the control loop.
+  const auto kept = std::make_shared<Result<void>>();
+  seams_.worker->submit(
+      [&files = seams_.files, kept, bytes = std::move(bytes)] {
+        *kept = replace_file(files, marks_path, bytes);
+      },
+      [this, kept, complain] {
+        is_keeping_ = false;
+        complain(*kept);
+        if (marks_.has_weighty_change()) keep(true);
+      });
+}
+
+}  // namespace coterie

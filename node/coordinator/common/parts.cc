@@ -1,0 +1,119 @@
+#include "node/coordinator/common/parts.h"
+
+#include <algorithm>
+#include <bit>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+
+namespace coterie::coordinator {
+
+namespace {
+constexpr Duration deadline_look = std::chrono::milliseconds(250);
+}
+
+void Parts::watch(Tag tag, Instant deadline, Instant now) {
+  timers.add(std::min<Instant>(deadline, now + deadline_look), tag);
+}
+
+std::optional<Later> Parts::later(PartitionId partition, ConfigurationNumber known, bool is_sloppy,
+                                  bool is_put) {
+  const Placement placement = outbox.placement(partition, is_sloppy, is_put);
+  if (placement.configuration <= known) return std::nullopt;
+  ++counters.resends;
+  return Later{.placement = placement, .owners = owners_of(placement, self)};
+}
+
+void recycle(Bytes& buffer) {
+  constexpr std::size_t kept_bytes = 4096;
+  if (buffer.capacity() > kept_bytes) {
+    buffer = Bytes();
+  } else {
+    buffer.clear();
+  }
+}
+
+Owners owners_of(const Placement& placement, NodeId self) {
+  check(placement.owners.size() <= places_most, "a partition has at most 7 owners, twice");
+  Owners owners{.count = static_cast<std::uint8_t>(placement.owners.size()),
+                .groups = placement.groups};
+  owners.replicas = owners.new_replicas = owners.count;
+  if (owners.groups.old_owners == 0) {
+    owners.groups.old_owners = (transition::Places{1} << owners.count) - 1;
+  } else {
+    owners.replicas = static_cast<std::uint8_t>(std::popcount(owners.groups.old_owners));
+    const auto new_owners = static_cast<std::uint8_t>(std::popcount(owners.groups.new_owners));
+    owners.new_replicas = new_owners == 0 ? owners.replicas : new_owners;
+  }
+  for (const Owner& owner : placement.owners) owners.nodes[owners.total++] = owner.node;
+  for (const NodeId fallback : placement.fallbacks) {
+    if (owners.total == places_most) break;
+    owners.nodes[owners.total++] = fallback;
+  }
+  owners.readable = static_cast<std::uint8_t>(owners.readers() + owners.total - owners.count);
+  const auto end = owners.nodes.begin() + owners.total;
+  owners.self =
+      static_cast<std::uint8_t>(std::find(owners.nodes.begin(), end, self) - owners.nodes.begin());
+  return owners;
+}
+
+std::string count_in_words(const Owners& owners, const std::function<bool(std::size_t)>& counts) {
+  std::size_t of_owners = 0;
+  std::size_t of_fallbacks = 0;
+  for (std::size_t place = 0; place < owners.total; ++place) {
+    if (counts(place)) ++(owners.is_fallback(place) ? of_fallbacks : of_owners);
+  }
+  std::string words = std::to_string(of_owners) + " of " + std::to_string(owners.count) + " owners";
+  if (of_fallbacks != 0)
+    words +=
+        " and " + std::to_string(of_fallbacks) + (of_fallbacks == 1 ? " fallback" : " fallbacks");
+  return words;
+}
+
+namespace {
+
+bool is_in_reach(const Placement& placement, const Owners& owners, std::size_t place) {
+  return owners.is_fallback(place) || place == owners.self ||
+         placement.owners[place].reach != Reach::none;
+}
+
+}  // namespace
+
+bool may_reach(transition::Needed w, const Placement& placement, const Owners& owners) {
+  transition::Places counted_on = 0;
+  for (std::size_t place = 0; place < owners.count; ++place) {
+    if (is_in_reach(placement, owners, place)) counted_on |= transition::Places{1} << place;
+  }
+  const auto quorum = transition::PlaceQuorum::of_write(owners.groups, w);
+  if (quorum.is_reached(counted_on)) return true;
+  return quorum.spare(counted_on) + owners.total - owners.count >= 0;
+}
+
+std::string in_reach_in_words(const Placement& placement, const Owners& owners) {
+  return count_in_words(owners,
+                        [&](std::size_t place) { return is_in_reach(placement, owners, place); }) +
+         " can be reached";
+}
+
+PlaceOrder read_order(const Placement& placement, const Owners& owners, const PeerLoad& load) {
+  std::array<std::uint64_t, places_most> costs;
+  PlaceOrder order{};
+  std::size_t end = 0;
+  // Insertion sort is fast enough for so few owners. It does not allocate, and it keeps owners of
+  // equal cost in ring order.
+  for (std::uint8_t place = 0; place < owners.count; ++place) {
+    if ((owners.groups.readers() >> place & 1) == 0) continue;
+    const auto reach = static_cast<std::uint64_t>(placement.owners[place].reach);
+    costs[place] =
+        place == owners.self ? 0 : (reach + 1) << 32 | load.outstanding(owners.nodes[place]);
+    std::size_t at = end++;
+    for (; at > 0 && costs[place] < costs[order[at - 1]]; --at) order[at] = order[at - 1];
+    order[at] = place;
+  }
+  for (std::uint8_t place = owners.count; place < owners.total; ++place) order[end++] = place;
+  return order;
+}
+
+}  // namespace coterie::coordinator

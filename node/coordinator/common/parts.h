@@ -1,0 +1,221 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/limits.h"
+#include "node/coordinator/common/latency_tracker.h"
+#include "node/coordinator/common/local_replica.h"
+#include "node/coordinator/common/outbox.h"
+#include "node/coordinator/common/peer_load.h"
+#include "node/coordinator/common/placement.h"
+#include "node/coordinator/common/slab.h"
+#include "node/coordinator/common/timer_wheel.h"
+#include "node/coordinator/common/waits.h"
+#include "ring/transition/place_quorum.h"
+
+namespace coterie::coordinator {
+
+struct Options {
+  std::size_t operations = limits::operations_a_shard;
+  std::size_t waiting_puts = limits::waiting_puts_a_shard;
+  std::size_t remembered_requests = limits::request_ids_a_shard;
+  std::size_t held_bytes = limits::in_flight_bytes_a_shard;
+  RunId run;  ///< the id of this run, which is part of each ballot
+};
+
+/// Event counts since the coordinator was created, for metrics.
+struct Counters {
+  std::uint64_t puts = 0;
+  std::uint64_t gets = 0;
+  std::uint64_t scans = 0;
+  std::uint64_t failed = 0;   ///< requests answered with an error
+  std::uint64_t unknown = 0;  ///< failed puts that may still have taken effect
+  std::uint64_t weak = 0;     ///< requests that asked fewer owners than the bucket's R or W
+  std::uint64_t recognised = 0;
+  std::uint64_t hints = 0;
+  std::uint64_t stood_in = 0;  ///< how often a fallback was asked to take an owner's place
+  /// The number of writes resent and reads restarted because of a purge or a change of owners.
+  std::uint64_t resends = 0;
+  std::uint64_t mismatches = 0;  ///< reads for which the owners' answers differed
+  std::uint64_t repairs = 0;     ///< records that read repair sent to outdated owners
+  std::uint64_t hedges = 0;
+  std::uint64_t bad_answers = 0;  ///< records from other nodes that could not be decoded
+  std::uint64_t applies = 0;      ///< requests on registers
+  /// The number of Paxos rounds on registers that failed because another coordinator had a higher
+  /// ballot or too few owners answered.
+  std::uint64_t rounds_lost = 0;
+};
+
+/// A predicate that tells whether a lost connection carried the requests for a given partition.
+/// There may be a separate connection to each shard of a peer.
+using Carried = std::function<bool(PartitionId)>;
+
+/// If too few owners can be reached, the client is told to retry after this time.
+inline constexpr std::uint32_t unavailable_retry_ms = 100;
+
+struct Later;
+
+/// The state that puts, gets and scans share.
+struct Parts {
+  NodeId self;
+  LocalReplica& local;
+  Outbox& outbox;
+  Options options;
+  TimerWheel timers;
+  PeerLoad load;
+  LatencyTracker read_latency;
+  HedgeBudget hedges;
+  Counters counters;
+  bool under_pressure = false;
+  /// The total size of the records held by reads in progress. Even a small request may fetch large
+  /// records, so no new read starts once this reaches Options::held_bytes.
+  std::size_t held_bytes = 0;
+  OwnerTimes owner_times;
+  /// While a request is being answered, this says how long it waited for the disk and for other
+  /// nodes. Set by the `Answering` class.
+  const Waits* answered_waits = nullptr;
+
+  [[nodiscard]] bool is_full() const { return held_bytes >= options.held_bytes; }
+  /// Sets a timer that makes the operation identified by `tag` check its deadline. If the deadline
+  /// is far away, the timer fires earlier, and the operation calls watch() again. Most operations
+  /// finish long before their deadline, so long timers would only pile up in the timer wheel.
+  void watch(Tag tag, Instant deadline, Instant now);
+  /// Returns the partition's current owners, so that a refused request can be sent again. `known`
+  /// is the configuration that the request used. Returns nullopt if this node knows no later one
+  /// yet.
+  [[nodiscard]] std::optional<Later> later(PartitionId partition, ConfigurationNumber known,
+                                           bool is_sloppy, bool is_put);
+};
+
+/// While this object exists, Coordinator::answered_waits() returns the waiting times of the request
+/// that is being answered.
+class Answering {
+ public:
+  Answering(Parts& parts, const Waits& waits) : parts_(parts) { parts_.answered_waits = &waits; }
+  Answering(const Answering&) = delete;
+  Answering& operator=(const Answering&) = delete;
+  ~Answering() { parts_.answered_waits = nullptr; }
+
+ private:
+  Parts& parts_;
+};
+
+/// Empties a buffer for its next use. Frees its memory if it has grown large.
+void recycle(Bytes& buffer);
+
+/// The kind of operation that a tag belongs to. A tag is a number that identifies an awaited reply.
+/// It consists, from the lowest bits up, of the kind, the purpose, the owner's index and the
+/// operation's id.
+enum class Kind : std::uint8_t { put = 0, get = 1, scan = 2, apply = 3 };
+enum class Purpose : std::uint8_t { request = 0, full = 1, repair = 2, deadline = 3, hedge = 4 };
+
+struct TagParts {
+  std::uint64_t operation = 0;  ///< the operation's id in its Slab
+  Kind kind = Kind::put;
+  Purpose purpose = Purpose::request;
+  std::uint8_t owner = 0;  ///< the node's index in the operation's Owners::nodes
+};
+
+[[nodiscard]] constexpr Tag make_tag(const TagParts& parts) {
+  return Tag{parts.operation << 10 | std::uint64_t{parts.owner} << 5 |
+             static_cast<std::uint64_t>(parts.purpose) << 2 |
+             static_cast<std::uint64_t>(parts.kind)};
+}
+
+[[nodiscard]] constexpr TagParts split(Tag tag) {
+  return {.operation = tag.value >> 10,
+          .kind = static_cast<Kind>(tag.value & 3),
+          .purpose = static_cast<Purpose>(tag.value >> 2 & 7),
+          .owner = static_cast<std::uint8_t>(tag.value >> 5 & 31)};
+}
+
+/// The maximum number of nodes that one operation may ask. This is enough for N owners plus N
+/// fallbacks, or for the old and the new owners during a change.
+inline constexpr std::size_t places_most = 2 * limits::replicas_most;
+static_assert(places_most <= 32, "a tag has five bits for the place");
+
+/// The nodes that an operation may ask, copied from a Placement. The owners come first, then the
+/// fallbacks that may take their place, in the order of the preference list. A node's index here is
+/// called its *place*. A strict request has no fallbacks.
+struct Owners {
+  std::array<NodeId, places_most> nodes;
+  std::uint8_t count = 0;
+  std::uint8_t total = 0;  ///< the number of owners and fallbacks together
+  std::uint8_t self = 0;   ///< this node's index in `nodes`, or `total` if it is not there
+  /// The number of copies (N); during a change, the number of old owners.
+  std::uint8_t replicas = 0;
+  /// The number of copies (N) after the current change of owners. It differs from `replicas` only
+  /// in a resize.
+  std::uint8_t new_replicas = 0;
+  std::uint8_t readable = 0;  ///< the number of nodes that a read may ask
+  transition::Groups groups;
+
+  /// Returns the quorum of a read. Every fallback that answers counts towards it.
+  [[nodiscard]] transition::PlaceQuorum of_read(std::uint32_t r) const {
+    const auto all = (transition::Places{1} << total) - 1;
+    const auto of_owners = (transition::Places{1} << count) - 1;
+    return {{r, r}, groups.readers() | (all & ~of_owners), 0};
+  }
+
+  [[nodiscard]] bool is_resizing() const { return replicas != new_replicas; }
+  /// Returns the number of owners that answer reads.
+  [[nodiscard]] std::uint8_t readers() const {
+    return groups.stage == Stage::cut_over ? new_replicas : replicas;
+  }
+  [[nodiscard]] bool is_fallback(std::size_t place) const { return place >= count; }
+  /// Returns true if this node is a fallback. It then coordinates without a copy of its own,
+  /// because no owner can be reached.
+  [[nodiscard]] bool is_self_fallback() const { return self >= count && has_self(); }
+  /// Returns true if this node is an owner or a fallback. It is neither if it has stopped owning
+  /// the partition since the request began.
+  [[nodiscard]] bool has_self() const { return self < total; }
+
+  /// Records the time up to `now` as spent waiting for nodes[place].
+  void waited_for(std::size_t place, Waits& waits, Instant now) const {
+    waits.end(nodes[place], place == self, now);
+  }
+  /// Attributes the waiting time up to `now` to one node that has not answered: the local node if
+  /// its answer is missing, otherwise the first node for which `is_awaited` is true.
+  template <class IsAwaited>
+  void waited_in_vain(const IsAwaited& is_awaited, Waits& waits, Instant now) const {
+    if (has_self() && is_awaited(self)) return waited_for(self, waits, now);
+    for (std::size_t place = 0; place < total; ++place) {
+      if (is_awaited(place)) return waited_for(place, waits, now);
+    }
+  }
+};
+
+[[nodiscard]] Owners owners_of(const Placement& placement, NodeId self);
+
+struct Later {
+  Placement placement;
+  Owners owners;
+};
+
+/// Counts the nodes for which `counts` is true, and returns the result in words, such as "1 of 3
+/// owners and 1 fallback".
+[[nodiscard]] std::string count_in_words(const Owners& owners,
+                                         const std::function<bool(std::size_t)>& counts);
+
+/// Returns true if enough nodes can be reached for W. Fallbacks count if they may take an owner's
+/// place.
+[[nodiscard]] bool may_reach(transition::Needed w, const Placement& placement,
+                             const Owners& owners);
+/// Returns text for error messages that says how many nodes are reachable for a write.
+[[nodiscard]] std::string in_reach_in_words(const Placement& placement, const Owners& owners);
+
+using PlaceOrder = std::array<std::uint8_t, places_most>;
+
+/// Returns the indexes of the nodes in the order in which a read asks them: this node, the other
+/// owners, the fallbacks. Among the other owners, those most likely to answer come first, then
+/// those with the fewest unanswered requests. Only the first Owners::readable entries are set.
+[[nodiscard]] PlaceOrder read_order(const Placement& placement, const Owners& owners,
+                                    const PeerLoad& load);
+
+}  // namespace coterie::coordinator

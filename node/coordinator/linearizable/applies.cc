@@ -1,0 +1,495 @@
+#include "node/coordinator/linearizable/applies.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/hash.h"
+#include "node/replica/rules/register_votes.h"
+
+namespace coterie::coordinator {
+namespace {
+
+using registers::Answer;
+using Ask = registers::Orders::Ask;
+
+constexpr auto patience = std::chrono::duration_cast<Duration>(limits::register_patience);
+
+/// Returns how long to wait after a failed ballot. Each coordinator waits for a different time.
+/// Otherwise, two of them could keep interrupting each other with higher ballots.
+Duration pause_after(unsigned rounds_lost, RunId self, BytesView key) {
+  const auto most =
+      std::min<Duration>(std::chrono::milliseconds(1) * (1U << std::min(rounds_lost, 10U)),
+                         limits::register_rest_most);
+  const std::uint64_t random = hash64(key, self.value + rounds_lost);
+  return Duration(1 + random % static_cast<std::uint64_t>(most.count()));
+}
+
+Result<const registers::Function*> function_of(const wire::Apply& apply, const Bucket& bucket) {
+  if (apply.function == "restore" && !bucket.is_staging()) {
+    return fail(ErrorCode::refused, "only a staging bucket takes the writes of a restore");
+  }
+  const auto* function = registers::find_function(apply.function);
+  if (function == nullptr) {
+    return fail(ErrorCode::unsupported_version,
+                "this node has no function \"" + Bytes(apply.function) + '"');
+  }
+  if (apply.key.partition_key.size() > limits::register_key_bytes) {
+    return fail(ErrorCode::too_large, "a partition key of a linearizable bucket may have at most " +
+                                          std::to_string(limits::register_key_bytes) + " bytes");
+  }
+  const bool only_reads = function->only_reads(apply.arguments);
+  if (!only_reads && apply.id.is_zero()) {
+    return fail(ErrorCode::invalid_argument, "a call that may change something needs an id");
+  }
+  constexpr std::chrono::milliseconds oldest = limits::register_outcome_kept / 2;
+  if (!only_reads && std::chrono::milliseconds(apply.age_ms) > oldest) {
+    return fail(ErrorCode::unknown_outcome,
+                "the first try is too long ago to say whether it was executed");
+  }
+  return function;
+}
+
+wire::RegisterPrepare prepare_of(const wire::ReplicaScope& scope, BytesView key,
+                                 const registers::Orders& orders) {
+  return {
+      .scope = scope, .key = key, .attempt = {orders.ballot.counter, orders.ballot.coordinator}};
+}
+
+BytesView record_of(const registers::Orders& orders, std::size_t page) {
+  return orders.pages.empty() ? orders.record : orders.pages[page].record;
+}
+
+}  // namespace
+
+void Applies::start(const Start& start, const Now& now) {
+  ++parts_.counters.applies;
+  if (start.deadline <= now.time) {
+    return refuse(start.client, {.code = ErrorCode::expired, .message = "the deadline has passed"});
+  }
+  const auto function = function_of(start.apply, start.bucket);
+  if (!function) return refuse(start.client, function.error());
+  const bool only_reads = (*function)->only_reads(start.apply.arguments);
+  if (start.apply.until_revision != 0 && (!only_reads || watches_.is_full())) {
+    return refuse(start.client,
+                  only_reads ? Error{.code = ErrorCode::overloaded,
+                                     .message = "too many clients wait for changes at this node",
+                                     .retry_after_ms = 1000}
+                             : Error{.code = ErrorCode::invalid_argument,
+                                     .message = "only a call that reads can wait for a revision"});
+  }
+  add(start.partition, start.key,
+      {.client = start.client,
+       .deadline = start.deadline,
+       .until_revision = start.apply.until_revision,
+       .function = *function,
+       .arguments = start.apply.until_revision == 0 ? Bytes() : Bytes(start.apply.arguments)},
+      {.function = *function,
+       .arguments = Bytes(start.apply.arguments),
+       .id = start.apply.id,
+       .answered_through = start.apply.answered_through,
+       .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
+       .revision_base = start.bucket.revision_base,
+       .only_reads = only_reads,
+       .is_retry = start.apply.age_ms != 0},
+      now);
+}
+
+/// Queues a request for a register, and starts a Paxos round if none is running for it.
+void Applies::add(PartitionId partition, BytesView key, Waiting waiting, registers::Call call,
+                  const Now& now) {
+  const std::uint64_t id = activate(partition, key);
+  ++(waiting.client ? calls_ : repairs_);
+  if (id == 0) {
+    return end(waiting, {.code = ErrorCode::overloaded,
+                         .message = "too many partition keys are in use at once",
+                         .retry_after_ms = 10});
+  }
+  Active& active = *actives_.find(id);
+  waiting.request = call.request = next_request_++;
+  parts_.timers.add(waiting.deadline,
+                    make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::deadline}));
+  waiting.waits.since = now.time;
+  active.calls.push_back(std::move(waiting));
+  active.proposer.add(std::move(call));
+  if (active.asked == Ask::nothing) begin(id, active, now);
+}
+
+void Applies::look_at_watches(const Now& now) {
+  for (auto& due : watches_.take(now.time)) {
+    for (auto& watch : due.watches) {
+      registers::Call call{.function = watch.function, .arguments = watch.arguments};
+      call.only_reads = true;
+      add(watch.partition, due.key,
+          {.client = watch.client,
+           .deadline = watch.deadline,
+           .until_revision = watch.until_revision,
+           .function = watch.function,
+           .arguments = std::move(watch.arguments)},
+          std::move(call), now);
+    }
+  }
+}
+
+void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
+  // Limit the number of concurrent repairs. If a register is skipped here, anti-entropy or the next
+  // purge will find it again.
+  if (repairs_ >= limits::scan_page_records) return;
+  add(partition, key, {.deadline = now.time + limits::request_deadline_default},
+      {.only_reads = true, .repairs = true}, now);
+}
+
+/// Finds or creates the state that this coordinator keeps while it works on the register `key`.
+/// Returns the id of that state, or 0 if too many registers are in use.
+std::uint64_t Applies::activate(PartitionId partition, BytesView key) {
+  const auto known = by_key_.find(Bytes(key));
+  if (known != by_key_.end()) return known->second;
+  const auto id = actives_.take(parts_.options.operations);
+  if (!id) return 0;
+  Active& active = *actives_.find(*id);
+  active.key = Bytes(key);
+  active.partition = partition;
+  active.proposer = registers::Proposer(active.key, parts_.options.run);
+  by_key_.emplace(active.key, *id);
+  return *id;
+}
+
+/// Starts a Paxos round for the requests that are queued for this register.
+void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
+  const Placement placement = parts_.outbox.placement(active.partition, false, true);
+  active.owners = owners_of(placement, parts_.self);
+  active.configuration = placement.configuration;
+  if (!active.owners.has_self()) {
+    for (const Waiting& call : std::exchange(active.calls, {})) {
+      const bool may_have_run = active.proposer.drop(call.request);
+      end(call, {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::not_owner,
+                 .message = "this node does not own the key any more"});
+    }
+    return release(id, active);
+  }
+  auto local = parts_.local.read(
+      {.partition = active.partition, .configuration = active.configuration, .generation = {}},
+      active.key, Durability::interval, Tag{});
+  if (!local && local.error().code == ErrorCode::unknown_bucket) {
+    for (const Waiting& call : std::exchange(active.calls, {})) end(call, local.error());
+    return release(id, active);
+  }
+  active.generation = local ? local->generation : std::max(active.generation, active.heard);
+  follow(id,
+         active.proposer.begin(
+             {.configuration = active.configuration,
+              .groups = active.owners.groups,
+              .floor = replica::register_floor(active.generation),
+              .now = now.wall,
+              .local = local ? std::move(local->record) : Bytes(),
+              .last = leases_.of(active.key),
+              .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); }}),
+         now);
+}
+
+/// Does what the register's Proposer asks for, until it must wait for an answer or is done.
+void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
+  Active& active = *actives_.find(id);
+  while (true) {
+    for (auto& each : orders.answers) answer(active, std::move(each), now);
+    if (orders.ask == Ask::rest) return rest(id, active, now);
+    if (orders.ask == Ask::nothing) break;
+    orders = carry_out(id, active, orders, now);
+  }
+  if (!active.proposer.is_idle()) return;
+  if (!active.proposer.chosen().is_none()) leases_.note(active.key, active.proposer.chosen());
+  active.rounds_lost = 0;
+  active.asked = Ask::nothing;
+  if (!active.proposer.has_work()) return release(id, active);
+  begin(id, active, now);
+}
+
+/// Sends the Proposer's request to all owners. Returns what the Proposer wants done next, which is
+/// nothing if it must wait for answers.
+Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Orders& orders,
+                                   const Now& now) {
+  forget_orders(active);
+  active.asked = orders.ask;
+  if (orders.ask == Ask::accept) leases_.forget(active.key);
+  active.late_at = now.time + patience;
+  parts_.timers.add(active.late_at,
+                    make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::hedge}));
+  for (std::size_t page = 0; page < std::max<std::size_t>(orders.pages.size(), 1); ++page) {
+    const auto order = orders_.take(parts_.options.operations);
+    if (!order) return active.proposer.give_up();
+    *orders_.find(*order) = {.active = id, .page = page};
+    active.orders.push_back(*order);
+    if (orders.ask == Ask::accept) parts_.owner_times.on_proposed(*order, now.time);
+    const std::uint32_t not_asked = ask_others(active, orders, page);
+    active.awaited = ((1U << active.owners.count) - 1) & ~not_asked & ~(1U << active.owners.self);
+    for (std::uint8_t place = 0; place < active.owners.count; ++place) {
+      auto next = (not_asked >> place & 1) != 0 ? active.proposer.on_refused(place) : Orders{};
+      if (next.ask != Ask::nothing) return next;
+    }
+    auto next = ask_self(active, orders, page);
+    if (next.ask != Ask::nothing || active.proposer.is_idle()) return next;
+  }
+  return {};
+}
+
+/// Sends one message to the other owners. Bit i of the result is set if sending to owner i failed.
+std::uint32_t Applies::ask_others(Active& active, const Orders& orders, std::size_t page) {
+  std::array<Target, places_most> all;
+  std::size_t count = 0;
+  for (std::uint8_t place = 0; place < active.owners.count; ++place) {
+    if (place == active.owners.self) continue;
+    all[count++] = {
+        .node = active.owners.nodes[place],
+        .tag = make_tag({.operation = active.orders[page], .kind = Kind::apply, .owner = place})};
+  }
+  if (count == 0) return 0;
+  const auto send = [&](const auto& message) {
+    const std::uint32_t not_sent = parts_.outbox.send({all.data(), count}, message, active.late_at);
+    const std::uint32_t before_self = (1U << active.owners.self) - 1;
+    return (not_sent & before_self) | (not_sent & ~before_self) << 1;
+  };
+  const auto scope = scope_of(active);
+  const BytesView key = orders.pages.empty() ? active.key : orders.pages[page].key;
+  if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
+    return send(
+        wire::ReplicaRead{.scope = scope, .key = key, .digest_only = orders.ask == Ask::read});
+  }
+  if (orders.ask == Ask::prepare) return send(prepare_of(scope, key, orders));
+  return send(wire::ReplicaWrite{.scope = scope, .key = key, .record = record_of(orders, page)});
+}
+
+/// Lets this node's own copy answer the Proposer's request. If the answer depends on data that is
+/// not durable yet, the Proposer gets the answer later, from on_local_durable().
+Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::size_t page) {
+  const std::uint8_t self = active.owners.self;
+  const Tag tag = make_tag({.operation = active.orders[page], .kind = Kind::apply, .owner = self});
+  const auto scope = scope_of(active);
+  const BytesView key = orders.pages.empty() ? active.key : orders.pages[page].key;
+  registers::Proposer& proposer = active.proposer;
+  const auto await_disk = [&] {
+    active.awaited |= 1U << self;
+    return Orders{};
+  };
+  if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
+    const auto read = parts_.local.read(scope, key, Durability::commit, tag);
+    if (!read) return proposer.on_refused(self);
+    if (orders.ask == Ask::fetch) return proposer.on_page(self, page, read->record);
+    active.own_digest = read->digest;
+    return read->is_durable ? proposer.on_read(self, read->digest) : await_disk();
+  }
+  if (orders.ask == Ask::prepare) {
+    auto promised = parts_.local.promise(prepare_of(scope, key, orders), tag);
+    if (!promised || !promised->is_granted) {
+      return proposer.on_refused(self, {.counter = promised ? promised->promised : 0});
+    }
+    active.own_record = std::move(promised->record);
+    return promised->is_durable ? proposer.on_promise(self, active.own_record) : await_disk();
+  }
+  const auto accepted = parts_.local.accept(scope, key, record_of(orders, page), tag);
+  if (!accepted) {
+    active.last_error = accepted.error().message;
+    return proposer.on_refused(self);
+  }
+  if (!accepted->is_durable) return await_disk();
+  return orders.ask == Ask::store ? proposer.on_stored(self, page) : proposer.on_accepted(self);
+}
+
+/// Returns the state of the register that this answer is about, or null if it came too late.
+Applies::Active* Applies::find(const TagParts& tag, NodeId from) {
+  const Order* order = orders_.find(tag.operation);
+  if (order == nullptr) return nullptr;
+  Active* active = actives_.find(order->active);
+  const bool is_awaited = active != nullptr && tag.owner < active->owners.count &&
+                          active->owners.nodes[tag.owner] == from;
+  return is_awaited ? active : nullptr;
+}
+
+void Applies::on_promise(const TagParts& tag, NodeId from, const wire::RegisterPrepareReply& reply,
+                         const Now& now) {
+  Active* active = find(tag, from);
+  if (active == nullptr || active->asked != Ask::prepare) return;
+  active->note_answer(tag.owner, now.time);
+  const std::uint64_t id = orders_.find(tag.operation)->active;
+  follow(id,
+         reply.is_granted ? active->proposer.on_promise(tag.owner, reply.record)
+                          : active->proposer.on_refused(
+                                tag.owner, {.configuration = {}, .counter = reply.promised}),
+         now);
+}
+
+void Applies::on_read(const TagParts& tag, NodeId from, const wire::ReplicaReadReply& reply,
+                      const Now& now) {
+  Active* active = find(tag, from);
+  if (active == nullptr) return;
+  active->note_answer(tag.owner, now.time);
+  const Order order = *orders_.find(tag.operation);
+  follow(order.active,
+         active->asked == Ask::fetch ? active->proposer.on_page(tag.owner, order.page, reply.record)
+                                     : active->proposer.on_read(tag.owner, reply.digest),
+         now);
+}
+
+void Applies::on_accepted(const TagParts& tag, NodeId from, const Now& now) {
+  Active* active = find(tag, from);
+  if (active == nullptr) return;
+  active->note_answer(tag.owner, now.time);
+  const Order order = *orders_.find(tag.operation);
+  follow(order.active,
+         active->asked == Ask::store ? active->proposer.on_stored(tag.owner, order.page)
+                                     : active->proposer.on_accepted(tag.owner),
+         now);
+}
+
+void Applies::on_local_durable(const TagParts& tag, const Now& now) {
+  Active* active = find(tag, parts_.self);
+  if (active == nullptr || active->asked == Ask::fetch) return;
+  if (active->asked == Ask::read)
+    return on_read(tag, parts_.self, {.digest = active->own_digest}, now);
+  if (active->asked != Ask::prepare) return on_accepted(tag, parts_.self, now);
+  on_promise(tag, parts_.self, {.is_granted = true, .record = active->own_record}, now);
+}
+
+void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now) {
+  Active* active = find(tag, from);
+  if (active == nullptr) return;
+  active->last_error = error.message;
+  active->note_answer(tag.owner, now.time);
+  if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
+    parts_.outbox.seek_epoch(from, error.epoch);
+  }
+  // The owner may have refused because it has seen a newer purge than this request has. The error
+  // then holds that purge's generation, which the retry must use. Remember it: if this node cannot
+  // read its own copy, it has no other way to learn the generation.
+  if (error.code == ErrorCode::stale_configuration) {
+    active->heard = std::max(active->heard, Generation{error.generation});
+  }
+  const std::uint64_t id = orders_.find(tag.operation)->active;
+  follow(id, active->proposer.on_refused(tag.owner), now);
+}
+
+void Applies::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
+  std::vector<TagParts> lost;
+  orders_.for_each([&](std::uint64_t order) {
+    const Active& active = *actives_.find(orders_.find(order)->active);
+    if (!carried(active.partition)) return;
+    for (std::uint8_t place = 0; place < active.owners.count; ++place) {
+      if (active.owners.nodes[place] == peer) lost.push_back({.operation = order, .owner = place});
+    }
+  });
+  for (const TagParts& tag : lost) {
+    on_error(tag, peer, {.code = ErrorCode::closed, .message = "the connection was lost"}, now);
+  }
+}
+
+void Applies::on_deadline(std::uint64_t id, const Now& now) {
+  Active* active = actives_.find(id);
+  if (active == nullptr) return;
+  const auto is_over = [&](const Waiting& call) { return call.deadline <= now.time; };
+  if (std::ranges::none_of(active->calls, is_over)) return;
+  active->note_silence(now.time);
+  std::vector<Waiting> expired;
+  std::erase_if(active->calls, [&](const Waiting& call) {
+    if (!is_over(call)) return false;
+    expired.push_back(call);
+    return true;
+  });
+  for (const Waiting& call : expired) {
+    const bool may_have_run = active->proposer.drop(call.request);
+    if (may_have_run) ++parts_.counters.unknown;
+    std::string why = "too few owners have answered in time";
+    if (!active->last_error.empty()) why += "; the last error was: " + active->last_error;
+    end(call, {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
+               .message = std::move(why),
+               .retry_after_ms = unavailable_retry_ms});
+  }
+  if (active->calls.empty()) release(id, *active);
+}
+
+void Applies::on_late(std::uint64_t id, const Now& now) {
+  Active* active = actives_.find(id);
+  if (active == nullptr || now.time < active->late_at) return;
+  active->note_silence(now.time);
+  if (active->asked == Ask::rest) {
+    active->asked = Ask::nothing;
+    return begin(id, *active, now);
+  }
+  follow(id, active->proposer.give_up(), now);
+}
+
+void Applies::on_ring(const Now& now) {
+  std::vector<std::uint64_t> moved;
+  actives_.for_each([&](std::uint64_t id) {
+    const Active& active = *actives_.find(id);
+    const auto placement = parts_.outbox.placement(active.partition, false, true);
+    if (placement.configuration != active.configuration) moved.push_back(id);
+  });
+  for (const std::uint64_t id : moved) {
+    Active* active = actives_.find(id);
+    if (active != nullptr) follow(id, active->proposer.give_up(), now);
+  }
+}
+
+/// Pauses before the next Paxos round, because the last one did not get enough votes.
+void Applies::rest(std::uint64_t id, Active& active, const Now& now) {
+  ++parts_.counters.rounds_lost;
+  ++active.rounds_lost;
+  forget_orders(active);
+  active.asked = Ask::rest;
+  active.late_at = now.time + pause_after(active.rounds_lost, parts_.options.run, active.key);
+  parts_.timers.add(active.late_at,
+                    make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::hedge}));
+}
+
+void Applies::answer(Active& active, Answer answer, const Now& now) {
+  const auto found = std::ranges::find(active.calls, answer.request, &Waiting::request);
+  if (found == active.calls.end()) return;
+  Waiting call = std::move(*found);
+  active.calls.erase(found);
+  if (!answer.result) return end(call, answer.result.error());
+  --(call.client ? calls_ : repairs_);
+  if (!call.client) return;
+  const bool has_time = now.time + limits::register_watch_margin < call.deadline;
+  if (answer.revision < call.until_revision && has_time) {
+    return watches_.add(active.key,
+                        {.client = *call.client,
+                         .partition = active.partition,
+                         .until_revision = call.until_revision,
+                         .function = call.function,
+                         .arguments = std::move(call.arguments),
+                         .deadline = call.deadline},
+                        now.time);
+  }
+  const Answering answering(parts_, call.waits);
+  parts_.outbox.reply(*call.client,
+                      wire::ApplyReply{.revision = answer.revision, .result = *answer.result});
+}
+
+void Applies::end(const Waiting& call, const Error& error) {
+  --(call.client ? calls_ : repairs_);
+  const Answering answering(parts_, call.waits);
+  if (call.client) refuse(*call.client, error);
+}
+
+void Applies::forget_orders(Active& active) {
+  for (const std::uint64_t order : active.orders) orders_.release(order);
+  active.orders.clear();
+}
+
+void Applies::refuse(ClientHandle client, const Error& error) {
+  ++parts_.counters.failed;
+  parts_.outbox.fail(client, error);
+}
+
+void Applies::release(std::uint64_t id, Active& active) {
+  forget_orders(active);
+  by_key_.erase(active.key);
+  actives_.release(id);
+}
+
+wire::ReplicaScope Applies::scope_of(const Active& active) const {
+  return {.partition = active.partition,
+          .configuration = active.configuration,
+          .generation = active.generation};
+}
+
+}  // namespace coterie::coordinator

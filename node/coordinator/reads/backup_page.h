@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "base/wire/backup.h"
+#include "node/coordinator/common/local_replica.h"
+
+namespace coterie::coordinator {
+
+/// The records that one owner has read for a scan.
+struct OwnerPage {
+  std::span<const LocalScan::Entry> entries;
+  bool is_truncated = false;
+  Generation generation;
+};
+
+/// Returns a hash of all keys and records in one page of a scan. An owner whose page has the same
+/// hash as the coordinator's need not send its records. The hash is never 0.
+[[nodiscard]] std::uint64_t page_hash(std::span<const LocalScan::Entry> entries);
+
+/// Merges the pages of a read quorum into an encoded wire::BackupPage. Errors: corrupt,
+/// unsupported_version, too_large (the owners' records of one key cannot be merged).
+[[nodiscard]] Result<Bytes> backup_page(const wire::BackupScan& scan, std::vector<OwnerPage> pages,
+                                        WallTime now);
+
+}  // namespace coterie::coordinator

@@ -1,0 +1,474 @@
+#include "node/coordinator/reads/scans.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/codec.h"
+#include "node/coordinator/common/asked_quorum.h"
+#include "node/coordinator/common/move_on.h"
+#include "node/coordinator/common/visible.h"
+#include "node/coordinator/reads/backup_page.h"
+#include "node/coordinator/reads/scan_range.h"
+#include "storage/records/versions.h"
+
+namespace coterie::coordinator {
+
+namespace {
+
+/// Returns true if an owner's page is well formed: its keys ascend and lie within [from, to), and
+/// it has at least one entry if it was cut short.
+bool is_a_page(const std::vector<LocalScan::Entry>& entries, bool is_truncated, BytesView from,
+               BytesView to) {
+  if (entries.empty()) return !is_truncated;
+  const bool ascends =
+      std::ranges::is_sorted(entries, std::ranges::less_equal{}, &LocalScan::Entry::key);
+  return ascends && entries.front().key >= from && (to.empty() || entries.back().key < to);
+}
+
+/// Keeps a scan cursor from revealing a key of another bucket. If `key` is not in the bucket `own`,
+/// cuts off everything after its token and bucket id. The result sorts after all keys with the same
+/// token and bucket id.
+void hide_foreign_key(Bytes& key, BucketId own) {
+  ByteReader reader(key);
+  (void)reader.u64_sorted();
+  if (reader.u32_sorted() == own.value || !reader.ok()) return;
+  key.resize(key.size() - reader.left());
+  key += '\xff';
+}
+
+}  // namespace
+
+void Scans::Operation::reset() {
+  for (Page& page : pages) {
+    page.read = Read::idle;
+    page.is_counted = false;
+    page.is_truncated = false;
+    page.is_second = false;
+  }
+  held_bytes = 0;
+  is_stale = false;
+  last_error.clear();
+}
+
+transition::Places Scans::Operation::answered() const {
+  transition::Places out = 0;
+  transition::Places bit = 1;
+  for (std::size_t place = 0; place < owners.total; ++place, bit <<= 1) {
+    if (pages[place].read == Read::answered) out |= bit;
+  }
+  return out;
+}
+
+transition::Places Scans::Operation::hoped_for() const {
+  transition::Places out = 0;
+  transition::Places bit = 1;
+  for (std::size_t place = 0; place < owners.total; ++place, bit <<= 1) {
+    if (pages[place].read != Read::idle && pages[place].read != Read::failed) out |= bit;
+  }
+  return out;
+}
+
+void Scans::Operation::note_silence(Instant now) {
+  const auto is_awaited = [this](std::size_t place) {
+    return pages[place].read == Read::asked || pages[place].read == Read::durable;
+  };
+  owners.waited_in_vain(is_awaited, waits, now);
+}
+
+void Scans::start(const Start& start, const Now& now) {
+  ++parts_.counters.scans;
+  const auto refuse = [&](const Error& error) {
+    ++parts_.counters.failed;
+    parts_.outbox.fail(start.client, error);
+  };
+  const Owners owners = owners_of(start.placement, parts_.self);
+  if (owners.self == owners.total) {
+    return refuse({.code = ErrorCode::not_owner,
+                   .message = "this node does not own the partition; fetch the ring again"});
+  }
+  // A scan of a linearizable bucket always reads from a majority, because a value held by only a
+  // minority of owners may come from a change that never takes effect.
+  const wire::Quorum asked =
+      start.bucket.is_linearizable() ? wire::Quorum{wire::Quorum::quorum} : start.scan.r;
+  if (asks_too_many(asked, owners)) return refuse(too_many_asked(asked, owners));
+  const Result<Bytes> from = decode_cursor(start.range, start.scan.cursor);
+  if (!from) return refuse(from.error());
+  if (start.deadline <= now.time) {
+    return refuse(
+        {.code = ErrorCode::expired, .message = "the deadline passed before the scan began"});
+  }
+  const std::optional<std::uint64_t> id =
+      parts_.is_full() ? std::nullopt : operations_.take(parts_.options.operations);
+  if (!id) {
+    return refuse({.code = ErrorCode::overloaded,
+                   .message = "too many reads are in progress",
+                   .retry_after_ms = unavailable_retry_ms});
+  }
+  const auto most = static_cast<std::uint32_t>(limits::scan_page_records);
+  Operation& operation = *operations_.find(*id);
+  operation.range = start.range;
+  operation.from = *from;
+  // If the client's cursor points into another bucket, cut off the key in it. Otherwise a client
+  // could forge cursors and discover that bucket's keys by binary search.
+  if (start.hides_other_buckets && start.scan.backup.empty() && !start.scan.cursor.empty()) {
+    hide_foreign_key(operation.from, start.bucket.id);
+  }
+  operation.backup = start.scan.backup;
+  operation.client = start.client;
+  operation.deadline = start.deadline;
+  operation.waits = {.since = now.time};
+  operation.bucket = start.bucket.id;
+  operation.partition = start.placement.partition;
+  operation.set_r(asked, start.bucket, owners);
+  operation.plan(start.placement, owners, operation.r, parts_.load);
+  operation.limit_records =
+      start.scan.limit_records == 0 ? most : std::min(start.scan.limit_records, most);
+  operation.is_sloppy = start.placement.is_sloppy;
+  operation.resolver = start.bucket.resolver;
+  operation.hides_other_buckets = start.hides_other_buckets;
+  operation.is_linearizable = start.bucket.is_linearizable();
+  if (operation.is_weak) ++parts_.counters.weak;
+  advance(*id, operation, now);
+  if (operations_.find(*id) == nullptr) return;
+  add_timers(*id, operation, now);
+}
+
+void Scans::add_timers(std::uint64_t id, const Operation& operation, const Now& now) {
+  parts_.timers.add(operation.deadline,
+                    make_tag({.operation = id, .kind = Kind::scan, .purpose = Purpose::deadline}));
+  // Reading a page takes longer than reading one key, so a scan waits longer before it treats an
+  // owner as stuck and asks another one.
+  const Instant hedge = now.time + 4 * std::max(parts_.read_latency.p95(), LatencyTracker::unknown);
+  if (hedge >= operation.deadline) return;
+  parts_.timers.add(hedge,
+                    make_tag({.operation = id, .kind = Kind::scan, .purpose = Purpose::hedge}));
+}
+
+/// Continues the scan as a new operation under a later configuration. Returns false if this node
+/// does not know a later one yet.
+bool Scans::move_on(std::uint64_t id, Operation& operation, const Now& now) {
+  const auto go_on = [&](std::uint64_t next, Operation& again, const Later& later) {
+    again.renew_r(parts_.outbox, later.owners);
+    again.plan(later.placement, later.owners, again.r, parts_.load);
+    release(id, operation);
+    add_timers(next, again, now);
+    advance(next, again, now);
+  };
+  return coordinator::move_on(parts_, operations_, operation, Kind::scan, go_on, [&] {
+    fail(id, operation, ErrorCode::overloaded, "too many reads are in progress");
+  });
+}
+
+/// Advances a scan as far as the answers received so far allow, which may finish it.
+void Scans::advance(std::uint64_t id, Operation& operation, const Now& now) {
+  for (;;) {
+    if (operation.quorum.is_reached(operation.answered())) {
+      if (ask_again(id, operation)) continue;
+      if (!operation.backup.empty()) return answer_backup(id, operation, now);
+      return answer(id, operation, now);
+    }
+    if (operation.quorum.is_reached(operation.hoped_for())) return;
+    if (!ask_next(id, operation)) {
+      return fail(id, operation, ErrorCode::unavailable,
+                  operation.too_few(operation.hoped_for(), operation.r, operation.last_error));
+    }
+  }
+}
+
+/// Handles a purge that happened during the scan: owners that read their page before the purge are
+/// asked again, because merging their pages with newer ones could bring back deleted values.
+/// Returns true if it found such a page.
+///
+/// If an owner's second page is still older than the purge, the scan ignores that owner. It must
+/// have been restored from old data, because all owners reach a purge's generation before any of
+/// them purges.
+bool Scans::ask_again(std::uint64_t id, Operation& operation) {
+  Generation purged;
+  for (const Page& page : operation.pages) {
+    if (page.read == Read::answered) purged = std::max(purged, page.purged);
+  }
+  bool is_old = false;
+  for (std::uint8_t owner = 0; owner < operation.owners.total; ++owner) {
+    Page& page = operation.pages[owner];
+    if (page.read != Read::answered || page.generation >= purged) continue;
+    is_old = true;
+    give_back(operation, page);
+    if (page.is_second) {
+      if (owner == operation.owners.self) {
+        parts_.local.heard_of_purge(operation.partition, purged);
+      }
+      drop(operation, owner,
+           {.code = ErrorCode::unsure,
+            .message = "the copy of an owner comes from an old state of its disk"});
+      continue;
+    }
+    ++parts_.counters.resends;
+    page.is_second = true;
+    ask(id, operation, owner);
+  }
+  return is_old;
+}
+
+bool Scans::ask_next(std::uint64_t id, Operation& operation) {
+  for (std::size_t i = 0; i < operation.owners.readable; ++i) {
+    const std::uint8_t owner = operation.order[i];
+    if (operation.pages[owner].read != Read::idle) continue;
+    if (operation.owners.is_fallback(owner)) ++parts_.counters.stood_in;
+    ask(id, operation, owner);
+    return true;
+  }
+  return false;
+}
+
+wire::ReplicaScan Scans::message_to(const Operation& operation, std::uint8_t owner) {
+  return {.scope = {.partition = operation.partition, .configuration = operation.configuration},
+          .from = operation.from,
+          .to = operation.range.to,
+          .limit_records = operation.limit_records,
+          .stands_in = operation.owners.is_fallback(owner),
+          .bucket = operation.backup.empty() ? operation.bucket : BucketId{},
+          .known_hash = operation.pages[owner].known_hash};
+}
+
+void Scans::ask(std::uint64_t id, Operation& operation, std::uint8_t owner) {
+  if (owner == operation.owners.self) return scan_local(id, operation);
+  Page& page = operation.pages[owner];
+  page.read = Read::asked;
+  page.known_hash =
+      operation.backup.empty() ? 0 : page_hash(operation.pages[operation.owners.self].entries);
+  const Target target{.node = operation.owners.nodes[owner],
+                      .tag = make_tag({.operation = id,
+                                       .kind = Kind::scan,
+                                       .purpose = page.is_second ? Purpose::full : Purpose::request,
+                                       .owner = owner})};
+  const std::uint32_t refused =
+      parts_.outbox.send({&target, 1}, message_to(operation, owner), operation.deadline);
+  if (refused != 0) {
+    return drop(operation, owner,
+                {.code = ErrorCode::closed, .message = "an owner cannot be reached"});
+  }
+  page.is_counted = true;
+  parts_.load.sent(target.node);
+}
+
+void Scans::scan_local(std::uint64_t id, Operation& operation) {
+  const std::uint8_t self = operation.owners.self;
+  Page& page = operation.pages[self];
+  Result<LocalScan> local =
+      parts_.local.scan(message_to(operation, self),
+                        make_tag({.operation = id,
+                                  .kind = Kind::scan,
+                                  .purpose = page.is_second ? Purpose::full : Purpose::request,
+                                  .owner = self}));
+  if (!local) return drop(operation, self, local.error());
+  page.entries = std::move(local->entries);
+  page.is_truncated = local->is_truncated;
+  page.generation = local->generation;
+  page.purged = local->purged;
+  page.read = local->is_durable ? Read::answered : Read::durable;
+  take(operation, page);
+}
+
+void Scans::on_answer(const TagParts& tag, NodeId from, const wire::ReplicaScanReply& reply,
+                      const Now& now) {
+  Operation* operation = find(tag, from);
+  if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::asked, tag)) return;
+  uncount(*operation, tag.owner);
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
+  Page& page = operation->pages[tag.owner];
+  if (reply.is_known) {
+    const auto& own = operation->pages[operation->owners.self].entries;
+    if (page_hash(own) != page.known_hash) {
+      return fail(tag.operation, *operation, ErrorCode::unavailable,
+                  "a purge interrupted the scan");
+    }
+    page.entries = own;
+  }
+  page.is_truncated = reply.truncated;
+  page.generation = reply.generation;
+  page.purged = reply.purged;
+  page.entries.reserve(reply.entries.size());
+  for (const wire::ReplicaScanEntry& entry : reply.entries) {
+    page.entries.push_back({.key = Bytes(entry.key), .record = Bytes(entry.record)});
+  }
+  page.read = Read::answered;
+  take(*operation, page);
+  if (!is_a_page(page.entries, page.is_truncated, operation->from, operation->range.to)) {
+    ++parts_.counters.bad_answers;
+    drop(*operation, tag.owner,
+         {.code = ErrorCode::corrupt,
+          .message = "an owner sent records in the wrong order or from another range"});
+  }
+  advance(tag.operation, *operation, now);
+}
+
+void Scans::on_local_durable(const TagParts& tag, const Now& now) {
+  Operation* operation = find(tag, parts_.self);
+  if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::durable, tag)) return;
+  operation->pages[tag.owner].read = Read::answered;
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
+  advance(tag.operation, *operation, now);
+}
+
+void Scans::on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now) {
+  Operation* operation = find(tag, from);
+  if (operation == nullptr || !awaits(operation->pages[tag.owner], Read::asked, tag)) return;
+  const bool is_news = operation->pages[tag.owner].is_counted;
+  uncount(*operation, tag.owner);
+  if (!is_news) return;
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
+  if (error.code == ErrorCode::stale_configuration) {
+    if (!operation->backup.empty()) {
+      // A backup scan cannot continue under a new configuration, so the client must retry. The scan
+      // uses the R of the bucket with the highest R, and that may now be another bucket.
+      parts_.outbox.seek_epoch(from, error.epoch);
+      return fail(tag.operation, *operation, ErrorCode::unavailable, "the owners are changing");
+    }
+    operation->is_stale = true;
+    if (!move_on(tag.operation, *operation, now)) parts_.outbox.seek_epoch(from, error.epoch);
+    return;
+  }
+  drop(*operation, tag.owner, error);
+  advance(tag.operation, *operation, now);
+}
+
+void Scans::on_ring(const Now& now) {
+  operations_.for_each([&](std::uint64_t id) {
+    Operation& operation = *operations_.find(id);
+    if (operation.is_stale) (void)move_on(id, operation, now);
+  });
+}
+
+void Scans::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
+  operations_.for_each([&](std::uint64_t id) {
+    if (!carried(operations_.find(id)->partition)) return;
+    const Owners& owners = operations_.find(id)->owners;
+    for (std::uint8_t owner = 0; owner < owners.total; ++owner) {
+      if (owners.nodes[owner] != peer || owner == owners.self) continue;
+      const bool is_second = operations_.find(id)->pages[owner].is_second;
+      on_error({.operation = id,
+                .kind = Kind::scan,
+                .purpose = is_second ? Purpose::full : Purpose::request,
+                .owner = owner},
+               peer, {.code = ErrorCode::closed, .message = "the connection to an owner was lost"},
+               now);
+      return;
+    }
+  });
+}
+
+void Scans::on_deadline(std::uint64_t id, const Now& now) {
+  Operation* operation = operations_.find(id);
+  if (operation == nullptr) return;
+  operation->note_silence(now.time);
+  fail(id, *operation, ErrorCode::expired, "the deadline passed before enough owners answered");
+}
+
+void Scans::on_hedge(std::uint64_t id, const Now& now) {
+  Operation* operation = operations_.find(id);
+  if (operation == nullptr || parts_.under_pressure || !parts_.hedges.spend()) return;
+  operation->note_silence(now.time);
+  if (ask_next(id, *operation)) ++parts_.counters.hedges;
+  advance(id, *operation, now);
+}
+
+void Scans::answer(std::uint64_t id, Operation& operation, const Now& now) {
+  Merged merged;
+  if (!merge(operation, merged, now)) {
+    // The owner sent a damaged page, so treat that owner as failed.
+    ++parts_.counters.bad_answers;
+    return advance(id, operation, now);
+  }
+  Bytes cursor;
+  if (merged.has_more) {
+    Bytes last(merged.last);
+    if (operation.hides_other_buckets) hide_foreign_key(last, operation.bucket);
+    cursor = encode_cursor(operation.range, last);
+  }
+  const Answering answering(parts_, operation.waits);
+  parts_.outbox.reply(operation.client,
+                      wire::ScanReply{.entries = std::move(merged.entries),
+                                      .cursor = cursor,
+                                      .stand_ins = operation.stand_ins(operation.answered())});
+  release(id, operation);
+}
+
+void Scans::answer_backup(std::uint64_t id, Operation& operation, const Now& now) {
+  std::vector<OwnerPage> pages;
+  for (const Page& page : operation.pages) {
+    if (page.read != Read::answered) continue;
+    pages.push_back({.entries = page.entries,
+                     .is_truncated = page.is_truncated,
+                     .generation = page.generation});
+  }
+  const auto scan = wire::decode_backup_scan(operation.backup);
+  const auto page =
+      scan ? backup_page(*scan, std::move(pages), now.wall) : std::unexpected(scan.error());
+  if (!page) return fail(id, operation, page.error().code, page.error().message);
+  parts_.outbox.reply(operation.client, wire::ScanReply{.backup = *page});
+  release(id, operation);
+}
+
+void Scans::fail(std::uint64_t id, Operation& operation, ErrorCode code, std::string_view why) {
+  ++parts_.counters.failed;
+  const Answering answering(parts_, operation.waits);
+  parts_.outbox.fail(operation.client,
+                     {.code = code,
+                      .message = std::string(why),
+                      .retry_after_ms = code == ErrorCode::unavailable ? unavailable_retry_ms : 0});
+  release(id, operation);
+}
+
+Scans::Operation* Scans::find(const TagParts& tag, NodeId from) {
+  Operation* operation = operations_.find(tag.operation);
+  if (operation == nullptr || tag.owner >= operation->owners.total) return nullptr;
+  return operation->owners.nodes[tag.owner] == from ? operation : nullptr;
+}
+
+void Scans::drop(Operation& operation, std::uint8_t owner, const Error& error) {
+  operation.pages[owner].read = Read::failed;
+  operation.last_error = error.message;
+}
+
+/// Returns true if the scan still waits for the answer with this `tag`. `read` is the state that
+/// the page must be in. If the page was requested twice, only the answer to the second request
+/// counts.
+bool Scans::awaits(const Page& page, Read read, const TagParts& tag) {
+  return page.read == read && tag.purpose == (page.is_second ? Purpose::full : Purpose::request);
+}
+
+void Scans::give_back(Operation& operation, Page& page) {
+  std::size_t bytes = 0;
+  for (const LocalScan::Entry& entry : page.entries) {
+    bytes += entry.key.size() + entry.record.size();
+  }
+  operation.held_bytes -= bytes;
+  parts_.held_bytes -= bytes;
+  page.entries = {};
+}
+
+/// Counts the page's size towards the scan's memory usage.
+void Scans::take(Operation& operation, const Page& page) {
+  std::size_t bytes = 0;
+  for (const LocalScan::Entry& entry : page.entries)
+    bytes += entry.key.size() + entry.record.size();
+  operation.held_bytes += bytes;
+  parts_.held_bytes += bytes;
+}
+
+void Scans::uncount(Operation& operation, std::size_t owner) {
+  Page& page = operation.pages[owner];
+  if (page.is_counted) parts_.load.settled(operation.owners.nodes[owner]);
+  page.is_counted = false;
+}
+
+void Scans::release(std::uint64_t id, Operation& operation) {
+  for (std::size_t owner = 0; owner < operation.owners.total; ++owner) uncount(operation, owner);
+  // Pages are large, so free them now rather than when the operation's slot is reused.
+  for (Page& page : operation.pages) page.entries = {};
+  parts_.held_bytes -= operation.held_bytes;
+  operations_.release(id);
+}
+
+}  // namespace coterie::coordinator

@@ -1,0 +1,498 @@
+#include "node/coordinator/writes/puts.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/spare_buffers.h"
+#include "node/coordinator/common/asked_quorum.h"
+#include "storage/records/versions.h"
+
+namespace coterie::coordinator {
+
+namespace {
+
+constexpr std::uint32_t hints_full_retry_ms = 1000;
+
+/// Returns the context for the reply to a retried put whose first attempt minted `dot`. The result
+/// is empty if the context in the client's request cannot be decoded.
+Bytes context_again(BytesView key, BytesView handed_in, const Record& record, const Dot& dot,
+                    Timestamp timestamp) {
+  const Result<ClientContext> before = decode_context(key, handed_in);
+  if (!before) return {};
+  return encode_context(key, context_after(record, *before, dot, timestamp));
+}
+
+Durability durability_of(const wire::Put& put, const Bucket& bucket) {
+  if (put.durability == wire::Durability::bucket_default) return bucket.durability;
+  return put.durability == wire::Durability::commit ? Durability::commit : Durability::interval;
+}
+
+wire::Durability on_wire(Durability durability) {
+  return durability == Durability::commit ? wire::Durability::commit : wire::Durability::interval;
+}
+
+/// Returns true if the durability level `had` is at least as strong as `wanted`.
+bool satisfies(Durability had, Durability wanted) {
+  return had == Durability::commit || wanted == Durability::interval;
+}
+
+std::uint64_t expiry_of(const wire::Put& put, const Bucket& bucket, WallTime now) {
+  const auto most = static_cast<std::uint64_t>(limits::time_to_live_most.count());
+  const auto of_bucket = static_cast<std::uint64_t>(bucket.default_ttl.count());
+  const std::uint64_t ttl_ms = put.time_to_live_ms != 0 ? put.time_to_live_ms : of_bucket;
+  if (ttl_ms == 0 || put.is_delete) return 0;
+  return static_cast<std::uint64_t>(now.time_since_epoch().count()) + std::min(ttl_ms, most);
+}
+
+Error unavailable(Needed w, const Placement& placement, const Owners& owners) {
+  if (placement.are_hints_full) {
+    return {
+        .code = ErrorCode::hints_full,
+        .message =
+            "owners are away, and the fallbacks have no room for more hints; nothing was executed",
+        .retry_after_ms = hints_full_retry_ms};
+  }
+  std::string needed = std::to_string(w.of_old);
+  if (owners.is_resizing()) needed += " of the old and " + std::to_string(w.of_new) + " of the new";
+  return {.code = ErrorCode::unavailable,
+          .message =
+              in_reach_in_words(placement, owners) + ", but W=" + needed + "; nothing was executed",
+          .retry_after_ms = unavailable_retry_ms};
+}
+
+/// Converts an error from the local copy into one that tells the client that the put was not
+/// executed. Error codes such as `io` and `closed` would wrongly imply that the outcome is unknown.
+Error not_executed(Error error) {
+  if (executed(error.code) == Executed::no) return error;
+  return {.code = ErrorCode::unavailable,
+          .message = "this node cannot store the write (" + error.message +
+                     "); nothing was executed; ask another owner",
+          .retry_after_ms = unavailable_retry_ms};
+}
+
+Error unknown(std::string_view why) {
+  return {.code = ErrorCode::unknown_outcome,
+          .message = "the write may or may not have been executed: " + std::string(why) +
+                     "; try again with the same request id, or read the key"};
+}
+
+}  // namespace
+
+void Puts::Operation::reset() {
+  PutVotes::reset();
+  clients.clear();
+  sent_again.fill(0);
+  stale = 0;
+  stand_ins_known = 0;
+  siblings = 0;
+  hints = 0;
+  is_answered = false;
+  last_error.clear();
+}
+
+void Puts::Operation::note_silence(Instant now) {
+  owners.waited_in_vain([this](std::size_t at) { return votes[at] == Vote::waiting; }, waits, now);
+}
+
+Puts::Puts(Parts& parts) : parts_(parts), memory_(parts.options.remembered_requests) {}
+
+void Puts::start(const Start& start, const Now& now) {
+  ++parts_.counters.puts;
+  const Owners owners = owners_of(start.placement, parts_.self);
+  if (!owners.has_self()) {
+    return refuse(start.client,
+                  {.code = ErrorCode::not_owner,
+                   .message = "this node does not own the key; fetch the ring again"});
+  }
+  const Needed w = resolve(start.put.w, w_of({start.bucket.r, start.bucket.w}, owners), owners);
+  if (!start.put.id.is_zero()) {
+    if (RequestMemory::Entry* known = memory_.find(start.put.id, now.time)) {
+      ++parts_.counters.recognised;
+      return try_again(start, owners, w, *known, now);
+    }
+  }
+  // Refuse a W that exceeds N. A retried put skips this check, because its first attempt may have
+  // run before a resize lowered N.
+  if (asks_too_many(start.put.w, owners)) {
+    return refuse(start.client, too_many_asked(start.put.w, owners));
+  }
+  if (start.deadline <= now.time) {
+    return refuse(start.client, {.code = ErrorCode::expired,
+                                 .message = "the deadline passed before the write began"});
+  }
+  if (!may_reach(w, start.placement, owners)) {
+    return refuse(start.client, unavailable(w, start.placement, owners));
+  }
+  mint(start, owners, w, now);
+}
+
+void Puts::mint(const Start& start, const Owners& owners, Needed w, const Now& now) {
+  const std::optional<std::uint64_t> id = begin(start, owners, w, now);
+  if (!id) {
+    return refuse(start.client,
+                  {.code = ErrorCode::overloaded,
+                   .message = "this node has too many operations in progress; nothing was executed",
+                   .retry_after_ms = unavailable_retry_ms});
+  }
+  Result<LocalMinted> minted = parts_.local.mint(
+      {.partition = start.placement.partition, .configuration = start.placement.configuration},
+      {.key = start.key,
+       .put = start.put,
+       .expires_ms = expiry_of(start.put, start.bucket, now.wall),
+       .resolver = start.bucket.resolver,
+       .durability = operations_.find(*id)->durability,
+       .now = now.wall,
+       .intended = owners.nodes[0],
+       .owners = operations_.find(*id)->owners_needed,
+       .is_restore = start.bucket.is_staging()},
+      make_tag({.operation = *id, .kind = Kind::put, .owner = owners.self}));
+  if (!minted) {
+    operations_.release(*id);
+    return refuse(start.client, not_executed(minted.error()));
+  }
+  if (!start.put.id.is_zero()) {
+    memory_.add({.id = start.put.id,
+                 .key_hash = hash64(start.key),
+                 .dot = minted->dot,
+                 .timestamp = minted->timestamp,
+                 .operation = *id,
+                 .until = now.time + limits::request_id_memory,
+                 .siblings = minted->siblings});
+  }
+  Operation& operation = *operations_.find(*id);
+  // The put may wait a long time for slow owners. Copy the context rather than move it, so that the
+  // put does not hold on to an oversized buffer.
+  operation.context.assign(minted->context);
+  give_back(std::move(minted->context));
+  operation.siblings = minted->siblings;
+  operation.dot = minted->dot;
+  replicate(*id,
+            {.record = minted->record,
+             .generation = minted->generation,
+             .is_durable = minted->is_durable},
+            now);
+}
+
+/// Handles a retried put whose first attempt minted a dot. The write may already exist, so the put
+/// must not fail as "not executed". It either succeeds or fails with `unknown_outcome`.
+void Puts::try_again(const Start& start, const Owners& owners, Needed w,
+                     RequestMemory::Entry& known, const Now& now) {
+  if (known.key_hash != hash64(start.key)) {
+    return refuse(start.client,
+                  {.code = ErrorCode::invalid_argument,
+                   .message = "this request id was already used for another key; use a new one"});
+  }
+  if (join_running(start, owners, w, known)) return;
+  send_again(start, owners, w, known, now);
+}
+
+bool Puts::join_running(const Start& start, const Owners& owners, Needed w,
+                        const RequestMemory::Entry& known) {
+  Operation* running = known.operation == 0 ? nullptr : operations_.find(known.operation);
+  if (running == nullptr) return false;
+  if (!satisfies(running->durability, durability_of(start.put, start.bucket))) return false;
+  // If a resize has changed N since the put's first attempt began, the acknowledgements of that
+  // attempt do not count towards this retry's write quorum `w`.
+  if (running->owners.replicas != owners.replicas ||
+      running->owners.new_replicas != owners.new_replicas) {
+    return false;
+  }
+  if (running->quorum.held(running->yes) >= std::max(w.of_old, w.of_new)) {
+    answer(*running, start.client, w.is_below(w_of({start.bucket.r, start.bucket.w}, owners)));
+    return true;
+  }
+  if (running->is_answered || running->w.is_below(w)) return false;
+  if (running->clients.size() >= limits::clients_a_put) {
+    refuse(start.client, unknown("too many tries of this write already wait"));
+    return true;
+  }
+  running->clients.push_back(start.client);
+  running->deadline = std::max(running->deadline, start.deadline);
+  return true;
+}
+
+/// Handles a retried put. If enough owners are known to hold the write, answers at once. Otherwise
+/// sends the owners the stored record, which holds the write or one that replaced it. If this node
+/// has lost the record, the client gets its own context back, so that its next put replaces only
+/// what it has seen.
+void Puts::send_again(const Start& start, const Owners& owners, Needed w,
+                      RequestMemory::Entry& known, const Now& now) {
+  const std::optional<std::uint64_t> id = begin(start, owners, w, now);
+  if (!id) return refuse(start.client, unknown("this node has too many operations in progress"));
+  Operation& operation = *operations_.find(*id);
+  const Result<LocalRead> local = parts_.local.read(
+      {.partition = start.placement.partition, .configuration = start.placement.configuration},
+      start.key, operation.durability,
+      make_tag({.operation = *id, .kind = Kind::put, .owner = owners.self}));
+  const Result<Record> record =
+      local ? decode_record(start.key, local->record) : std::unexpected(local.error());
+  const bool is_here = record && record->context.covers(known.dot);
+  operation.siblings = known.siblings;
+  operation.dot = known.dot;
+  if (is_here) {
+    operation.context =
+        context_again(start.key, start.put.context, *record, known.dot, known.timestamp);
+    operation.siblings =
+        static_cast<std::uint16_t>(std::min<std::size_t>(record->siblings.size(), UINT16_MAX));
+  }
+  const bool has_votes = known.replicas == owners.replicas && known.votes >= w.of_old;
+  if (has_votes && satisfies(known.durability, operation.durability)) {
+    if (!is_here) operation.context = start.put.context;
+    operation.stand_ins_known = known.stand_ins;
+    answer(operation);
+    operations_.release(*id);
+  } else if (is_here) {
+    known.operation = *id;
+    replicate(
+        *id,
+        {.record = local->record, .generation = local->generation, .is_durable = local->is_durable},
+        now);
+  } else {
+    operations_.release(*id);
+    refuse(start.client,
+           unknown(record ? "this node has no record of it any more" : record.error().message));
+  }
+}
+
+std::optional<std::uint64_t> Puts::begin(const Start& start, const Owners& owners, Needed w,
+                                         const Now& now) {
+  const std::optional<std::uint64_t> id = operations_.take(parts_.options.operations);
+  if (!id) return std::nullopt;
+  Operation& operation = *operations_.find(*id);
+  operation.key = start.key;
+  operation.context.clear();
+  operation.clients.push_back(start.client);
+  operation.deadline = start.deadline;
+  operation.waits = {.since = now.time};
+  operation.request = start.put.id;
+  operation.partition = start.placement.partition;
+  operation.configuration = start.placement.configuration;
+  operation.bucket = start.bucket.id;
+  operation.asked_w = start.put.w;
+  operation.w = w;
+  operation.place(owners, w);
+  operation.is_sloppy = start.placement.is_sloppy;
+  operation.owners_needed = static_cast<std::uint8_t>(std::max(w.of_old, start.bucket.w));
+  operation.durability = durability_of(start.put, start.bucket);
+  operation.is_weak = w.is_below(w_of({start.bucket.r, start.bucket.w}, owners));
+  operation.wants_evidence = start.put.want_evidence;
+  return id;
+}
+
+void Puts::replicate(std::uint64_t id, const Message& message, const Now& now) {
+  Operation& operation = *operations_.find(id);
+  operation.sent = now.time;
+  operation.until = std::max<Instant>(operation.deadline, now.time + limits::owner_patience);
+  const Owners& owners = operation.owners;
+  std::array<Target, places_most> targets;
+  std::array<std::uint8_t, places_most> places;
+  std::size_t count = 0;
+  for (std::uint8_t place = 0; place < owners.count; ++place) {
+    if (place == owners.self) continue;
+    places[count] = place;
+    targets[count++] = {.node = owners.nodes[place],
+                        .tag = make_tag({.operation = id, .kind = Kind::put, .owner = place})};
+    parts_.load.sent(owners.nodes[place]);
+  }
+  const std::uint32_t refused =
+      count == 0 ? 0
+                 : parts_.outbox.send(
+                       {targets.data(), count},
+                       wire::ReplicaWrite{.scope = {.partition = operation.partition,
+                                                    .configuration = operation.configuration,
+                                                    .generation = message.generation},
+                                          .key = operation.key,
+                                          .record = message.record,
+                                          .durability = on_wire(operation.durability)},
+                       operation.until);
+  for (std::size_t i = 0; i < count; ++i) {
+    if ((refused >> i & 1) == 0) continue;
+    operation.last_error = "an owner cannot be reached";
+    vote(operation, places[i], Vote::no);
+  }
+  if (message.is_durable) vote(operation, owners.self, Vote::yes);
+  const bool may_end = !operation.is_waiting() && owners.total == owners.count;
+  if (!may_end) {
+    parts_.watch(make_tag({.operation = id, .kind = Kind::put, .purpose = Purpose::deadline}),
+                 operation.deadline, now.time);
+    add_late_timer(id, operation, now);
+  }
+  settle(id, operation);
+}
+
+/// Sends an owner the put's record again, as it is stored now, without minting a new dot. Call this
+/// if the owner refused the record because the record was read before that owner's last purge.
+/// Returns false if the record cannot be sent or the retry limit is reached.
+bool Puts::send_current(const TagParts& tag, Operation& operation, Generation purged) {
+  if (operation.sent_again[tag.owner] >= limits::resends_a_put) return false;
+  ++operation.sent_again[tag.owner];
+  ++parts_.counters.resends;
+  return send_record(tag, operation, purged);
+}
+
+/// Sends the put's record, as this node stores it now, to the node that `tag` names. Returns false
+/// if the local copy's generation is below `least`, if that copy has lost the write, or if the
+/// record cannot be sent.
+bool Puts::send_record(const TagParts& tag, Operation& operation, Generation least) {
+  const Owners& owners = operation.owners;
+  wire::ReplicaScope scope{.partition = operation.partition,
+                           .configuration = operation.configuration};
+  // Tag this local read with Purpose::full, so that its completion is not taken for this node's
+  // acknowledgement of the put. This node counts towards W only when the record that it minted is
+  // durable.
+  const Result<LocalRead> local = parts_.local.read(
+      scope, operation.key, operation.durability,
+      make_tag({.operation = tag.operation, .kind = Kind::put, .purpose = Purpose::full}));
+  if (!local) return false;
+  if (local->generation < least) {
+    parts_.local.heard_of_purge(operation.partition, least);
+    return false;
+  }
+  const Result<Record> record = decode_record(operation.key, local->record);
+  if (!record || !record->context.covers(operation.dot)) return false;
+  scope.generation = local->generation;
+  wire::ReplicaWrite message{.scope = scope,
+                             .key = operation.key,
+                             .record = local->record,
+                             .durability = on_wire(operation.durability)};
+  if (owners.is_fallback(tag.owner)) {
+    message.intended = owners.nodes[operation.stands_for[tag.owner]];
+    message.owners = operation.owners_needed;
+  }
+  const Target target{.node = owners.nodes[tag.owner], .tag = make_tag(tag)};
+  return parts_.outbox.send({&target, 1}, message, operation.until) == 0;
+}
+
+void Puts::on_vote(const TagParts& tag, NodeId from, const Now& now) {
+  if (tag.purpose != Purpose::request) return;
+  Operation* operation = operations_.find(tag.operation);
+  if (operation == nullptr || tag.owner >= operation->owners.total) return;
+  if (operation->owners.nodes[tag.owner] != from) return;
+  if (operation->votes[tag.owner] != Vote::waiting) return;
+  if (!operation->is_answered) operation->owners.waited_for(tag.owner, operation->waits, now.time);
+  parts_.owner_times.note(&OwnerTimes::Owner::writes, from, now.time - operation->sent);
+  vote(*operation, tag.owner, Vote::yes);
+  settle(tag.operation, *operation);
+}
+
+void Puts::on_refusal(const TagParts& tag, NodeId from, const Error& error, const Now& now) {
+  Operation* operation = operations_.find(tag.operation);
+  if (operation == nullptr || tag.owner >= operation->owners.total) return;
+  if (operation->owners.nodes[tag.owner] != from) return;
+  if (operation->votes[tag.owner] != Vote::waiting) return;
+  operation->owners.waited_for(tag.owner, operation->waits, now.time);
+  if (error.code == ErrorCode::stale_configuration && error.generation != 0 &&
+      send_current(tag, *operation, Generation{error.generation})) {
+    return;
+  }
+  if (wait_for_ring(tag, *operation, error, now)) return;
+  operation->last_error = error.message;
+  vote(*operation, tag.owner, Vote::no);
+  settle(tag.operation, *operation);
+}
+
+void Puts::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) {
+  operations_.for_each([&](std::uint64_t id) {
+    if (!carried(operations_.find(id)->partition)) return;
+    const Owners& owners = operations_.find(id)->owners;
+    for (std::uint8_t place = 0; place < owners.total; ++place) {
+      if (owners.nodes[place] != peer || place == owners.self) continue;
+      // This owner has already answered: it refused the put because it has a newer configuration.
+      if ((operations_.find(id)->stale >> place & 1) != 0) return;
+      on_refusal({.operation = id, .kind = Kind::put, .owner = place}, peer,
+                 {.code = ErrorCode::closed, .message = "the connection to a replica was lost"},
+                 now);
+      return;
+    }
+  });
+}
+
+void Puts::on_deadline(std::uint64_t id, const Now& now) {
+  Operation* operation = operations_.find(id);
+  if (operation == nullptr) return;
+  const bool is_over = now.time >= operation->deadline;
+  const bool is_unknown = is_over && !operation->is_answered;
+  if (is_unknown) {
+    operation->note_silence(now.time);
+    give_up(*operation, "the deadline passed");
+  }
+  // The put keeps waiting for slow owners even after the client's deadline. This is cheaper than
+  // storing a hint and sending the record later.
+  const Instant end = is_over ? operation->until : operation->deadline;
+  if (now.time < end) {
+    parts_.watch(make_tag({.operation = id, .kind = Kind::put, .purpose = Purpose::deadline}), end,
+                 now.time);
+    if (is_unknown) bound_waiting(id);
+    return;
+  }
+  give_up_waiting(*operation);
+  finish(id, *operation);
+}
+
+void Puts::vote(Operation& operation, std::size_t owner, Vote vote) {
+  operation.set(owner, vote);
+#ifdef COTERIE_PLANT_VOTE_TWICE  // A deliberate bug, used to check that the tests detect it.
+  if (vote == Vote::yes) operation.yes |= ~operation.yes & (operation.yes + 1);
+#endif
+  if (owner == operation.owners.self) return;
+  parts_.load.settled(operation.owners.nodes[owner]);
+  // This node stores hints only for owners, not for fallbacks. If it has no copy of the partition,
+  // it stores no hints, because it would have no record to send later.
+  if (operation.owners.is_fallback(owner) || operation.owners.self >= operation.owners.count)
+    return;
+  if (vote == Vote::yes) return;
+  parts_.outbox.leave_hint(operation.partition, operation.key, operation.owners.nodes[owner]);
+  ++operation.hints;
+  ++parts_.counters.hints;
+}
+
+/// Call this after each owner's answer. Replies to the clients as soon as W is reached or can no
+/// longer be reached, and ends the put once all owners have answered.
+void Puts::settle(std::uint64_t id, Operation& operation) {
+  const bool was_answered = operation.is_answered;
+  if (!was_answered && operation.quorum.is_reached(operation.yes)) answer(operation);
+  if (!operation.is_answered && !can_reach_w(id, operation)) {
+    give_up(operation, operation.last_error);
+  }
+  if (!operation.is_waiting()) {
+    finish(id, operation);
+  } else if (operation.is_answered && !was_answered) {
+    bound_waiting(id);
+  }
+}
+
+void Puts::answer(Operation& operation) {
+  for (const ClientHandle client : operation.clients) {
+    answer(operation, client, operation.is_weak);
+  }
+  operation.is_answered = true;
+}
+
+void Puts::answer(const Operation& operation, ClientHandle client, bool is_weak) {
+  wire::PutReply reply{
+      .context = operation.context, .siblings = operation.siblings, .weak = is_weak};
+  if (is_weak) ++parts_.counters.weak;
+  reply.stand_ins = std::max(operation.stand_ins(), operation.stand_ins_known);
+  if (operation.wants_evidence) {
+    for (std::size_t place = 0; place < operation.owners.total; ++place) {
+      if (operation.votes[place] != Vote::yes) continue;
+      reply.evidence.answered.push_back(operation.owners.nodes[place]);
+    }
+    reply.evidence.agreed = operation.no == 0;
+    reply.evidence.hints = static_cast<std::uint16_t>(operation.hints + reply.stand_ins);
+  }
+  const Answering answering(parts_, operation.waits);
+  parts_.outbox.reply(client, reply);
+}
+
+void Puts::give_up(Operation& operation, std::string_view why) {
+  const Error error = unknown(why);
+  const Answering answering(parts_, operation.waits);
+  for (const ClientHandle client : operation.clients) refuse(client, error);
+  operation.is_answered = true;
+}
+
+}  // namespace coterie::coordinator

@@ -1,0 +1,93 @@
+#include "node/peers/connections.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/limits.h"
+#include "base/wire/codec.h"
+
+namespace coterie {
+namespace {
+
+/// The reconnect delay that a node sends to its clients when it shuts down. A restart takes about
+/// this long.
+constexpr std::uint32_t come_back_ms = 1000;
+
+}  // namespace
+
+void Connections::on_open(ConnectionId connection, const wire::Hello& theirs) {
+  auto& known = all_[connection];
+  known.role = theirs.role;
+  known.node = theirs.node;
+  known.features = theirs.features;
+  if (guard_ != nullptr && theirs.role != wire::Role::peer) guard_->on_open(connection);
+  if (is_leaving_) send(connection, wire::encode(wire::GoAway{.retry_after_ms = come_back_ms}));
+}
+
+void Connections::on_closed(ConnectionId connection) {
+  all_.erase(connection);
+  if (guard_ != nullptr) guard_->on_closed(connection);
+}
+
+Connections::Connection* Connections::find(ConnectionId connection) {
+  const auto found = all_.find(connection);
+  return found == all_.end() ? nullptr : &found->second;
+}
+
+const NodeId* Connections::peer(ConnectionId connection) {
+  const auto* found = find(connection);
+  return found != nullptr && found->role == wire::Role::peer ? &found->node : nullptr;
+}
+
+void Connections::send(ConnectionId connection, Bytes frame) {
+  answered_bytes_ += frame.size();
+  if (answered_bytes_ > limits::unread_look_bytes) bound_unread();
+  // If sending fails on a connection that is still open, the send queue is full, so hang up.
+  if (transport_->send(connection, std::move(frame)) || !all_.contains(connection)) return;
+  hang_up(connection);
+}
+
+void Connections::say_goodbye() {
+  is_leaving_ = true;
+  std::vector<ConnectionId> told;
+  for (const auto& [connection, of] : all_) told.push_back(connection);
+  std::ranges::sort(told);
+  for (const auto connection : told) {
+    send(connection, wire::encode(wire::GoAway{.retry_after_ms = come_back_ms}));
+  }
+}
+
+bool Connections::has_clients() const {
+  return std::ranges::any_of(
+      all_, [](const auto& entry) { return entry.second.role == wire::Role::client; });
+}
+
+void Connections::hang_up(ConnectionId connection) {
+  transport_->close(connection);
+  on_closed(connection);
+}
+
+/// Limits the memory used by answers that clients have not read yet. If the limit is exceeded,
+/// closes the connections with the most unread bytes first, so that clients that keep reading stay
+/// connected.
+void Connections::bound_unread() {
+  answered_bytes_ = 0;
+  std::size_t together = 0;
+  std::vector<std::pair<std::size_t, ConnectionId>> unread;
+  for (const auto& [connection, of] : all_) {
+    if (of.role != wire::Role::client) continue;
+    unread.emplace_back(transport_->queued_bytes(connection), connection);
+    together += unread.back().first;
+  }
+  if (together <= limits::unread_bytes_a_shard) return;
+  std::ranges::sort(unread);
+  for (; together > limits::unread_bytes_a_shard; unread.pop_back()) {
+    const auto [bytes, connection] = unread.back();
+    together -= bytes;
+    hang_up(connection);
+    ++cut_off_;
+  }
+}
+
+}  // namespace coterie

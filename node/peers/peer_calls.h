@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+
+#include "base/env/timers.h"
+#include "base/wire/codec.h"
+#include "node/peers/peer_links.h"
+
+namespace coterie {
+
+/// Sends a shard's own requests to the shards of other nodes: for example inspections, missed
+/// writes, comparisons of copies, and purges. It does not send clients' requests. Each call ends
+/// exactly once: with a reply, an error, the loss of the connection, or a timeout. Used by one
+/// thread.
+class PeerCalls {
+ public:
+  template <class Reply>
+  using Done = std::move_only_function<void(Result<Reply>)>;
+
+  PeerCalls(Timers& timers, PeerLinks& links) : timers_(timers), links_(links) {}
+  PeerCalls(const PeerCalls&) = delete;
+  PeerCalls& operator=(const PeerCalls&) = delete;
+  ~PeerCalls();
+
+  /// Sends `message` to the shard of `to` that holds `message.scope.partition`. Reply must be the
+  /// type of the answer to this message. The wire::Kind of the answer is one higher than that of
+  /// the message.
+  ///
+  /// Returns false if the message cannot be sent now: PeerLinks::send refuses it, the frame is
+  /// larger than limits::frame_bytes, or limits::peer_calls_a_shard are in progress. Then `done` is
+  /// never called. Otherwise `done` is called later, never within this call. The data in the reply
+  /// is valid only during `done`. Errors that `done` gets: those of the other node, corrupt (its
+  /// answer is malformed), unavailable (there was no answer).
+  ///
+  /// If `bytes` is given, the sizes of both frames are added to it. It must live until `done` is
+  /// called.
+  template <class Reply, class Message>
+  [[nodiscard]] bool ask(NodeId to, const Message& message, Duration patience, Done<Reply> done,
+                         std::uint64_t* bytes = nullptr) {
+    return ask_shard<Reply>(to, message.scope.partition, message, patience, std::move(done), bytes);
+  }
+  /// Sends a request like ask(), for a message that does not name its partition in a `scope` field.
+  /// The message goes to the shard of node `to` that would hold `partition`.
+  template <class Reply, class Message>
+  [[nodiscard]] bool ask_shard(NodeId to, PartitionId partition, const Message& message,
+                               Duration patience, Done<Reply> done,
+                               std::uint64_t* bytes = nullptr) {
+    Bytes frame = wire::encode(message, envelope(patience));
+    const std::size_t frame_bytes = frame.size();
+    const bool is_sent = send(to, partition, std::move(frame), patience,
+                              [done = std::move(done), bytes](Answer answer) mutable {
+                                if (!answer)
+                                  return done(std::unexpected(std::move(answer).error()));
+                                if (bytes != nullptr) *bytes += wire::header_bytes + answer->size();
+                                done(wire::decode<Reply>(*answer));
+                              });
+    if (is_sent && bytes != nullptr) *bytes += frame_bytes;
+    return is_sent;
+  }
+
+  /// If the frame is the reply to a pending call, completes that call and returns true.
+  bool on_frame(const wire::FrameHeader& header, BytesView body);
+  void on_peer_lost(const PeerLinks::Target& peer);
+  [[nodiscard]] std::size_t in_progress() const { return pending_.size(); }
+
+ private:
+  using Answer = Result<BytesView>;
+  using Settle = std::move_only_function<void(Answer)>;
+  struct Pending {
+    PeerLinks::Target asked;
+    wire::Kind reply;
+    TimerId timer;
+    Settle settle;
+  };
+
+  [[nodiscard]] wire::Envelope envelope(Duration patience) const;
+  bool send(NodeId to, PartitionId partition, Bytes frame, Duration patience, Settle settle);
+  void settle(std::uint64_t id, Answer answer);
+
+  Timers& timers_;
+  PeerLinks& links_;
+  std::uint64_t next_ = 1;
+  std::map<std::uint64_t, Pending> pending_;
+};
+
+}  // namespace coterie

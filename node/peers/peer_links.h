@@ -1,0 +1,135 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/env/clock.h"
+#include "base/env/transport.h"
+#include "base/random.h"
+#include "node/common/ring_view.h"
+
+namespace coterie {
+
+/// The connections, called links, that one shard opens to the shards of other nodes. Used by one
+/// thread.
+/// - A link is opened when it is first used.
+/// - A lost link is reopened after a random pause, so that a returning node does not get all
+///   connections at once.
+/// - A link that gets no answers for a while is closed and reopened, because TCP may be slow to
+///   notice a broken connection.
+class PeerLinks {
+ public:
+  struct Target {
+    NodeId node;
+    ShardIndex shard;
+
+    auto operator<=>(const Target&) const = default;
+  };
+  using MakeHello = std::function<wire::Hello(ShardIndex theirs)>;
+
+  PeerLinks(const Clock& clock, Random random, MakeHello hello)
+      : clock_(clock), random_(random), hello_(std::move(hello)) {}
+  void attach(Transport& transport) { transport_ = &transport; }
+  /// Switches to a new view, which may contain new addresses. Removed nodes are no longer
+  /// contacted. If a dead node has come back, its unresponsive links are closed, and the next frame
+  /// for it reconnects without the usual delay.
+  void set_view(std::shared_ptr<const RingView> view);
+
+  /// Queues a frame. Returns false if the queue is full or the node is unreachable. A node is
+  /// unreachable in any of these cases:
+  /// - Its address is unknown.
+  /// - It is dead and not connected.
+  /// - It has announced that it is stopping.
+  /// - The connection was lost a short time ago.
+  [[nodiscard]] bool send(const Target& to, Bytes frame);
+  /// Returns true if send() would accept a frame now, assuming that the queue has room. Like
+  /// send(), it closes the link if the link has stopped responding.
+  [[nodiscard]] bool can_send(const Target& to);
+  /// Returns true if frames can be sent to the node; send() lists what prevents that. For a live
+  /// node, this must be possible for all its shards. For a node that is considered dead, one open
+  /// connection is enough.
+  [[nodiscard]] bool is_reachable(NodeId node) const;
+
+  [[nodiscard]] bool is_connected(NodeId node) const;
+  /// Returns true if the node is alive according to the view.
+  [[nodiscard]] bool is_alive(NodeId node) const;
+  /// Returns the shard of `node` that holds the partition, or nullopt if the node is unknown.
+  [[nodiscard]] std::optional<Target> shard_of(NodeId node, PartitionId partition) const;
+  /// Returns the shard at the other end of a connection, or nullopt if this object did not open the
+  /// connection.
+  [[nodiscard]] std::optional<Target> target_of(ConnectionId connection) const;
+
+  void on_open(ConnectionId connection, const wire::Hello& theirs);
+  /// Notes that a frame has just arrived on `connection`, which shows that the peer still responds.
+  /// Returns that peer, or nullopt if this object did not open the connection.
+  std::optional<NodeId> on_heard(ConnectionId connection);
+  /// Handles a peer's announcement that it is stopping. No more requests are sent over
+  /// `connection`, and the peer counts as unreachable until that connection has closed.
+  void on_go_away(ConnectionId connection);
+  /// Handles the loss of a connection. If this object opened the connection, it marks the link as
+  /// lost, and the next take_lost() reports that link.
+  void on_closed(ConnectionId connection);
+  [[nodiscard]] bool has_lost() const { return !lost_.empty(); }
+  /// Returns the links that have ended since the last call. Requests that were sent over them will
+  /// not be answered.
+  [[nodiscard]] std::vector<Target> take_lost() { return std::exchange(lost_, {}); }
+
+ private:
+  struct Link {
+    ConnectionId connection;  // the link's current connection, or 0 if it has none
+    bool is_open = false;
+    // Set once the node has announced that it is stopping: the time at which the link will be
+    // closed.
+    std::optional<Instant> leaves_by;
+    std::uint32_t losses = 0;
+    Instant retry_at;
+    // The time at which the last frame arrived. Before the first frame, it is the time at which the
+    // link was opened.
+    Instant heard_at;
+    // When this shard began to wait for an answer: the time of its first send since it last heard
+    // from the peer (`heard_at`). Empty if it has sent nothing since then.
+    std::optional<Instant> unheard_since;
+  };
+
+  /// A node in the current view, with the information needed to send it a frame.
+  struct Peer {
+    NodeId node;
+    bool is_alive = false;
+    bool is_dead = true;       // the node is dead or has left the cluster
+    bool has_address = false;  // the node's address is known, and connections to it are allowed
+    std::uint16_t shards = 0;
+    // For each shard of the node, a pointer into links_, or null if that shard was never contacted.
+    std::vector<Link*> links;
+  };
+  struct Dialled {
+    Target target;
+    Link* link = nullptr;
+  };
+
+  [[nodiscard]] const Peer* peer(NodeId node) const;
+  Link& link(const Peer* known, const Target& target);
+  [[nodiscard]] static bool is_connected(const Peer& peer);
+  [[nodiscard]] bool is_silent(const Link& link, bool dead) const;
+  [[nodiscard]] bool has_ended(const Target& target, Link& link, bool dead);
+  void give_up(const Target& target, Link& link);
+  void lose(const Target& target, Link& link);
+
+  const Clock& clock_;
+  Random random_;
+  MakeHello hello_;
+  Transport* transport_ = nullptr;
+  std::shared_ptr<const RingView> view_;
+  // The link to each shard that was ever contacted. Entries are never erased, so pointers to them
+  // stay valid.
+  std::map<Target, Link> links_;
+  std::vector<Peer> peers_;  // the nodes of view_, sorted by id
+  std::map<ConnectionId, Dialled> targets_;
+  std::vector<Target> lost_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,135 @@
+#include "node/process/doors.h"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <utility>
+
+#include "base/env/uv/look_up.h"
+#include "base/env/uv/uv_byte_streams.h"
+
+namespace coterie {
+namespace {
+
+/// Returns the IP address to listen on. A host name is resolved only once, at startup.
+Result<Address> to_listen_on(const std::string& setting, const Address& address) {
+  const auto found = look_up(address);
+  if (found) return found->front();
+  return fail(found.error().code, setting + ": " + found.error().message +
+                                      "; use 0.0.0.0 to listen on all addresses of this machine");
+}
+
+}  // namespace
+
+Doors::Doors(const Parts& parts)
+    : parts_(parts), gossip_transport_(parts.loop, parts.lifecycle.control(), {.tls = parts.tls}) {}
+
+Result<void> Doors::open(const Config::Doors& at) {
+  const auto gossip_at = to_listen_on("doors.gossip", at.gossip);
+  const auto peer_at = to_listen_on("doors.peer", at.peer);
+  const auto client_at = to_listen_on("doors.client", at.client);
+  for (const auto* address : {&gossip_at, &peer_at, &client_at}) {
+    if (!*address) return std::unexpected(address->error());
+  }
+  auto datagrams = UvDatagrams::open(parts_.loop, *gossip_at, parts_.lifecycle.control());
+  if (!datagrams) return std::unexpected(datagrams.error());
+  datagrams_ = *std::move(datagrams);
+  const UvListener::Options for_nodes{.tls = parts_.tls, .is_for_nodes = true};
+  auto gossip = UvListener::listen(
+      parts_.loop, *gossip_at, [this](GreetedSocket socket) { on_gossip_hello(std::move(socket)); },
+      for_nodes);
+  if (!gossip) return std::unexpected(gossip.error());
+  gossip_ = *std::move(gossip);
+  auto peer = UvListener::listen(
+      parts_.loop, *peer_at,
+      [this](GreetedSocket socket) { on_data_hello(std::move(socket), wire::Role::peer); },
+      for_nodes);
+  if (!peer) return std::unexpected(peer.error());
+  peer_ = *std::move(peer);
+  descriptors_in_use_ = descriptor_use();
+  const auto most = descriptors_in_use_.most;
+  const auto for_clients =
+      std::min<std::uint64_t>(most - descriptors_kept(most), std::numeric_limits<int>::max());
+  auto client = UvListener::listen(
+      parts_.loop, *client_at,
+      [this](GreetedSocket socket) { on_data_hello(std::move(socket), wire::Role::client); },
+      {.descriptors = static_cast<int>(for_clients), .tls = parts_.tls});
+  if (!client) return std::unexpected(client.error());
+  client_ = *std::move(client);
+  return open_ports(static_cast<int>(for_clients));
+}
+
+Result<void> Doors::open_ports(int descriptors) {
+  for (const Port& port : parts_.shards.ports()) {
+    const auto at = to_listen_on(port.setting, port.address);
+    if (!at) return std::unexpected(at.error());
+    auto listener = UvListener::listen(
+        parts_.loop, *at,
+        [this, index = ports_.size()](GreetedSocket socket) {
+          on_port_socket(index, std::move(socket));
+        },
+        {.descriptors = descriptors, .foreign_refusal = port.refusal, .tls = parts_.tls});
+    if (!listener) {
+      return fail(listener.error().code, port.setting + ": " + listener.error().message);
+    }
+    ports_.push_back(*std::move(listener));
+    parts_.log.info("node", port.setting + ": the node listens on " + at->text());
+  }
+  return {};
+}
+
+void Doors::on_port_socket(std::size_t port, GreetedSocket socket) {
+  if (parts_.lifecycle.is_serving()) return parts_.shards.adopt(port, std::move(socket));
+  const Error why{.code = ErrorCode::unavailable,
+                  .message = "the node is still starting; try again later"};
+  close_with(std::move(socket), parts_.shards.ports()[port].refusal(why));
+}
+
+void Doors::close_to_shards() {
+  client_.reset();
+  ports_.clear();
+  peer_.reset();
+}
+
+void Doors::on_gossip_hello(GreetedSocket socket) {
+  const Control& control = parts_.lifecycle.control();
+  if (auto admitted = control.admits(socket.theirs.view()); !admitted) {
+    return refuse(std::move(socket), admitted.error());
+  }
+  if (auto taken = gossip_transport_.adopt(std::move(socket), control.hello()); !taken) {
+    parts_.log.warn("gossip", taken.error().message);
+  }
+}
+
+void Doors::on_data_hello(GreetedSocket socket, wire::Role role) {
+  const auto shard = parts_.lifecycle.admit(socket.theirs.view(), role);
+  if (!shard) return refuse(std::move(socket), shard.error());
+  parts_.shards.adopt(*shard, std::move(socket));
+}
+
+/// Counts the open file descriptors on another thread, because counting can take several
+/// milliseconds.
+void Doors::look_at_descriptors() {
+  const auto use = std::make_shared<DescriptorUse>();
+  parts_.worker.submit([use] { *use = descriptor_use(); },
+                       [this, use] {
+                         descriptors_in_use_ = *use;
+                         tell_of_descriptors();
+                       });
+}
+
+void Doors::tell_of_descriptors() {
+  DescriptorWatch::Counts counts;
+  std::vector doors = {client_.get(), peer_.get(), gossip_.get()};
+  for (const auto& port : ports_) doors.push_back(port.get());
+  for (const auto* door : doors) {
+    if (door == nullptr) continue;
+    counts.refused += door->counters().refused;
+    counts.failed += door->counters().failed;
+    if (door->counters().failed > 0) counts.why = door->counters().last_failure;
+  }
+  const auto line = descriptor_watch_.look(parts_.loop.clock().now(), descriptors_in_use_, counts);
+  if (line) parts_.log.warn("node", *line);
+}
+
+}  // namespace coterie

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "base/env/uv/uv_datagrams.h"
+#include "base/env/uv/uv_listener.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_transport.h"
+#include "base/env/worker.h"
+#include "base/log.h"
+#include "node/config/config.h"
+#include "node/process/descriptor_watch.h"
+#include "node/process/lifecycle.h"
+#include "node/process/shard_threads.h"
+
+namespace coterie {
+
+/// Listens at all doors of a node except the admin door. On each new connection, the two sides
+/// first exchange a hello. Then the connection is handed to the Control object or to a shard. Used
+/// by the control loop.
+class Doors {
+ public:
+  /// The objects that Doors uses. All of them must outlive the Doors object.
+  struct Parts {
+    UvLoop& loop;
+    Worker& worker;
+    Lifecycle& lifecycle;
+    ShardThreads& shards;
+    Log& log;
+    std::shared_ptr<Tls> tls;  ///< null without TLS
+  };
+
+  explicit Doors(const Parts& parts);
+
+  /// Starts listening. On failure, the error message explains the problem and how to fix it.
+  [[nodiscard]] Result<void> open(const Config::Doors& at);
+  /// Closes the doors for clients and the peer door. The gossip door stays open.
+  void close_to_shards();
+
+  [[nodiscard]] Transport& gossip_transport() { return gossip_transport_; }
+  /// Returns the UDP socket of the gossip door. Call this only after open().
+  [[nodiscard]] Datagrams& datagrams() { return *datagrams_; }
+
+  /// Counts the open file descriptors on another thread, and warns if the count is near the limit.
+  /// The result is available from descriptors() shortly afterwards.
+  void look_at_descriptors();
+  /// Returns the result of the last count of file descriptors.
+  [[nodiscard]] const DescriptorUse& descriptors() const { return descriptors_in_use_; }
+
+ private:
+  [[nodiscard]] Result<void> open_ports(int descriptors);
+  void on_port_socket(std::size_t port, GreetedSocket socket);
+  void on_gossip_hello(GreetedSocket socket);
+  void on_data_hello(GreetedSocket socket, wire::Role role);
+  void tell_of_descriptors();
+
+  Parts parts_;
+  UvTransport gossip_transport_;
+  std::unique_ptr<UvDatagrams> datagrams_;
+  std::unique_ptr<UvListener> gossip_;
+  std::unique_ptr<UvListener> peer_;
+  std::unique_ptr<UvListener> client_;
+  std::vector<std::unique_ptr<UvListener>> ports_;
+  DescriptorWatch descriptor_watch_;
+  DescriptorUse descriptors_in_use_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,232 @@
+#include "node/process/lifecycle.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "node/process/node_sizes.h"
+
+namespace coterie {
+namespace {
+
+// The timeout for the shards to report their data sizes. It must be shorter than
+// limits::facts_patience, the timeout of the node that requested the sizes.
+constexpr auto sizes_patience = limits::facts_patience / 2;
+
+Upkeep::Options upkeep_of(const Config& config, std::uint16_t shards) {
+  Upkeep::Options out;
+  out.purge = {.is_enabled = config.purge.enabled,
+               .interval = std::chrono::seconds(config.purge.interval_seconds)};
+  out.handoff.bytes_a_second = config.handoff.bytes_a_second / shards;
+  out.handoff.window = config.handoff.window;
+  out.stream_bytes_a_second = config.streams.bytes_a_second / shards;
+  out.anti_entropy = options_of(config.anti_entropy);
+  out.scrub = {.interval = std::chrono::seconds(config.scrub.interval_s),
+               .bytes_a_second = config.scrub.bytes_a_second / shards};
+  return out;
+}
+
+}  // namespace
+
+Lifecycle::Lifecycle(Parts parts, Control::Options options, Random random)
+    : parts_(std::move(parts)),
+      options_(std::move(options)),
+      control_(environment(), options_, random,
+               [this](const std::shared_ptr<const RingView>& view) { on_view(view); }) {}
+
+Control::Environment Lifecycle::environment() {
+  return {.clock = parts_.clock,
+          .timers = parts_.timers,
+          .files = parts_.files,
+          .log = parts_.log,
+          .sizes =
+              [this](bool with_partitions, std::function<void(NodeSizes)> done) {
+                collect_sizes(with_partitions, std::move(done));
+              },
+          .look_at_logs = [this] { look_at_logs(); },
+          .on_compared = [this] { on_compared(); },
+          .on_restored = [this](const Error& why) { on_restored(why); },
+          .worker = parts_.worker};
+}
+
+void Lifecycle::start(Transport& transport, Datagrams& datagrams) {
+  // The shards have not started yet, so announce all copies as unsure to keep them out of quorums.
+  // The shards later report which copies really are unsure.
+  if (control_.recovery() || control_.is_member()) control_.note_unsure(all_partitions);
+  control_.start(transport, datagrams);
+}
+
+void Lifecycle::on_view(const std::shared_ptr<const RingView>& view) {
+  if (is_stopping_) return;
+  if (is_retired_) return look_at_return();
+  if (!control_.is_member()) {
+    // This node appears to have been removed from the cluster. Do not stop the shards before
+    // checking with the peers, which may know a newer epoch that aborted the removal.
+    if (control_.is_compared()) retire(view);
+    return;
+  }
+  if (stage_ == Stage::none) return open_shards(*view->epoch);
+  for_each_shard([&](ShardIndex shard) {
+    if (!post(shard, [view](Shard& running) { running.set_view(view); })) {
+      parts_.log.warn("node",
+                      "the queue of a shard is full, so it misses this change of the ring and gets "
+                      "the next one");
+    }
+  });
+}
+
+void Lifecycle::open_shards(const Epoch& epoch) {
+  stage_ = Stage::opening;
+  for_each_shard([&](ShardIndex shard) {
+    parts_.shards.start(
+        options_of(shard, epoch), *this, [this, shard](const Result<OwnLog>& result) {
+          (void)parts_.mailbox.post([this, shard, result] { on_shard_opened(shard, result); });
+        });
+  });
+}
+
+ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epoch) {
+  const Config& config = options_.config;
+  ShardLifecycle::Options out;
+  out.partitions = epoch.partitions();
+  out.has_lost_all = control_.recovery().has_value();
+  out.shard.node = options_.identity.node;
+  out.shard.run = options_.run;
+  out.shard.shard = shard;
+  out.shard.shards = options_.identity.shards;
+  out.shard.build = options_.build;
+  out.shard.value_bytes = config.limits.value_bytes;
+  out.shard.admission.bytes_a_shard = config.limits.in_flight_bytes;
+  out.shard.slow = std::chrono::milliseconds(config.log.slow_ms);
+  out.shard.upkeep = upkeep_of(config, options_.identity.shards);
+  out.on_evidence = [this](ShardEvidence evidence) {
+    // A change of owners waits for this report of what the shard has stored durably. It is safe to
+    // ignore a failure of post(), because the shard repeats the report later.
+    (void)parts_.mailbox.post(
+        [this, evidence = std::move(evidence)] { control_.note_evidence(evidence); });
+  };
+  return out;
+}
+
+void Lifecycle::on_shard_opened(ShardIndex shard, const Result<OwnLog>& result) {
+  if (stage_ != Stage::opening || is_stopping_) return;
+  if (!result) {
+    parts_.log.error("node", result.error().message);
+    outcome_ = std::unexpected(result.error());
+    stop();
+    return;
+  }
+  control_.note_log(shard, *result);
+  if (is_stopping_ || ++shards_opened_ < options_.identity.shards) return;
+  begin_shards();
+}
+
+void Lifecycle::on_compared() {
+  const auto& view = control_.view();  // nullptr if there is no view yet
+  if (view != nullptr && !control_.is_member()) on_view(view);
+  begin_shards();
+}
+
+/// Tells the shards to start serving requests. Does nothing until all shards have read their logs
+/// and this node has checked with its peers that its data directory is not outdated
+/// (Control::is_compared()).
+void Lifecycle::begin_shards() {
+  if (stage_ != Stage::opening || is_stopping_) return;
+  if (shards_opened_ < options_.identity.shards || !control_.is_compared()) return;
+  if (is_retired_) return end_shards();
+  for_each_shard([this](ShardIndex shard) {
+    check(parts_.shards.post(
+              shard, [view = control_.view()](ShardLifecycle& opened) { opened.begin(view); }),
+          "the mailbox of a shard that has not begun is empty");
+  });
+  stage_ = Stage::serving;
+  look_at_copies();
+  parts_.log.info("node", "ready");
+}
+
+void Lifecycle::look_at_logs() {
+  if (parts_.look_at_machine) parts_.look_at_machine();
+  if (!has_begun()) return;
+  for_each_shard([this](ShardIndex shard) {
+    // If post() fails because the shard is too busy, the next call of this function tries again.
+    (void)parts_.shards.post(shard, [this, shard](const ShardLifecycle& running) {
+      if (running.is_closing()) return;
+      (void)parts_.mailbox.post([this, shard, log = running.own_log()] {
+        if (!is_stopping_) control_.note_log(shard, log);
+      });
+    });
+  });
+  look_at_copies();
+}
+
+void Lifecycle::look_at_copies() {
+  for_each_shard([this](ShardIndex shard) {
+    (void)post(shard, [this, shard](const Shard& running) {
+      (void)parts_.mailbox.post(
+          [this, shard, unsure = running.copies().unsure_partitions()]() mutable {
+            if (!is_stopping_) note_unsure(shard, std::move(unsure));
+          });
+    });
+  });
+}
+
+void Lifecycle::note_unsure(ShardIndex shard, std::vector<PartitionId> partitions) {
+  unsure_[shard] = std::move(partitions);
+  if (unsure_.size() < options_.identity.shards) return;
+  std::vector<PartitionId> all;
+  for (const auto& [at, some] : unsure_) all.insert(all.end(), some.begin(), some.end());
+  control_.note_unsure(mark_partitions(all, control_.view()->epoch->partitions()));
+}
+
+void Lifecycle::collect_sizes(bool with_partitions, std::function<void(NodeSizes)> done) {
+  ask_shards<ShardSizes>(
+      [with_partitions](const Shard& shard) { return measure(shard, with_partitions); },
+      sizes_patience,
+      [this, done = std::move(done)](const std::vector<ShardSizes>& shards) {
+        NodeSizes sizes = sum_of(shards);
+        sizes.free_bytes = parts_.files.free_bytes().value_or(0);
+        done(std::move(sizes));
+      });
+}
+
+Result<ShardIndex> Lifecycle::admit(const wire::Hello& hello, wire::Role role) const {
+  if (auto admitted = control_.admits(hello); !admitted) return std::unexpected(admitted.error());
+  if (hello.role != role) {
+    return fail(ErrorCode::refused,
+                "this is another door of the node; use the address that its configuration names "
+                "for this purpose");
+  }
+  if (!is_serving())
+    return fail(ErrorCode::unavailable, "the node is still starting; try again later");
+  // Clients choose a shard, so that they can talk to the one that holds their data. A client that
+  // does not know the number of shards may name one that does not exist.
+  return ShardIndex{static_cast<std::uint16_t>(hello.shard.value % options_.identity.shards)};
+}
+
+bool Lifecycle::post(ShardIndex shard, std::move_only_function<void(Shard&)> task) {
+  return parts_.shards.post(shard, [task = std::move(task)](const ShardLifecycle& running) mutable {
+    if (running.shard() != nullptr) task(*running.shard());
+  });
+}
+
+bool Lifecycle::pass_on(ShardIndex to, PassedRequest request) {
+  return parts_.shards.post(to, [request = std::move(request)](const ShardLifecycle& running) {
+    if (running.shard() != nullptr) running.shard()->on_passed(request);
+  });
+}
+
+void Lifecycle::answer(ShardIndex to, coordinator::ClientHandle client, Bytes frame) {
+  (void)parts_.shards.post(
+      to, [client, frame = std::move(frame)](const ShardLifecycle& running) mutable {
+        if (running.shard() != nullptr) running.shard()->on_passed_answer(client, std::move(frame));
+      });
+}
+
+void Lifecycle::seek_epoch(NodeId from) {
+  (void)parts_.mailbox.post([this, from] {
+    if (!is_stopping_) control_.seek_epoch(from);
+  });
+}
+
+}  // namespace coterie

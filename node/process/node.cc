@@ -1,0 +1,198 @@
+#include "node/process/node.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "base/env/posix/system.h"
+#include "base/limits.h"
+#include "node/common/cluster_name.h"
+#include "node/control/recovery/recovery.h"
+#include "node/process/node_tls.h"
+#include "node/process/recover_as.h"
+
+namespace coterie {
+namespace {
+
+std::uint16_t shards_wanted(const Config& config, bool is_new) {
+  if (config.node.shards != 0) return static_cast<std::uint16_t>(config.node.shards);
+  // For an existing data directory, return 0, which means: keep the shard count that the directory
+  // was created with.
+  if (!is_new) return 0;
+  return static_cast<std::uint16_t>(std::min(usable_cores(), limits::shards_default_most));
+}
+
+Result<void> discard(const std::string& path, Log& log) {
+  log.warn("node", "--discard-data: this node deletes " + path);
+  std::error_code error;
+  std::filesystem::remove_all(path, error);
+  if (!error) return {};
+  return fail(ErrorCode::io, "cannot delete " + path + ": " + error.message());
+}
+
+/// Deletes the node's data files. Also completes a deletion that was interrupted during an earlier
+/// startup.
+Result<void> discard_data(const std::filesystem::path& directory,
+                          const std::vector<std::string>& names, Log& log) {
+  for (const std::string& name : node_data(names)) {
+    if (auto done = discard(directory / name, log); !done) return done;
+  }
+  return {};
+}
+
+Result<void> begin_anew_in(FileSystem& files, const Config& config, const BeginAnew& anew,
+                           Log& log) {
+  if (!anew.as) return {};
+  const auto known = load_recovery(files);
+  const auto names = files.list("");
+  if (!names) return std::unexpected(names.error());
+  const bool is_old_copy = std::ranges::find(*names, restored_path) != names->end();
+  const bool is_begun = known && *known && !is_old_copy;
+  if (anew.discards_data && !is_begun) {
+    if (auto done = discard_data(config.node.data_directory, *names, log); !done) return done;
+  }
+  const auto begun = begin_anew(files, {.node = *anew.as, .shards = shards_wanted(config, true)});
+  if (!begun) return std::unexpected(begun.error());
+  log.warn(
+      "node",
+      *begun
+          ? "this node starts without data as node " + to_hex(*anew.as) +
+                " and will copy its data from the others"
+          : "this node continues as node " + to_hex(*anew.as) +
+                " and has done what --recover-as asks for; leave the option out at the next start");
+  return {};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
+                                         const BeginAnew& anew) {
+  std::error_code unknown;
+  const auto where = std::filesystem::absolute(config.node.data_directory, unknown);
+  log.info("node", "the data directory is " + where.lexically_normal().string());
+  if (boot_id().empty()) {
+    log.warn("node",
+             "/proc/sys/kernel/random/boot_id cannot be read, so this node treats each crash as a "
+             "power loss and first compares its copies of interval buckets; if you wrote the "
+             "systemd unit yourself, remove ProcSubset=pid");
+  }
+  auto tls = load_node_tls(config, &log);
+  if (!tls) return std::unexpected(tls.error());
+  auto files = PosixFileSystem::open(config.node.data_directory);
+  if (!files) {
+    return fail(files.error().code, "node.data_directory: " + files.error().message +
+                                        "; choose a directory that this user can create and write");
+  }
+  auto lock = DirectoryLock::take(config.node.data_directory);
+  if (!lock) return std::unexpected(lock.error());
+  // Delete the file that reserves disk space, because the shards may need that space to start.
+  give_up_ballast(**files);
+  if (auto begun = begin_anew_in(**files, config, anew, log); !begun) {
+    return std::unexpected(begun.error());
+  }
+  const auto names = (*files)->list("");
+  if (!names) return std::unexpected(names.error());
+  const bool is_new = std::ranges::find(*names, "identity") == names->end();
+  const bool has_data = std::ranges::any_of(
+      *names, [](const std::string& name) { return name.starts_with(shard_prefix); });
+  Random random(random_bits());
+  auto identity = open_identity(**files, shards_wanted(config, is_new), random);
+  if (!identity) return std::unexpected(identity.error());
+  std::unique_ptr<Node> node(new Node({.config = std::move(config),
+                                       .identity = *identity,
+                                       .run = RunId{random_bits()},
+                                       .build = COTERIE_VERSION,
+                                       .gossip = {},
+                                       .has_data = has_data},
+                                      std::move(ports), log, *std::move(files), *std::move(lock),
+                                      *std::move(tls)));
+  Control& control = node->lifecycle_.control();
+  if (auto opened = control.open(); !opened) return std::unexpected(opened.error());
+  const bool belongs = !control.hello().cluster.is_zero();
+  if (auto kept = keep_cluster_name(*node->files_, node->config().cluster.name, belongs); !kept) {
+    return std::unexpected(kept.error());
+  }
+  if (auto opened = node->doors_.open(node->config().doors); !opened) {
+    return std::unexpected(opened.error());
+  }
+  return node;
+}
+
+Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
+           DirectoryLock lock, std::shared_ptr<Tls> tls)
+    : log_(log),
+      files_(std::move(files)),
+      lock_(std::move(lock)),
+      tls_(std::move(tls)),
+      started_(loop_.clock().now()),
+      worker_(loop_, "control files"),
+      shards_(options.config.node.data_directory, std::move(ports), tls_, log),
+      lifecycle_(lifecycle_parts(), std::move(options), Random(random_bits())),
+      doors_({.loop = loop_,
+              .worker = worker_,
+              .lifecycle = lifecycle_,
+              .shards = shards_,
+              .log = log_,
+              .tls = tls_}) {}
+
+/// The shards use the Lifecycle object, so they must be stopped before it is destroyed.
+Node::~Node() {
+  shards_.end([] {});
+}
+
+Lifecycle::Parts Node::lifecycle_parts() {
+  return {.clock = loop_.clock(),
+          .timers = loop_.timers(),
+          .mailbox = loop_.mailbox(),
+          .files = *files_,
+          .worker = &worker_,
+          .log = log_,
+          .shards = shards_,
+          .close_doors = [this] { doors_.close_to_shards(); },
+          .exit = [this] { loop_.stop(); },
+          .look_at_machine = [this] { look_at_machine(); }};
+}
+
+Result<void> Node::run() {
+  const Identity& identity = lifecycle_.options().identity;
+  log_.info("node", "node " + to_hex(identity.node) + ", " + std::to_string(identity.shards) +
+                        " shards, listens for clients on " + config().doors.client.text());
+  if (tls_ != nullptr) log_expiry_daily();
+  lifecycle_.start(doors_.gossip_transport(), doors_.datagrams());
+  loop_.run();
+  return lifecycle_.outcome();
+}
+
+void Node::stop() {
+  const bool posted = loop_.mailbox().post([this] { lifecycle_.stop(); });
+  if (!posted) loop_.stop();
+}
+
+Result<void> Node::read_files_again() {
+  if (tls_ == nullptr) return {};
+  return reload_node_tls(*tls_, log_);
+}
+
+void Node::log_expiry_daily() {
+  log_next_expiry(*tls_, log_);
+  loop_.timers().start(std::chrono::days(1), [this] { log_expiry_daily(); });
+}
+
+void Node::look_at_machine() {
+  doors_.look_at_descriptors();
+  if (lifecycle_.has_begun()) worker_.submit([&files = *files_] { keep_ballast(files); }, [] {});
+}
+
+bool Node::post_to(PartitionId partition, std::move_only_function<void(Shard&)> task) {
+  return loop_.mailbox().post([this, partition, task = std::move(task)]() mutable {
+    // Drop the task if the shards are not running, for example before the first epoch or after
+    // shutdown.
+    if (!lifecycle_.has_begun()) return;
+    const std::uint32_t shards = lifecycle_.options().identity.shards;
+    (void)lifecycle_.post(ShardIndex{static_cast<std::uint16_t>(partition.value % shards)},
+                          std::move(task));
+  });
+}
+
+}  // namespace coterie

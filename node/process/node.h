@@ -1,0 +1,140 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/env/posix/posix_file.h"
+#include "base/env/tls/tls_status.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/env/uv/uv_worker.h"
+#include "base/log.h"
+#include "gossip/counters.h"
+#include "node/common/identity.h"
+#include "node/config/config.h"
+#include "node/control/control.h"
+#include "node/process/doors.h"
+#include "node/process/lifecycle.h"
+#include "node/process/shard_threads.h"
+#include "node/process/survey.h"
+#include "node/service/activity/process_use.h"
+
+namespace coterie {
+
+/// What a node knows about itself and about other nodes at one moment.
+struct NodeStatus {
+  NodeId node;
+  RunId run;
+  std::string build;
+  Duration uptime{0};
+  Config config;
+  /// The ring and the state of its members; nullptr if there is no epoch yet.
+  std::shared_ptr<const RingView> view;
+  /// Reasons why this node does not belong to a cluster, and what to do.
+  std::vector<std::string> blockers;
+  /// The nodes that are running but whose gossip does not reach this node, each with the reason.
+  /// Keyed by the address of the node's gossip door.
+  std::map<Address, Silence> silences = {};
+  /// If another process is using this node's id, this text tells the operator what to do. Otherwise
+  /// nullopt.
+  std::optional<std::string> double_trouble = {};
+  std::vector<ShardStatus> shards;  // the status of each shard that answered in time
+  std::size_t shards_total = 0;
+  /// The changes of owners that are in progress, as far as this node knows.
+  std::vector<ChangeProgress> changes;
+  gossip::Counters gossip;
+  ClockStatus clock;
+  std::uint32_t local_health = 1;
+  std::uint64_t resident_bytes = 0;
+  std::uint64_t disk_free_bytes = 0;
+  DescriptorUse descriptors;
+  std::uint64_t disk_total_bytes = 0;
+  WallTime started;
+  activity::ProcessUse process;
+  Traffic control_traffic;  // the TCP traffic of the control loop
+  TlsStatus tls = {};
+};
+
+/// Options for a node that starts without data under an existing node id. They are used when that
+/// node's data directory is lost or was restored from an old state.
+struct BeginAnew {
+  std::optional<NodeId> as;
+  /// Whether to erase the contents of the data directory before the node starts.
+  bool discards_data = false;
+};
+
+/// One node. Its control loop runs on the thread that calls run(). Each shard has a thread of its
+/// own.
+class Node {
+ public:
+  /// Locks the data directory and opens the doors. An error says what is wrong and what to do.
+  [[nodiscard]] static Result<std::unique_ptr<Node>> open(Config config, Ports ports, Log& log,
+                                                          const BeginAnew& anew = {});
+  ~Node();
+  Node(const Node&) = delete;
+  Node& operator=(const Node&) = delete;
+
+  /// Sets a function that runs on each shard's thread before the shard gets its first connection.
+  /// Call this before run().
+  void prepare_shards(PrepareShard prepare) { shards_.prepare_with(std::move(prepare)); }
+  /// Serves requests until stop() is called. Returns an error if the node has to exit for another
+  /// reason, for example because a shard cannot be opened.
+  [[nodiscard]] Result<void> run();
+  /// Finishes the requests in progress (for at most limits::drain_most), leaves the cluster's
+  /// gossip and writes checkpoints. Then run() returns. This may be called from any thread, and
+  /// more than once.
+  void stop();
+  /// Reloads the TLS certificates without closing any connections. On failure, logs and returns the
+  /// error, and the node keeps its old certificates. May be called from any thread.
+  Result<void> read_files_again();
+
+  /// Collects the node's status and passes it to `done` on the control loop within two seconds. The
+  /// status omits shards that have not answered by then. May be called from any thread. Returns
+  /// false if the node is too busy or stopping.
+  bool ask_status(std::function<void(NodeStatus)> done);
+  /// Sets the callback that builds this node's activity report. Call this before run().
+  void report_activity_with(std::string (*describe)(const NodeStatus&));
+  /// Fetches the activity reports of all nodes, and calls `done` with them on the control loop. It
+  /// may be called from any thread. Returns false if the node is too busy or stopping.
+  bool ask_activity(activity::Survey::Done done);
+  /// Passes an operator's order, such as a change to the ring, to the control loop, which calls
+  /// `done` with the answer. May be called from any thread. Returns false if the node is too busy
+  /// or stopping.
+  bool order(topology::Order order, Control::Answered done);
+  /// Like order(), but for an operator's order to list or change the gossip keys.
+  bool order_keys(KeyOrder order, KeysAnswered done);
+  /// Runs `task` on the thread of the shard that holds the partition. May be called from any
+  /// thread. Returns false if the node is too busy or stopping. The task is dropped if the shards
+  /// are not running.
+  bool post_to(PartitionId partition, std::move_only_function<void(Shard&)> task);
+
+  [[nodiscard]] const Config& config() const { return lifecycle_.options().config; }
+  /// Returns the node's TLS setup, or null if the node has no certificate.
+  [[nodiscard]] const std::shared_ptr<Tls>& tls() const { return tls_; }
+
+ private:
+  Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<PosixFileSystem> files,
+       DirectoryLock lock, std::shared_ptr<Tls> tls);
+  [[nodiscard]] Lifecycle::Parts lifecycle_parts();
+  void look_at_machine();
+  void collect_status(Duration patience, std::function<void(NodeStatus)> done);
+  void log_expiry_daily();
+
+  Log& log_;
+  std::unique_ptr<PosixFileSystem> files_;
+  DirectoryLock lock_;
+  std::shared_ptr<Tls> tls_;
+  UvLoop loop_;
+  Instant started_;
+  WallTime started_wall_ = loop_.clock().wall_now();
+  UvWorker worker_;
+  ShardThreads shards_;
+  Lifecycle lifecycle_;
+  Doors doors_;
+  activity::Survey survey_{lifecycle_.control().survey(), lifecycle_.options().identity.node};
+};
+
+}  // namespace coterie

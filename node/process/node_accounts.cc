@@ -1,0 +1,145 @@
+#include "node/process/node_accounts.h"
+
+#include <map>
+#include <utility>
+
+#include "base/codec.h"
+#include "base/local_user.h"
+#include "node/native/native_guard.h"
+#include "node/process/node.h"
+#include "node/service/service_requests.h"
+#include "node/shard/shard.h"
+
+namespace coterie::accounts {
+namespace {
+
+/// The file in the data directory that records the settings with which the node last started.
+constexpr const char* settings_file = "settings";
+constexpr std::uint8_t settings_format = 1;
+
+/// The per-shard objects that handle user accounts. They live as long as their shard.
+struct ShardAccounts final : NativeGuard {
+  ShardAccounts(Accounts& shared, const Port::Parts& parts)
+      : NativeGuard(
+            {.accounts = shared,
+             .timers = parts.timers,
+             .mailbox = parts.mailbox,
+             .connections = parts.shard.connections(),
+             .epoch = [&shard = parts.shard]() -> const Epoch& { return *shard.view().epoch; }}),
+        requests(parts) {}
+
+  // Sends the requests that read and change user accounts in the system bucket. Only shard 0 sends
+  // such requests. The other shards need this object, too, because they may have to encode the
+  // answers.
+  redis::ServiceRequests requests;
+};
+
+std::map<std::string, std::string> former_settings(BytesView stored) {
+  std::map<std::string, std::string> out;
+  for (const SettingText& setting : settings_of(Config{})) out[setting.name] = setting.value;
+  ByteReader reader(stored);
+  if (reader.u8() != settings_format) return out;
+  while (reader.ok() && reader.left() > 0) {
+    const Bytes setting(reader.sized());
+    out[setting] = reader.sized();
+  }
+  return out;
+}
+
+}  // namespace
+
+NodeAccounts::NodeAccounts(const Config& config, const Clock& clock, Log& log)
+    : log_(log),
+      audit_(config.log.audit_file, clock, log),
+      passwords_(clock),
+      accounts_({.mode = config.accounts.mode,
+                 .clock = clock,
+                 .audit = audit_,
+                 .passwords = passwords_,
+                 .change = [this](Edit edit, Accounts::Changed done) {
+                   keeper_->change(std::move(edit), std::move(done));
+                 }}) {}
+
+Result<void> NodeAccounts::open(Node& node) {
+  const Config& config = node.config();
+  if (auto opened = audit_.open(); !opened) return opened;
+  auto files = PosixFileSystem::open(config.node.data_directory);
+  if (!files) return std::unexpected(files.error());
+  files_ = *std::move(files);
+  audit_settings(config);
+  if (config.accounts.mode == AccountsMode::off) {
+    if (files_->open(users_file, FileSystem::Mode::read)) {
+      log_.warn("accounts",
+                "the cluster has users, but accounts.mode is \"off\", so this node serves anybody");
+    }
+    return {};
+  }
+  read_copy();
+  write_local_password();
+  store_.emplace(node, *files_);
+  keeper_.emplace(accounts_, *store_, log_,
+                  config.redis.listen ? config.redis.databases : std::vector<std::string>());
+  node.prepare_shards([this](const Port::Parts& parts) {
+    auto guard = std::make_unique<ShardAccounts>(accounts_, parts);
+    if (parts.shard.options().shard.value == 0) store_->attach(guard->requests);
+    parts.shard.connections().set_guard(std::move(guard));
+  });
+  return {};
+}
+
+void NodeAccounts::start() {
+  if (!keeper_) return;
+  passwords_.start();
+  keeper_->start();
+}
+
+void NodeAccounts::stop() {
+  if (!keeper_) return;
+  store_->interrupt();
+  keeper_->stop();
+  passwords_.stop();
+}
+
+void NodeAccounts::read_copy() {
+  const auto bytes = read_file(*files_, users_file);
+  if (bytes && !*bytes) return;
+  auto table = bytes ? decode_user_table(**bytes) : std::unexpected(bytes.error());
+  if (table) return accounts_.publish(*std::move(table));
+  log_.warn("accounts", files_->root() + "/" + users_file + ": " + table.error().message +
+                            "; no user can log in until this node has read the system bucket");
+}
+
+void NodeAccounts::write_local_password() {
+  const std::string password = random_secret();
+  const auto written = replace_private_file(*files_, local_password_file, password);
+  if (written) {
+    local_password_ = password;
+  } else {
+    log_.warn("accounts",
+              "`cluster-admin user --data-directory` will not work: " + written.error().message);
+  }
+}
+
+void NodeAccounts::audit_settings(const Config& config) {
+  const Bytes stored = read_file(*files_, settings_file).value_or(std::nullopt).value_or("");
+  auto former = former_settings(stored);
+  Audit::Entry entry{.event = "settings"};
+  Bytes present;
+  ByteWriter writer(present);
+  writer.u8(settings_format);
+  for (const SettingText& setting : settings_of(config)) {
+    writer.sized(setting.name);
+    writer.sized(setting.value);
+    const std::string& before = former[setting.name];
+    if (before != setting.value) entry.details[setting.name] = before + " -> " + setting.value;
+  }
+  // On the first start, every non-default setting counts as changed. The resulting long audit entry
+  // would clutter the normal log, so write it only if there is a separate audit file.
+  const bool is_wanted = !stored.empty() || !config.log.audit_file.empty();
+  if (is_wanted && !entry.details.empty()) audit_.record(entry);
+  // Ignore errors, so that the node starts even with a full disk. The next start then audits the
+  // same setting changes again.
+  if (present != stored) (void)replace_private_file(*files_, settings_file, present);
+}
+
+}  // namespace coterie::accounts

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "node/accounts/accounts.h"
+#include "node/config/config.h"
+#include "node/process/node_user_store.h"
+
+namespace coterie::accounts {
+
+/// Sets up the user accounts and the audit log for a node. This object must outlive the node.
+class NodeAccounts {
+ public:
+  NodeAccounts(const Config& config, const Clock& clock, Log& log);
+
+  /// Opens the audit log and the files in the data directory. Call this before the admin door
+  /// opens.
+  [[nodiscard]] Result<void> open(Node& node);
+  /// Starts the threads that check passwords and that read and change the users in the system
+  /// bucket. Call start() right before Node::run(), and stop() right after it.
+  void start();
+  void stop();
+
+  [[nodiscard]] Accounts& accounts() { return accounts_; }
+  /// Returns the random password of the user `@local`, which the node writes to the file
+  /// "local-password" at each start. Empty if the file was not written.
+  [[nodiscard]] const std::string& local_password() const { return local_password_; }
+
+ private:
+  void read_copy();
+  void write_local_password();
+  void audit_settings(const Config& config);
+
+  Log& log_;
+  Audit audit_;
+  PasswordChecks passwords_;
+  Accounts accounts_;
+  std::string local_password_;
+  std::unique_ptr<PosixFileSystem> files_;
+  std::optional<NodeUserStore> store_;
+  std::optional<Keeper> keeper_;
+};
+
+}  // namespace coterie::accounts

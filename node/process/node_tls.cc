@@ -1,0 +1,75 @@
+#include "node/process/node_tls.h"
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <filesystem>
+#include <system_error>
+
+#include "base/env/posix/secret_file.h"
+#include "base/env/posix/system.h"
+#include "base/env/tls/tls.h"
+#include "base/tls_limits.h"
+
+namespace coterie {
+
+Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log) {
+  if (config.tls.certificate.empty()) return nullptr;
+  const Announced doors = announced(config);
+  auto tls = Tls::load({.authority = config.tls.authority,
+                        .certificate = config.tls.certificate,
+                        .key = config.tls.key,
+                        .client_authority = config.tls.client_authority,
+                        .cluster = config.cluster.name,
+                        .hosts = {doors.peer.host, doors.gossip.host},
+                        .oldest_version = config.tls.oldest_version,
+                        .mode = config.tls.mode},
+                       log);
+  if (!tls) return fail(tls.error().code, "[tls]: " + tls.error().message);
+  return tls;
+}
+
+Result<void> reload_node_tls(Tls& tls, Log& log) {
+  if (auto done = tls.reload(); !done) {
+    log.error("tls", "this node keeps its old certificates: " + done.error().message);
+    return done;
+  }
+  log.info("tls", "this node has read its certificates again");
+  log_next_expiry(tls, log);
+  return {};
+}
+
+void log_next_expiry(Tls& tls, Log& log) {
+  const auto next =
+      std::ranges::min(tls.status().certificates, {}, &TlsStatus::Certificate::expires);
+  const WallTime now = SystemClock().wall_now();
+  const std::string words = expiry_words(next, now);
+  if (next.expires - now > limits::tls_expiry_warning) return log.info("tls", words);
+  log.warn("tls", words + "; replace the file, and send SIGHUP to this node");
+}
+
+std::string expiry_words(const TlsStatus::Certificate& certificate, WallTime now) {
+  const std::time_t seconds =
+      std::chrono::floor<std::chrono::seconds>(certificate.expires).time_since_epoch().count();
+  std::tm time{};
+  ::gmtime_r(&seconds, &time);
+  std::array<char, 64> date{};
+  std::strftime(date.data(), date.size(), "%Y-%m-%d %H:%M UTC", &time);
+  return "tls." + (certificate.what == "node" ? "certificate" : certificate.what) +
+         (certificate.expires > now ? " expires on " : " has expired on ") + date.data();
+}
+
+void warn_of_permissions(const Config& config, const std::string& config_path, Log& log) {
+  using std::filesystem::perms;
+  if (!config.cluster.gossip_key.empty()) {
+    if (auto fit = check_secret_file(config_path); !fit) log.warn("node", fit.error().message);
+  }
+  for (const std::string& path : {config_path, config.node.data_directory}) {
+    std::error_code missing;
+    const perms mode = std::filesystem::status(path, missing).permissions();
+    if (missing || (mode & perms::others_write) == perms::none) continue;
+    log.warn("node", "every user may change this node's files; run: chmod o-w " + path);
+  }
+}
+
+}  // namespace coterie

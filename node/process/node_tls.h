@@ -1,0 +1,28 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/env/tls/tls_status.h"
+#include "base/log.h"
+#include "node/config/config.h"
+
+namespace coterie {
+
+class Tls;
+
+/// Loads and validates the files named in the [tls] section of the configuration. Returns null if
+/// the node has no certificate. Connection failures are reported to `log`, which may be null.
+[[nodiscard]] Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log);
+/// Reloads the TLS certificate and key files, and logs the result.
+[[nodiscard]] Result<void> reload_node_tls(Tls& tls, Log& log);
+/// Logs which certificate expires next, as a warning if it expires soon.
+void log_next_expiry(Tls& tls, Log& log);
+/// Returns a sentence such as "tls.certificate expires on 2030-01-31 12:00 UTC".
+[[nodiscard]] std::string expiry_words(const TlsStatus::Certificate& certificate, WallTime now);
+
+/// Logs a warning if the configuration file or the data directory has unsafe permissions. This does
+/// not stop the node from starting.
+void warn_of_permissions(const Config& config, const std::string& config_path, Log& log);
+
+}  // namespace coterie

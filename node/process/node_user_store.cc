@@ -1,0 +1,101 @@
+#include "node/process/node_user_store.h"
+
+#include <fcntl.h>
+
+#include <chrono>
+#include <utility>
+
+#include "node/process/node.h"
+#include "node/shard/shard.h"
+
+namespace coterie::accounts {
+
+Result<void> replace_private_file(PosixFileSystem& files, const std::string& name,
+                                  BytesView content) {
+  const std::string fresh = name + ".new";
+  (void)files.remove(fresh);
+  // Create the file with mode 0600 here, because FileSystem::open() would make it readable by other
+  // users.
+  const FileDescriptor created(
+      ::open((files.root() + "/" + fresh).c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600));
+  if (created.get() < 0) return fail(ErrorCode::io, "cannot create a file in " + files.root());
+  const auto file = files.open(fresh, FileSystem::Mode::read_write);
+  if (!file) return std::unexpected(file.error());
+  if (auto wrote = (*file)->write_at(0, content); !wrote) return wrote;
+  if (auto synced = (*file)->sync(); !synced) return synced;
+  if (auto renamed = files.rename(fresh, name); !renamed) return renamed;
+  return files.sync_directory("");
+}
+
+Result<void> NodeUserStore::keep_copy(BytesView table) {
+  auto kept = replace_private_file(files_, users_file, table);
+  // Remove the outdated file. Otherwise a restart would load it and restore revoked rights.
+  if (!kept) (void)files_.remove(users_file);
+  return kept;
+}
+
+Result<Bytes> NodeUserStore::apply(const wire::Batch& batch) {
+  const auto lacks_bucket = [](const Result<Bytes>& answer) {
+    return !answer && answer.error().code == ErrorCode::unknown_bucket;
+  };
+  auto reply = send(batch);
+  if (!lacks_bucket(reply) || batch.only_reads()) return reply;
+  const auto created = create_bucket();
+  // Send the write again even if creating the system bucket failed, because another node may have
+  // created that bucket.
+  reply = send(batch);
+  return lacks_bucket(reply) && !created ? created : reply;
+}
+
+Result<Bytes> NodeUserStore::send(const wire::Batch& batch) {
+  Promise promise;
+  auto answer = promise.get_future();
+  redis::Requests::Call request{.partition_key = "users",
+                                .arguments = wire::encode(batch),
+                                .only_reads = batch.only_reads(),
+                                .function = "batch"};
+  (void)node_.post_to(PartitionId{0}, [this, call = std::move(request),
+                                       waiting = std::move(promise)](const Shard& shard) mutable {
+    const Epoch& epoch = *shard.view().epoch;
+    replicas_ = epoch.replicas();
+    has_other_members_ = epoch.members().size() > 1;
+    const Bucket* bucket = epoch.bucket(system_bucket_name);
+    if (bucket == nullptr) return waiting.set_value(fail(ErrorCode::unknown_bucket, ""));
+    call.bucket = bucket->id;
+    requests_->apply(std::move(call), [told = std::move(waiting)](
+                                          const Result<wire::ApplyReply>& reply) mutable {
+      told.set_value(reply ? Result<Bytes>(reply->result) : std::unexpected(reply.error()));
+    });
+  });
+  return wait_for(std::move(answer),
+                  batch.only_reads() ? ErrorCode::unavailable : ErrorCode::unknown_outcome);
+}
+
+Result<Bytes> NodeUserStore::create_bucket() {
+  Promise promise;
+  auto answer = promise.get_future();
+  const std::uint32_t majority = replicas_ / 2 + 1;
+  const Bucket bucket{.name = std::string(system_bucket_name),
+                      .kind = BucketKind::linearizable,
+                      .r = majority,
+                      .w = majority};
+  (void)node_.order(topology::CreateBucket{bucket},
+                    [told = std::move(promise)](const Result<topology::Answer>& done) mutable {
+                      told.set_value(done ? Result<Bytes>() : std::unexpected(done.error()));
+                    });
+  return wait_for(std::move(answer), ErrorCode::unavailable);
+}
+
+Result<Bytes> NodeUserStore::wait_for(std::future<Result<Bytes>> answer,
+                                      ErrorCode otherwise) const {
+  while (answer.wait_for(std::chrono::milliseconds(20)) != std::future_status::ready) {
+    if (is_interrupted_) return fail(otherwise, "the node is stopping");
+  }
+  try {
+    return answer.get();
+  } catch (const std::future_error&) {
+    return fail(otherwise, "the node is starting, is overloaded, or is not a member of a cluster");
+  }
+}
+
+}  // namespace coterie::accounts

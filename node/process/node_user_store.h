@@ -1,0 +1,58 @@
+#pragma once
+
+#include <atomic>
+#include <future>
+#include <memory>
+
+#include "base/env/posix/posix_file.h"
+#include "node/accounts/keeper.h"
+#include "node/service/requests.h"
+
+namespace coterie {
+class Node;
+}
+
+namespace coterie::accounts {
+
+/// The file in the data directory that holds the node's local copy of the user accounts.
+inline constexpr const char* users_file = "accounts";
+
+/// Durably replaces a file. The new file is readable only by the user who owns it.
+[[nodiscard]] Result<void> replace_private_file(PosixFileSystem& files, const std::string& name,
+                                                BytesView content);
+
+/// The UserStore of a running node. It reaches the system bucket through shard 0.
+class NodeUserStore final : public UserStore {
+ public:
+  NodeUserStore(Node& node, PosixFileSystem& files) : node_(node), files_(files) {}
+
+  /// Sets the object through which this store sends requests to the system bucket. Shard 0 calls
+  /// this before it starts serving requests.
+  void attach(redis::Requests& requests) { requests_ = &requests; }
+  /// Makes the current and all future calls to apply() fail.
+  void interrupt() { is_interrupted_ = true; }
+
+  [[nodiscard]] Result<Bytes> apply(const wire::Batch& batch) override;
+  [[nodiscard]] Result<void> keep_copy(BytesView table) override;
+  [[nodiscard]] bool has_other_members() const override { return has_other_members_; }
+
+ private:
+  using Promise = std::promise<Result<Bytes>>;
+
+  [[nodiscard]] Result<Bytes> send(const wire::Batch& batch);
+  [[nodiscard]] Result<Bytes> create_bucket();
+  /// Waits for `answer`. Returns an error with the code `otherwise` if the answer can no longer
+  /// arrive.
+  [[nodiscard]] Result<Bytes> wait_for(std::future<Result<Bytes>> answer,
+                                       ErrorCode otherwise) const;
+
+  Node& node_;
+  PosixFileSystem& files_;
+  // Sends requests to the system bucket. Only the thread of shard 0 uses it.
+  redis::Requests* requests_ = nullptr;
+  std::atomic<std::uint32_t> replicas_ = 0;
+  std::atomic<bool> has_other_members_ = false;
+  std::atomic<bool> is_interrupted_ = false;
+};
+
+}  // namespace coterie::accounts

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "base/env/uv/uv_listener.h"
+#include "base/env/uv/uv_loop.h"
+#include "base/limits.h"
+#include "base/log.h"
+#include "node/process/shard_loops.h"
+
+namespace coterie {
+
+/// A shard together with its thread, its libuv loop, its sockets, its log and its LMDB environment.
+/// The control loop creates, stops and destroys it.
+class ShardThread {
+ public:
+  struct Options {
+    ShardLifecycle::Options shard;
+    /// The directory of this shard's files. It is created if it does not exist.
+    std::string directory;
+    std::uint64_t map_bytes = 0;
+    Ports ports = {};
+    PrepareShard prepare = {};
+    std::shared_ptr<Tls> tls = {};  ///< the node's TLS context; null without TLS
+    /// The connection count at which the shard starts refusing clients. Peers are refused at twice
+    /// this count.
+    std::size_t connections = limits::connections_a_shard;
+  };
+
+  ShardThread(Options options, Mesh& mesh, Log& log, ShardLoops::OnOpened opened);
+  ~ShardThread();
+  ShardThread(const ShardThread&) = delete;
+  ShardThread& operator=(const ShardThread&) = delete;
+
+  /// Runs a task on the shard's thread. The task is dropped if the shard's log is not open. Returns
+  /// false if the shard's mailbox is full or the thread has ended.
+  [[nodiscard]] bool post(std::move_only_function<void(ShardLifecycle&)> task);
+  /// Gives the shard a new connection. The client's or node's first message (the hello) has been
+  /// read already.
+  void adopt(GreetedSocket socket);
+  /// Gives the shard a new connection that arrived on an additional port, such as the Redis port.
+  /// `port` is an index into Options::ports.
+  void adopt(std::size_t port, GreetedSocket socket);
+  /// Refuses new requests, closes the store and stops the thread. Does not wait for the thread to
+  /// exit.
+  void stop();
+  /// Stops the thread without closing the store, as a crash would. Does not wait for the thread to
+  /// exit.
+  void drop() { loop_.stop(); }
+  /// Waits for the thread to exit. Call stop() or drop() first. Any tasks that other shards still
+  /// post to this one are refused.
+  void join();
+
+ private:
+  struct Running;
+  void run(const ShardLoops::OnOpened& opened);
+  [[nodiscard]] Result<std::unique_ptr<Running>> open();
+  [[nodiscard]] Transport& connect(Shard& shard);
+
+  Options options_;
+  Mesh& mesh_;
+  Log& log_;
+  UvLoop loop_;
+  bool is_stopping_ = false;
+  // The open shard with its files, workers and connections. Used only on the shard's thread.
+  std::unique_ptr<Running> running_;
+  std::thread thread_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,44 @@
+#include "node/process/shard_threads.h"
+
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie {
+
+void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) {
+  const std::uint64_t map_bytes = limits::map_bytes_a_node / options.shard.shards;
+  threads_.push_back(std::make_unique<ShardThread>(
+      ShardThread::Options{.shard = std::move(options),
+                           .directory = data_directory_ + "/" + std::string(shard_prefix) +
+                                        std::to_string(threads_.size()),
+                           .map_bytes = map_bytes,
+                           .ports = ports_,
+                           .prepare = prepare_,
+                           .tls = tls_},
+      mesh, log_, std::move(opened)));
+}
+
+bool ShardThreads::post(ShardIndex shard, std::move_only_function<void(ShardLifecycle&)> task) {
+  return threads_[shard.value]->post(std::move(task));
+}
+
+void ShardThreads::end(std::function<void()> ended) {
+  for (const auto& thread : threads_) thread->stop();
+  join();
+  ended();
+}
+
+void ShardThreads::drop() {
+  for (const auto& thread : threads_) thread->drop();
+  join();
+}
+
+/// Waits for all threads before it destroys the first shard, because a running shard may still send
+/// requests to any other one.
+void ShardThreads::join() {
+  for (const auto& thread : threads_) thread->join();
+  threads_.clear();
+}
+
+}  // namespace coterie

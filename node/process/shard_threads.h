@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/process/shard_loops.h"
+#include "node/process/shard_thread.h"
+
+namespace coterie {
+
+/// Each shard has a subdirectory in the data directory, named with this prefix and the shard's
+/// index.
+inline constexpr std::string_view shard_prefix = "shard-";
+
+/// The threads of a node's shards.
+class ShardThreads final : public ShardLoops {
+ public:
+  ShardThreads(std::string data_directory, Ports ports, std::shared_ptr<Tls> tls, Log& log)
+      : data_directory_(std::move(data_directory)),
+        ports_(std::move(ports)),
+        tls_(std::move(tls)),
+        log_(log) {}
+
+  void start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) override;
+  [[nodiscard]] bool post(ShardIndex shard,
+                          std::move_only_function<void(ShardLifecycle&)> task) override;
+  /// Joins all shard threads, and calls `ended` before returning.
+  void end(std::function<void()> ended) override;
+  void drop() override;
+  /// Hands a connection over to `shard`, which must already be serving requests.
+  void adopt(ShardIndex shard, GreetedSocket socket) {
+    threads_[shard.value]->adopt(std::move(socket));
+  }
+  /// Hands a connection from an additional port, such as the Redis port, to a shard chosen
+  /// round-robin. `port` is an index into ports(). The shards must already be serving requests.
+  void adopt(std::size_t port, GreetedSocket socket) {
+    threads_[adopted_++ % threads_.size()]->adopt(port, std::move(socket));
+  }
+  [[nodiscard]] const Ports& ports() const { return ports_; }
+  void prepare_with(PrepareShard prepare) { prepare_ = std::move(prepare); }
+
+ private:
+  void join();
+
+  std::string data_directory_;
+  Ports ports_;
+  PrepareShard prepare_;
+  std::shared_ptr<Tls> tls_;
+  Log& log_;
+  std::size_t adopted_ = 0;
+  std::vector<std::unique_ptr<ShardThread>> threads_;
+};
+
+}  // namespace coterie

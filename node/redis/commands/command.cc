@@ -1,0 +1,165 @@
+#include "node/redis/commands/command.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+#include "node/redis/formats/numbers.h"
+
+namespace coterie::redis {
+namespace {
+
+char lower(char each) {
+  return each >= 'A' && each <= 'Z' ? static_cast<char>(each - 'A' + 'a') : each;
+}
+
+Bytes lower(BytesView text) {
+  Bytes out(text);
+  std::ranges::transform(out, out.begin(), [](char each) { return lower(each); });
+  return out;
+}
+
+// Redis quotes at most this many bytes of an unknown command in its error message.
+constexpr std::size_t shown_bytes = 128;
+
+/// Returns the destination key of a SORT command, which follows its last STORE option.
+std::optional<BytesView> destination_of_sort(Words words) {
+  std::optional<BytesView> key;
+  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
+    if (is_word(words[i], "store")) {
+      key = words[++i];
+    } else if (is_word(words[i], "by") || is_word(words[i], "get")) {
+      ++i;
+    }
+  }
+  return key;
+}
+
+}  // namespace
+
+void Invocation::fail(BytesView error) {
+  if (!has_failed) reply.error(error);
+  has_failed = true;
+}
+
+void Invocation::fail_by_name(BytesView problem) {
+  fail("ERR " + Bytes(problem) + " '" + lower(words[0]) + "' command");
+}
+
+bool Invocation::is(std::size_t index, std::string_view lower_case) const {
+  return index < words.size() && is_word(words[index], lower_case);
+}
+
+bool Invocation::has_value(std::size_t index, std::string_view lower_case) const {
+  return index + 1 < words.size() && is_word(words[index], lower_case);
+}
+
+std::int64_t Invocation::integer(std::size_t index, BytesView error) {
+  const auto value = read_integer(words[index]);
+  if (!value) fail(error);
+  return value.value_or(0);
+}
+
+std::size_t Invocation::at_least(std::size_t index, std::int64_t least, BytesView error) {
+  const std::int64_t value = integer(index, error);
+  if (value >= least) return static_cast<std::size_t>(value);
+  fail(error);
+  return 0;
+}
+
+double Invocation::number(std::size_t index, BytesView error) {
+  const auto value = read_number(words[index]);
+  if (!value) fail(error);
+  return value.value_or(0);
+}
+
+std::optional<Elements> Invocation::open(BytesView key, Type type) {
+  if (has_failed) return std::nullopt;
+  const auto present = data.find(key);
+  if (!present || present->type == type) return data.open(key, type);
+  fail(wrong_type);
+  return std::nullopt;
+}
+
+std::optional<Value> Invocation::string(BytesView key) {
+  auto present = data.find(key);
+  if (!present || present->type == Type::string) return present;
+  fail(wrong_type);
+  return std::nullopt;
+}
+
+std::span<const Group> all_groups() {
+  static const std::array groups = {
+      key_commands(),         string_commands(),     bit_commands(),        hash_commands(),
+      list_commands(),        set_commands(),        sorted_set_commands(), script_commands(),
+      transaction_commands(), connection_commands(), pubsub_commands(),     server_commands(),
+  };
+  return groups;
+}
+
+const Command* find_command(BytesView name) {
+  static const auto by_name = [] {
+    std::map<std::string_view, const Command*> out;
+    for (const Group& group : all_groups()) {
+      for (const Command& command : group.commands) out.emplace(command.name, &command);
+    }
+    return out;
+  }();
+  std::array<char, 32> letters{};  // the name in lower case; every command's name fits
+  if (name.size() > letters.size()) return nullptr;
+  std::ranges::transform(name, letters.begin(), [](char each) { return lower(each); });
+  const auto found = by_name.find({letters.data(), name.size()});
+  return found == by_name.end() ? nullptr : found->second;
+}
+
+std::optional<Bytes> refusal(Words words) {
+  const Command* command = find_command(words[0]);
+  if (command == nullptr) {
+    Bytes text = "ERR unknown command '" + Bytes(words[0].substr(0, shown_bytes)) +
+                 "', with args beginning with: ";
+    std::size_t shown = 0;
+    for (std::size_t i = 1; i < words.size() && shown < shown_bytes; ++i) {
+      const BytesView word = words[i].substr(0, shown_bytes - shown);
+      text += '\'' + Bytes(word) + "' ";
+      shown += word.size();
+    }
+    return text;
+  }
+  const auto needed = static_cast<std::size_t>(std::abs(command->arity));
+  const bool fits = command->arity < 0 ? words.size() >= needed : words.size() == needed;
+  const bool lacks_value = command->keys.step == 2 && words.size() % 2 == 0;
+  if (fits && !lacks_value) return std::nullopt;
+  return "ERR wrong number of arguments for '" + Bytes(command->name) + "' command";
+}
+
+std::optional<std::vector<BytesView>> keys_of(const Command& command, Words words) {
+  const Keys& keys = command.keys;
+  std::vector<BytesView> out;
+  if (keys.counted_at != 0) {
+    const auto at = static_cast<std::size_t>(keys.counted_at);
+    if (keys.first != 0) out.push_back(words[static_cast<std::size_t>(keys.first)]);
+    const auto count = at < words.size() ? read_integer(words[at]) : std::nullopt;
+    if (!count || *count < 0 || static_cast<std::uint64_t>(*count) > words.size() - at - 1) {
+      return std::nullopt;
+    }
+    const auto counted = words.subspan(at + 1, static_cast<std::size_t>(*count));
+    out.insert(out.end(), counted.begin(), counted.end());
+    return out;
+  }
+  if (keys.first == 0) return out;
+  const auto size = static_cast<int>(words.size());
+  const int last = keys.last < 0 ? size + keys.last : std::min(keys.last, size - 1);
+  for (int i = keys.first; i <= last; i += keys.step) {
+    out.push_back(words[static_cast<std::size_t>(i)]);
+  }
+  if (command.name == "sort") {
+    if (const auto destination = destination_of_sort(words)) out.push_back(*destination);
+  }
+  return out;
+}
+
+bool is_word(BytesView word, std::string_view lower_case) {
+  return std::ranges::equal(word, lower_case, {}, [](char each) { return lower(each); });
+}
+
+}  // namespace coterie::redis

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "node/redis/commands/command.h"
+
+namespace coterie::redis {
+
+/// Returns the key under which a field or a set member is stored: a hash of its name, followed by
+/// the name itself. The hash also serves as the scan cursor. The key's first byte is always 0.
+[[nodiscard]] Bytes member_key(BytesView name);
+
+/// The fields of a Redis hash, or the members of a set or sorted set, ordered by the hash values of
+/// their names. Modify a sorted set only through SortedSet.
+class Members {
+ public:
+  struct Entry {
+    std::uint64_t cursor = 0;
+    BytesView name;
+    /// The value of a hash field, or the encoded score in a sorted set (see decode_score()). Empty
+    /// in a plain set.
+    BytesView value;
+  };
+
+  Members(Elements elements, Type type) : elements_(std::move(elements)), type_(type) {}
+  /// Opens the collection at `key`. Returns nullopt if the command has already failed, or fails now
+  /// because the key holds another type.
+  [[nodiscard]] static std::optional<Members> open(Invocation& call, BytesView key, Type type);
+
+  [[nodiscard]] std::size_t size() const {
+    return elements_.size() / (type_ == Type::sorted_set ? 2 : 1);
+  }
+  [[nodiscard]] Entry at(std::size_t index) const;
+  /// Returns the index of the first member whose scan cursor is not less than `cursor`.
+  [[nodiscard]] std::size_t position(std::uint64_t cursor) const;
+  [[nodiscard]] std::optional<BytesView> find(BytesView name) const {
+    return elements_.find(member_key(name));
+  }
+  /// Chooses `count` different members at random, or all members if there are at most `count`.
+  [[nodiscard]] std::vector<Entry> sample(std::size_t count, Random& random) const;
+
+  void put(BytesView name, BytesView value = {}) { elements_.put(member_key(name), value); }
+  /// Removes a member. Returns false if there was no such member.
+  bool remove(BytesView name) { return elements_.remove(member_key(name)); }
+
+ private:
+  Elements elements_;
+  Type type_;
+};
+
+// Commands that share one implementation across several Redis types.
+void count_members(Invocation& call, Type type);   ///< runs HLEN, SCARD or ZCARD
+void has_member(Invocation& call, Type type);      ///< runs HEXISTS or SISMEMBER
+void remove_members(Invocation& call, Type type);  ///< runs HDEL or SREM
+void scan_members(Invocation& call, Type type);    ///< runs HSCAN, SSCAN or ZSCAN
+void random_members(Invocation& call, Type type);  ///< runs HRANDFIELD, SRANDMEMBER, ZRANDMEMBER
+
+/// Turns `function` into a command handler by binding its extra arguments.
+template <auto function, auto... arguments>
+void with(Invocation& call) {
+  function(call, arguments...);
+}
+
+}  // namespace coterie::redis

@@ -1,0 +1,79 @@
+#include "node/redis/commands/run.h"
+
+#include <algorithm>
+
+#include "base/redis_limits.h"
+#include "node/redis/commands/command.h"
+#include "node/redis/formats/request.h"
+
+namespace coterie::redis {
+namespace {
+
+bool is_unchanged(const Keyspace& data, const Request::Watched& watched) {
+  const auto present = data.find(watched.key);
+  return (present ? present->revision : 0) == watched.revision;
+}
+
+/// Executes one command. A failed command produces an error reply and changes no data.
+void execute(const Request& request, Invocation& call) {
+  if (const auto refused = refusal(call.words)) return call.reply.error(*refused);
+  const Command& command = *find_command(call.words[0]);
+  if (command.run == nullptr) return call.reply.error("ERR the command does not work on data");
+  if (request.only_reads && (command.flags & write) != 0) {
+    return call.reply.error("ERR the command changes data, but was sent as one that reads");
+  }
+  command.run(call);
+}
+
+}  // namespace
+
+Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
+  const auto request = decode_request(arguments);
+  if (!request) return std::unexpected(request.error());
+  Keyspace data(draft);
+  Reply reply(request->version);
+  Random random(request->seed);
+  Answer answer;
+  answer.is_aborted = !std::ranges::all_of(
+      request->watched, [&data](const Request::Watched& each) { return is_unchanged(data, each); });
+  if (answer.is_aborted) {
+    reply.null_array();
+    answer.reply = reply.bytes();
+    return encode(answer);
+  }
+  if (request->is_transaction) reply.array(request->commands.size());
+  Effects effects;
+  SmallVector<std::size_t, 16> sizes;
+  for (const auto& words : request->commands) {
+    const std::size_t before = reply.bytes().size();
+    Invocation call{.data = data,
+                    .words = words,
+                    .reply = reply,
+                    .random = random,
+                    .is_whole_database = request->is_whole_database,
+                    .effects = &effects,
+                    .permits = request->permits};
+    execute(*request, call);
+    if (!effects.abort_reason.empty()) {
+      return fail(ErrorCode::too_large, std::string(effects.abort_reason));
+    }
+    sizes.push_back(reply.bytes().size() - before);
+    if (reply.bytes().size() > limits::redis_reply_bytes) {
+      return fail(ErrorCode::too_large, "the answer has more than " +
+                                            std::to_string(limits::redis_reply_bytes) +
+                                            " bytes; ask for the data in parts");
+    }
+    if (request->is_transaction) continue;
+    answer.must_wait = call.must_wait;
+    // Cut the batch of commands short if its scripts have run for a long time, so that other
+    // clients are not kept waiting.
+    const bool has_run_long = effects.script_steps > limits::redis_script_steps / 16;
+    if (has_run_long || reply.bytes().size() >= limits::redis_batch_reply_bytes) break;
+  }
+  answer.reply = reply.bytes();
+  answer.published = effects.published;
+  if (!answer.cut_replies(sizes)) return fail(ErrorCode::internal, "a command gave no answer");
+  return encode(answer);
+}
+
+}  // namespace coterie::redis

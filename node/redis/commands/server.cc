@@ -1,0 +1,171 @@
+#include "node/redis/commands/server.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <string>
+
+#include "base/redis_limits.h"
+#include "node/redis/formats/glob.h"
+#include "node/redis/formats/numbers.h"
+
+namespace coterie::redis {
+namespace {
+
+constexpr unsigned register_cursor_shift = 64 - register_cursor_bits;
+
+struct KeyPage {
+  std::vector<Bytes> found;
+  std::uint64_t next = 0;
+};
+
+KeyPage page_of_keys(Keyspace& data, const KeySearch& search) {
+  KeyPage page;
+  if (search.cursor >> register_cursor_bits != 0) return page;
+  // The index of the next key. Reading an expired key removes it, which shifts the following keys
+  // down by one.
+  std::size_t at = data.key_position(search.cursor << register_cursor_shift);
+  std::size_t bytes = 0;
+  std::uint64_t last = 0;
+  for (std::size_t seen = 0, size = data.key_count(); at < size && !data.is_stuck(); ++seen) {
+    Bytes key(data.key_at(at));
+    const std::uint64_t place = Keyspace::key_hash(key) >> register_cursor_shift;
+    if (place != last && (seen >= search.count || bytes > limits::redis_keys_bytes)) {
+      page.next = place;
+      break;
+    }
+    last = place;
+    const auto value = data.find(key);
+    const std::size_t size_before = size;
+    if (!value) size = data.key_count();
+    if (size == size_before) ++at;
+    if (!value) continue;
+    bytes += key.size() + value->text.size();
+    if (search.wants(key, value->type)) page.found.push_back(std::move(key));
+  }
+  return page;
+}
+
+void write_key_page(Reply& reply, const KeyPage& page) {
+  reply.array(page.found.size());
+  for (const Bytes& key : page.found) reply.bulk(key);
+}
+
+void scan_register(Invocation& call) {
+  const auto search = KeySearch::read(call.words);
+  if (!search) return call.reply.error(search.error());
+  const KeyPage page = page_of_keys(call.data, *search);
+  call.reply.array(2);
+  call.reply.bulk(std::to_string(page.next));
+  write_key_page(call.reply, page);
+}
+
+void list_register(Invocation& call) {
+  const KeyPage page =
+      page_of_keys(call.data, {.count = limits::redis_keys, .pattern = Bytes(call.words[1])});
+  if (page.next != 0) return call.reply.error(too_many_keys);
+  write_key_page(call.reply, page);
+}
+
+void count_register(Invocation& call) {
+  call.reply.integer(static_cast<std::int64_t>(call.data.key_count()));
+}
+
+void draw_from_register(Invocation& call) {
+  for (std::size_t tries = 0; tries < limits::redis_keys && call.data.key_count() > 0; ++tries) {
+    const Bytes key(call.data.key_at(call.random.below(call.data.key_count())));
+    if (call.data.find(key) || call.data.is_stuck()) return call.reply.bulk(key);
+  }
+  call.reply.null();
+}
+
+void clear_register(Invocation& call) {
+  if (!is_valid_flush(call.words)) return call.reply.error(syntax_error);
+  call.data.clear();
+  call.reply.ok();
+}
+
+template <void (*Run)(Invocation&)>
+void if_whole_database(Invocation& call) {
+  if (call.is_whole_database) return Run(call);
+  call.reply.error(
+      "ERR in a script or transaction, this command needs an atomic database (redis.atomic)");
+}
+
+void tell_time(Invocation& call) {
+  write_time(call.reply, call.data.now_ms());
+}
+
+}  // namespace
+
+std::expected<KeySearch, BytesView> KeySearch::read(Words words) {
+  KeySearch out;
+  const char* end = words[1].data() + words[1].size();
+  const auto parsed = std::from_chars(words[1].data(), end, out.cursor);
+  if (parsed.ec != std::errc() || parsed.ptr != end) return std::unexpected("ERR invalid cursor");
+  for (std::size_t i = 2; i < words.size(); i += 2) {
+    if (i + 1 == words.size()) return std::unexpected(syntax_error);
+    if (is_word(words[i], "match")) {
+      out.pattern = words[i + 1];
+    } else if (is_word(words[i], "type")) {
+      out.type = Bytes(words[i + 1]);
+    } else if (is_word(words[i], "count")) {
+      const auto asked = read_integer(words[i + 1]);
+      if (!asked || *asked < 1) return std::unexpected(asked ? syntax_error : not_an_integer);
+      out.count = std::min(static_cast<std::size_t>(*asked), limits::redis_scan_elements);
+    } else {
+      return std::unexpected(syntax_error);
+    }
+  }
+  return out;
+}
+
+bool KeySearch::wants(BytesView key, Type held) const {
+  return (!type || is_word(*type, name_of(held))) && (pattern == "*" || matches(pattern, key));
+}
+
+bool is_valid_flush(Words words) {
+  return words.size() == 1 ||
+         (words.size() == 2 && (is_word(words[1], "sync") || is_word(words[1], "async")));
+}
+
+void write_time(Reply& reply, std::uint64_t now_ms) {
+  reply.array(2);
+  reply.bulk(std::to_string(now_ms / 1000));
+  reply.bulk(std::to_string(now_ms % 1000 * 1000));
+}
+
+Group server_commands() {
+  constexpr auto row = [](std::string_view name, int arity, std::uint32_t flags,
+                          std::string_view help, void (*function)(Invocation&) = nullptr) {
+    return Command{
+        .name = name, .arity = arity, .flags = flags, .keys = {}, .run = function, .help = help};
+  };
+  static constexpr std::array commands = {
+      row("scan", -2, readonly, "Returns some keys, and a cursor for the next ones.",
+          if_whole_database<scan_register>),
+      row("keys", 2, readonly, "Returns all keys that match a pattern.",
+          if_whole_database<list_register>),
+      row("dbsize", 1, readonly, "Counts the keys of the database.",
+          if_whole_database<count_register>),
+      row("randomkey", 1, readonly, "Returns some key.", if_whole_database<draw_from_register>),
+      row("flushdb", -1, write, "Deletes all keys of the database.",
+          if_whole_database<clear_register>),
+      row("flushall", -1, write | noscript, "Deletes all keys of all databases."),
+      row("time", 1, fast, "Returns the time in seconds and microseconds.", tell_time),
+      row("info", -1, noscript, "Returns facts about this node."),
+      row("config", -2, admin | noscript,
+          "GET returns the settings that clients of Redis ask for."),
+      row("acl", -2, admin | noscript,
+          "Manages users: WHOAMI, USERS, LIST, GETUSER, SETUSER, DELUSER."),
+      row("command", -1, noscript, "Describes the commands: COUNT, INFO, DOCS, GETKEYS, LIST."),
+      row("wait", 3, noscript, "Returns how many further nodes hold every acknowledged write."),
+      row("cluster", -2, noscript,
+          "Describes the cluster: SLOTS, SHARDS, NODES, KEYSLOT, INFO, MYID."),
+      row("readonly", 1, fast | noscript, "Changes nothing, because every node serves every key."),
+      row("readwrite", 1, fast | noscript, "Changes nothing, like READONLY."),
+  };
+  return {.name = "server", .commands = commands};
+}
+
+}  // namespace coterie::redis

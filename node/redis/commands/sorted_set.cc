@@ -1,0 +1,106 @@
+#include "node/redis/commands/sorted_set.h"
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+
+#include "base/codec.h"
+#include "node/redis/commands/members.h"
+
+namespace coterie::redis {
+namespace {
+
+constexpr std::uint64_t score_sign = 1ULL << 63;
+
+/// Encodes a score as eight bytes that sort in numeric order. -0 is encoded as 0, because the two
+/// are equal.
+Bytes encode_score(double score) {
+  const auto bits = std::bit_cast<std::uint64_t>(score == 0 ? 0.0 : score);
+  Bytes out;
+  ByteWriter(out).u64_sorted((bits & score_sign) != 0 ? ~bits : bits | score_sign);
+  return out;
+}
+
+Bytes rank_key(const Scored& member) {
+  Bytes key = '\1' + encode_score(member.score);
+  key += member.name;
+  return key;
+}
+
+}  // namespace
+
+double decode_score(BytesView bytes) {
+  const std::uint64_t bits = ByteReader(bytes).u64_sorted();
+  const auto score = std::bit_cast<double>((bits & score_sign) != 0 ? bits ^ score_sign : ~bits);
+  // A missing record reads as empty bytes, which decode to NaN. NaN cannot be sorted, so use 0.
+  return std::isnan(score) ? 0 : score;
+}
+
+std::optional<double> SortedSet::score(BytesView name) const {
+  const auto value = elements_.find(member_key(name));
+  return value ? std::optional(decode_score(*value)) : std::nullopt;
+}
+
+Scored SortedSet::element(std::size_t index) const {
+  ByteReader key(elements_.at(index).key);
+  key.u8();
+  return {.score = decode_score(key.raw(8)), .name = key.raw(key.left())};
+}
+
+std::vector<Scored> SortedSet::read(Slice ranks, End from) const {
+  const std::size_t half = size();
+  std::vector<Scored> members;
+  for (std::size_t i = ranks.first; i < std::min(ranks.end(), half); ++i) {
+    members.push_back(element(half + i));
+  }
+  if (from == End::back) std::ranges::reverse(members);
+  return members;
+}
+
+std::size_t SortedSet::rank(const Scored& member) const {
+  const std::size_t half = size();
+  return std::clamp(elements_.position(rank_key(member)), half, 2 * half) - half;
+}
+
+void SortedSet::put(const Scored& member) {
+  if (const auto old = score(member.name)) {
+    elements_.remove(rank_key({.score = *old, .name = member.name}));
+  }
+  elements_.put(member_key(member.name), encode_score(member.score));
+  elements_.put(rank_key(member), {});
+}
+
+bool SortedSet::remove(BytesView name) {
+  const auto old = score(name);
+  if (!old) return false;
+  elements_.remove(rank_key({.score = *old, .name = name}));
+  return elements_.remove(member_key(name));
+}
+
+void SortedSet::remove(Slice ranks) {
+  if (ranks.count == 0) return;
+  const std::size_t half = size();
+  if (ranks.count == half) return elements_.remove_at(0, 2 * half);
+  const std::vector<Scored> members = read(ranks, End::front);
+  elements_.remove_at(half + ranks.first, ranks.count);
+  for (const Scored& member : members) elements_.remove(member_key(member.name));
+}
+
+void answer_scored(Reply& reply, std::span<const Scored> members, bool with_scores) {
+  const bool has_pairs = with_scores && reply.version() == Version::resp3;
+  reply.array(members.size() * (with_scores && !has_pairs ? 2 : 1));
+  for (const Scored& member : members) {
+    if (has_pairs) reply.array(2);
+    reply.bulk(member.name);
+    if (with_scores) reply.number(member.score);
+  }
+}
+
+void store_scored(Invocation& call, std::span<const Scored> members) {
+  call.data.remove(call.words[1]);
+  SortedSet destination(call.data.open(call.words[1], Type::sorted_set));
+  for (const Scored& member : members) destination.put(member);
+  call.reply.count(members.size());
+}
+
+}  // namespace coterie::redis

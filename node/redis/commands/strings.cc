@@ -1,0 +1,264 @@
+#include <algorithm>
+#include <array>
+#include <limits>
+#include <string>
+
+#include "base/redis_limits.h"
+#include "node/redis/commands/arguments.h"
+#include "node/redis/commands/command.h"
+#include "node/redis/commands/lcs.h"
+#include "node/redis/formats/numbers.h"
+
+namespace coterie::redis {
+namespace {
+namespace on_strings {
+
+std::optional<BytesView> text_of(const std::optional<Value>& present) {
+  return present ? std::optional(present->text) : std::nullopt;
+}
+
+/// The options of SET and GETEX.
+struct SetOptions {
+  bool nx = false;
+  bool xx = false;
+  bool get = false;
+  bool keepttl = false;
+  bool persist = false;
+  std::optional<TimeForm> form;
+  std::size_t time_index = 0;
+};
+
+std::optional<TimeForm> time_option(const Invocation& call, std::size_t index) {
+  if (call.has_value(index, "ex")) return TimeForm::ex;
+  if (call.has_value(index, "px")) return TimeForm::px;
+  if (call.has_value(index, "exat")) return TimeForm::exat;
+  if (call.has_value(index, "pxat")) return TimeForm::pxat;
+  return std::nullopt;
+}
+
+SetOptions read_options(Invocation& call, std::size_t first) {
+  SetOptions options;
+  for (std::size_t i = first; i < call.words.size(); ++i) {
+    const auto form = time_option(call, i);
+    if (form && options.form.value_or(*form) == *form) {
+      options.form = form;
+      options.time_index = ++i;
+    } else if (call.is(i, "nx") && !options.xx) {
+      options.nx = true;
+    } else if (call.is(i, "xx") && !options.nx) {
+      options.xx = true;
+    } else if (call.is(i, "get")) {
+      options.get = true;
+    } else if (call.is(i, "keepttl")) {
+      options.keepttl = true;
+    } else if (call.is(i, "persist")) {
+      options.persist = true;
+    } else {
+      call.fail(syntax_error);
+    }
+  }
+  if (options.form && (options.keepttl || options.persist)) call.fail(syntax_error);
+  return options;
+}
+
+/// Returns the expiry time in milliseconds since 1970, or 0 if the options specify none.
+std::int64_t expiry_of(Invocation& call, const SetOptions& options) {
+  if (!options.form) return 0;
+  if (call.integer(options.time_index) <= 0) call.fail_by_name("invalid expire time in");
+  return read_expiry(call, options.time_index, *options.form);
+}
+
+void set_with(Invocation& call, BytesView text, const SetOptions& options) {
+  const BytesView key = call.words[1];
+  auto expires_ms = static_cast<std::uint64_t>(expiry_of(call, options));
+  const auto present = options.get ? call.string(key) : call.data.find(key);
+  if (call.has_failed) return;
+  const bool is_refused = present ? options.nx : options.xx;
+  if (options.get) {
+    call.reply.bulk_or_null(text_of(present));
+  } else {
+    is_refused ? call.reply.null() : call.reply.ok();
+  }
+  if (is_refused) return;
+  if (options.keepttl && present) expires_ms = present->expires_ms;
+  if (expires_ms != 0 && expires_ms <= call.data.now_ms()) {
+    call.data.remove(key);
+  } else {
+    call.data.put_string(key, text, expires_ms);
+  }
+}
+
+void set(Invocation& call) {
+  const SetOptions options = read_options(call, 3);
+  if (options.persist) call.fail(syntax_error);
+  set_with(call, call.words[2], options);
+}
+
+template <TimeForm form>
+void setex(Invocation& call) {
+  set_with(call, call.words[3], {.form = form, .time_index = 2});
+}
+
+void getset(Invocation& call) {
+  set_with(call, call.words[2], {.get = true});
+}
+
+void get(Invocation& call) {
+  const auto present = call.string(call.words[1]);
+  if (!call.has_failed) call.reply.bulk_or_null(text_of(present));
+}
+
+void getdel(Invocation& call) {
+  get(call);
+  if (!call.has_failed) call.data.remove(call.words[1]);
+}
+
+void getex(Invocation& call) {
+  const SetOptions options = read_options(call, 2);
+  if (options.nx || options.xx || options.get || options.keepttl) call.fail(syntax_error);
+  const auto present = call.string(call.words[1]);
+  const std::int64_t expires_ms = present ? expiry_of(call, options) : 0;
+  if (call.has_failed) return;
+  if (!present) return call.reply.null();
+  call.reply.bulk(present->text);
+  if (options.form) expire_at(call.data, call.words[1], expires_ms);
+  if (options.persist && present->expires_ms != 0) call.data.set_expiry(call.words[1], 0);
+}
+
+void mget(Invocation& call) {
+  std::vector<std::optional<BytesView>> values;
+  for (const BytesView key : call.words.subspan(1)) {
+    const auto present = call.data.find(key);
+    values.push_back(present && present->type == Type::string ? text_of(present) : std::nullopt);
+  }
+  answer_values(call, values);
+}
+
+void put_pairs(Invocation& call) {
+  for (std::size_t i = 1; i + 1 < call.words.size(); i += 2) {
+    call.data.put_string(call.words[i], call.words[i + 1], 0);
+  }
+}
+
+void mset(Invocation& call) {
+  put_pairs(call);
+  call.reply.ok();
+}
+
+void msetnx(Invocation& call) {
+  for (std::size_t i = 1; i < call.words.size(); i += 2) {
+    if (call.data.find(call.words[i])) return call.reply.integer(0);
+  }
+  put_pairs(call);
+  call.reply.integer(1);
+}
+
+void add(Invocation& call, std::int64_t step) {
+  const Value old = call.string(call.words[1]).value_or(Value{.text = "0"});
+  const auto number = read_integer(old.text);
+  if (!number) return call.fail(not_an_integer);
+  const std::int64_t sum = add_integers(call, *number, step);
+  if (call.has_failed) return;
+  call.data.put_string(call.words[1], std::to_string(sum), old.expires_ms);
+  call.reply.integer(sum);
+}
+
+void incr(Invocation& call) {
+  add(call, call.words.size() > 2 ? call.integer(2) : 1);
+}
+
+void decr(Invocation& call) {
+  const std::int64_t step = call.words.size() > 2 ? call.integer(2) : 1;
+  if (step == std::numeric_limits<std::int64_t>::min()) {
+    return call.fail("ERR decrement would overflow");
+  }
+  add(call, -step);
+}
+
+void incrbyfloat(Invocation& call) {
+  const Value old = call.string(call.words[1]).value_or(Value{.text = "0"});
+  const auto number = read_long_number(old.text);
+  const auto step = read_long_number(call.words[2]);
+  if (!number || !step) return call.fail(not_a_number);
+  const Bytes sum = add_numbers(call, *number, *step);
+  if (call.has_failed) return;
+  call.data.put_string(call.words[1], sum, old.expires_ms);
+  call.reply.bulk(sum);
+}
+
+/// Writes the command's last argument into the string at `offset`, and replies with the new length.
+void overwrite(Invocation& call, const Value& old, std::size_t offset) {
+  const BytesView part = call.words.back();
+  if (offset + part.size() > limits::redis_string_bytes) call.fail(string_too_long);
+  if (call.has_failed) return;
+  Bytes text(old.text);
+  text.resize(std::max(text.size(), offset + part.size()));
+  text.replace(offset, part.size(), part);
+  call.data.put_string(call.words[1], text, old.expires_ms);
+  call.reply.count(text.size());
+}
+
+void append(Invocation& call) {
+  const Value old = call.string(call.words[1]).value_or(Value{});
+  overwrite(call, old, old.text.size());
+}
+
+void length(Invocation& call) {
+  const Value present = call.string(call.words[1]).value_or(Value{});
+  if (!call.has_failed) call.reply.count(present.text.size());
+}
+
+void setrange(Invocation& call) {
+  const std::int64_t offset = call.integer(2);
+  if (offset < 0) return call.fail("ERR offset is out of range");
+  if (call.words[3].empty()) return length(call);
+  overwrite(call, call.string(call.words[1]).value_or(Value{}), magnitude(offset));
+}
+
+void getrange(Invocation& call) {
+  const std::int64_t start = call.integer(2);
+  const std::int64_t stop = call.integer(3);
+  const BytesView text = call.string(call.words[1]).value_or(Value{}).text;
+  if (call.has_failed) return;
+  if (start < 0 && start > stop) return call.reply.bulk("");
+  const Slice slice = string_slice_of(start, stop, text.size());
+  call.reply.bulk(text.substr(slice.first, slice.count));
+}
+
+constexpr Keys pairs{.first = 1, .last = -1, .step = 2};
+
+constexpr std::array commands = {
+    data_row("get", 2, readonly | fast, get, "Returns the value of a string."),
+    data_row("set", -3, write, set, "Sets the value of a string, whatever the key held."),
+    data_row("setnx", 3, write | fast, msetnx, "Sets a string if the key is free."),
+    data_row("setex", 4, write, setex<TimeForm::ex>, "Sets a string for some seconds."),
+    data_row("psetex", 4, write, setex<TimeForm::px>, "Sets a string for some milliseconds."),
+    data_row("getset", 3, write | fast, getset, "Sets a string and returns its old value."),
+    data_row("getdel", 2, write | fast, getdel, "Returns a string and deletes it."),
+    data_row("getex", -2, write | fast, getex, "Returns a string and changes its expiry."),
+    data_row("mget", -2, readonly | fast, mget, "Returns several strings.", only_keys,
+             Split::values),
+    data_row("mset", -3, write, mset, "Sets several strings.", pairs, Split::ok),
+    data_row("msetnx", -3, write, msetnx, "Sets several strings if all keys are free.", pairs),
+    data_row("incr", 2, write | fast, incr, "Adds 1 to an integer."),
+    data_row("incrby", 3, write | fast, incr, "Adds to an integer."),
+    data_row("decr", 2, write | fast, decr, "Subtracts 1 from an integer."),
+    data_row("decrby", 3, write | fast, decr, "Subtracts from an integer."),
+    data_row("incrbyfloat", 3, write | fast, incrbyfloat, "Adds to a floating-point number."),
+    data_row("append", 3, write | fast, append, "Adds bytes at the end of a string."),
+    data_row("strlen", 2, readonly | fast, length, "Counts the bytes of a string."),
+    data_row("setrange", 4, write, setrange, "Writes bytes into a string at an offset."),
+    data_row("getrange", 4, readonly, getrange, "Returns a part of a string."),
+    data_row("substr", 4, readonly, getrange, "Returns a part of a string, like GETRANGE."),
+    data_row("lcs", -3, readonly, longest_common_subsequence,
+             "Returns the longest subsequence that two strings share.", two_keys),
+};
+
+}  // namespace on_strings
+}  // namespace
+
+Group string_commands() {
+  return {.name = "string", .commands = on_strings::commands};
+}
+
+}  // namespace coterie::redis

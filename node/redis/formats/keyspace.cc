@@ -1,0 +1,256 @@
+#include "node/redis/formats/keyspace.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "base/codec.h"
+#include "base/hash.h"
+
+namespace coterie::redis {
+namespace {
+
+// The first byte of a sort key identifies the kind of record.
+constexpr char key_mark = 'k';  // Marks the record of a Redis key. The key's hash and name follow.
+// Marks an element of a collection. The collection's id and the element's key follow.
+constexpr char element_mark = 'o';
+
+constexpr std::size_t head_prefix_bytes = 9;
+
+Bytes head_prefix(std::uint64_t hash) {
+  Bytes out(1, key_mark);
+  for (int shift = 56; shift >= 0; shift -= 8) out += static_cast<char>(hash >> shift & 0xff);
+  return out;
+}
+
+Bytes head_key(BytesView key) {
+  return head_prefix(Keyspace::key_hash(key)).append(key);
+}
+
+/// Returns the sort key without its prefix. Also accepts an empty sort key, which occurs when a
+/// page of the register is missing (Draft::is_stuck()).
+BytesView without_prefix(BytesView sort_key, std::size_t prefix_bytes) {
+  return sort_key.substr(std::min(prefix_bytes, sort_key.size()));
+}
+
+/// Returns the prefix of a collection's sort keys. It encodes the collection's id, `object`, in as
+/// few bytes as possible. Prefixes sort in the same order as the ids.
+Bytes element_prefix(std::uint64_t object) {
+  const auto bytes = static_cast<std::uint8_t>((std::bit_width(object) + 7) / 8);
+  Bytes out(1, element_mark);
+  out += static_cast<char>(bytes);
+  for (unsigned left = bytes; left > 0; --left) {
+    out += static_cast<char>(object >> (8 * (left - 1)) & 0xff);
+  }
+  return out;
+}
+
+Bytes head(Type type, std::uint64_t object) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.u8(std::to_underlying(type));
+  writer.varint(object);
+  return out;
+}
+
+/// Returns a collection id that is not in use in this register.
+std::uint64_t next_object(registers::Draft& draft) {
+  const std::size_t end = draft.position(Bytes(1, element_mark + 1));
+  if (end == 0) return 0;
+  ByteReader last(draft.at(end - 1).sort_key);
+  if (last.u8() != element_mark) return 0;
+  std::uint64_t object = 0;
+  for (unsigned left = last.u8(); left > 0; --left) object = object << 8 | last.u8();
+  return object + 1;
+}
+
+}  // namespace
+
+std::string_view name_of(Type type) {
+  switch (type) {
+    case Type::string:
+      return "string";
+    case Type::list:
+      return "list";
+    case Type::set:
+      return "set";
+    case Type::hash:
+      return "hash";
+    case Type::sorted_set:
+      return "zset";
+  }
+  return "none";
+}
+
+std::optional<std::pair<BytesView, Type>> key_in(const RegisterEntry& entry) {
+  if (!entry.sort_key.starts_with(key_mark) || entry.value.empty()) return std::nullopt;
+  return std::pair(without_prefix(entry.sort_key, head_prefix_bytes),
+                   static_cast<Type>(entry.value[0]));
+}
+
+Elements::Elements(registers::Draft& draft, BytesView key, Type type,
+                   const std::optional<Value>& present)
+    : draft_(draft), head_key_(head_key(key)) {
+  const std::uint64_t object = present ? present->object : next_object(draft);
+  if (present) expires_ms_ = present->expires_ms;
+  head_ = head(type, object);
+  prefix_ = element_prefix(object);
+  prefix_end_ = element_prefix(object + 1);
+}
+
+/// Finds the range of the register's records that holds this collection's elements. The result is
+/// cached until the next write.
+void Elements::locate() const {
+  if (located_at_ == draft_.writes()) return;
+  begin_ = draft_.position(prefix_);
+  end_ = draft_.position(prefix_end_);
+  located_at_ = draft_.writes();
+}
+
+std::size_t Elements::size() const {
+  locate();
+  return draft_.is_stuck() || end_ < begin_ ? 0 : end_ - begin_;
+}
+
+Elements::Element Elements::at(std::size_t index) const {
+  if (index >= size()) return {};
+  const RegisterEntry entry = draft_.at(begin_ + index);
+  return {.key = without_prefix(entry.sort_key, prefix_.size()), .value = entry.value};
+}
+
+std::size_t Elements::position(BytesView element_key) const {
+  locate();
+  return std::max(draft_.position(full(element_key)), begin_) - begin_;
+}
+
+std::optional<BytesView> Elements::find(BytesView element_key) const {
+  const auto entry = draft_.get(full(element_key));
+  return entry ? std::optional(entry->value) : std::nullopt;
+}
+
+void Elements::put(BytesView element_key, BytesView value) {
+  touch();
+  draft_.put(full(element_key), value, 0);
+}
+
+bool Elements::remove(BytesView element_key) {
+  if (!draft_.remove(full(element_key))) return false;
+  after_removal();
+  return true;
+}
+
+void Elements::remove_at(std::size_t first, std::size_t count) {
+  const std::size_t all = size();
+  if (count == 0 || first >= all) return;
+  const Bytes from = full(at(first).key);
+  draft_.remove_range(from, count >= all - first ? prefix_end_ : full(at(first + count).key));
+  after_removal();
+}
+
+void Elements::after_removal() {
+  if (!empty()) return touch();
+  draft_.remove(head_key_);
+  expires_ms_ = 0;
+}
+
+Bytes Elements::full(BytesView element_key) const {
+  return prefix_ + Bytes(element_key);
+}
+
+/// Updates the key's revision, so that WATCH sees the key as modified.
+void Elements::touch() {
+  const auto entry = draft_.get(head_key_);
+  if (entry && entry->revision == draft_.next_revision()) return;
+  draft_.put(head_key_, head_, expires_ms_, prefix_);
+}
+
+std::optional<Value> Keyspace::find(BytesView key) const {
+  const auto entry = draft_.get(head_key(key));
+  if (!entry) return std::nullopt;
+  ByteReader reader(entry->value);
+  Value value{.type = static_cast<Type>(reader.u8()),
+              .revision = entry->revision,
+              .expires_ms = entry->expires_ms};
+  if (value.type == Type::string) {
+    value.text = reader.raw(reader.left());
+  } else {
+    value.object = reader.varint();
+  }
+  return value;
+}
+
+std::uint64_t Keyspace::key_hash(BytesView key) {
+  return hash64(key);
+}
+
+std::size_t Keyspace::keys_before(BytesView sort_key) const {
+  const std::size_t first = draft_.position(Bytes(1, key_mark));
+  return std::max(draft_.position(sort_key), first) - first;
+}
+
+std::size_t Keyspace::key_count() const {
+  return keys_before(Bytes(1, key_mark + 1));
+}
+
+std::size_t Keyspace::key_position(std::uint64_t hash) const {
+  return keys_before(head_prefix(hash));
+}
+
+BytesView Keyspace::key_at(std::size_t index) const {
+  const std::size_t first = draft_.position(Bytes(1, key_mark));
+  return without_prefix(draft_.at(first + index).sort_key, head_prefix_bytes);
+}
+
+void Keyspace::put_string(BytesView key, BytesView text, std::uint64_t expires_ms) {
+  const auto present = find(key);
+  Bytes value(1, static_cast<char>(Type::string));
+  value += text;
+  if (present && present->type != Type::string) remove(key);
+  draft_.put(head_key(key), value, expires_ms);
+}
+
+bool Keyspace::remove(BytesView key) {
+  const auto present = find(key);
+  if (!present) return false;
+  if (present->type != Type::string) {
+    draft_.remove_range(element_prefix(present->object), element_prefix(present->object + 1));
+  }
+  return draft_.remove(head_key(key));
+}
+
+void Keyspace::clear() {
+  draft_.clear();
+}
+
+void Keyspace::set_expiry(BytesView key, std::uint64_t expires_ms) {
+  const auto entry = draft_.get(head_key(key));
+  if (entry) draft_.put(entry->sort_key, entry->value, expires_ms, entry->owns);
+}
+
+void Keyspace::rename(BytesView from, BytesView to) {
+  const auto entry = draft_.get(head_key(from));
+  if (!entry || from == to) return;
+  remove(to);
+  draft_.remove(entry->sort_key);
+  draft_.put(head_key(to), entry->value, entry->expires_ms, entry->owns);
+}
+
+void Keyspace::copy(BytesView from, BytesView to) {
+  const auto source = find(from);
+  if (!source) return;
+  remove(to);
+  if (source->type == Type::string) return put_string(to, source->text, source->expires_ms);
+  const Elements elements = open(from, source->type);
+  Elements copied = open(to, source->type);
+  for (std::size_t i = 0; i < elements.size(); ++i) {
+    const Elements::Element element = elements.at(i);
+    copied.put(element.key, element.value);
+  }
+  if (source->expires_ms != 0) set_expiry(to, source->expires_ms);
+}
+
+std::uint64_t Keyspace::now_ms() const {
+  return draft_.now_ms();
+}
+
+}  // namespace coterie::redis

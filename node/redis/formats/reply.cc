@@ -1,0 +1,59 @@
+#include "node/redis/formats/reply.h"
+
+#include <algorithm>
+#include <string>
+
+#include "node/redis/formats/numbers.h"
+
+namespace coterie::redis {
+
+void Reply::integer(std::int64_t value) {
+  line(':', std::to_string(value));
+}
+
+void Reply::boolean(bool value) {
+  if (version_ == Version::resp2) return integer(value ? 1 : 0);
+  line('#', value ? "t" : "f");
+}
+
+void Reply::number(double value) {
+  const Bytes text = print_number(value);
+  if (version_ == Version::resp2) return bulk(text);
+  line(',', text);
+}
+
+void Reply::bulk(BytesView bytes) {
+  head('$', bytes.size());
+  out_ += bytes;
+  out_ += "\r\n";
+}
+
+void Reply::null() {
+  out_ += version_ == Version::resp2 ? "$-1\r\n" : "_\r\n";
+}
+
+void Reply::null_array() {
+  out_ += version_ == Version::resp2 ? "*-1\r\n" : "_\r\n";
+}
+
+void Reply::map(std::size_t pairs) {
+  if (version_ == Version::resp2) return head('*', 2 * pairs);
+  head('%', pairs);
+}
+
+void Reply::head(char type, std::size_t size) {
+  line(type, std::to_string(size));
+}
+
+/// Writes one RESP line. CR and LF are replaced with spaces, because `text` may quote user input.
+void Reply::line(char type, BytesView text) {
+  out_ += type;
+  const std::size_t begin = out_.size();
+  out_ += text;
+  std::replace_if(
+      out_.begin() + static_cast<std::ptrdiff_t>(begin), out_.end(),
+      [](char each) { return each == '\r' || each == '\n'; }, ' ');
+  out_ += "\r\n";
+}
+
+}  // namespace coterie::redis

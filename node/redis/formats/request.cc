@@ -1,0 +1,132 @@
+#include "node/redis/formats/request.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/redis_limits.h"
+#include "base/spare_buffers.h"
+
+namespace coterie::redis {
+namespace {
+
+constexpr std::uint8_t format = 1;
+/// Requests with permits have their own format number, so that older nodes refuse them. Older nodes
+/// would ignore a new flag bit, and run the commands unchecked.
+constexpr std::uint8_t format_with_permits = 2;
+constexpr std::uint8_t transaction_bit = 1;
+constexpr std::uint8_t only_reads_bit = 2;
+constexpr std::uint8_t whole_database_bit = 4;
+// The flag bits of an encoded answer.
+constexpr std::uint8_t must_wait_bit = 1;
+constexpr std::uint8_t aborted_bit = 2;
+
+}  // namespace
+
+Bytes encode(const Request& request) {
+  Bytes out = spare_buffer();
+  ByteWriter writer(out);
+  writer.u8(request.permits ? format_with_permits : format);
+  writer.u8(std::to_underlying(request.version));
+  writer.u8(static_cast<std::uint8_t>((request.is_transaction ? transaction_bit : 0) |
+                                      (request.only_reads ? only_reads_bit : 0) |
+                                      (request.is_whole_database ? whole_database_bit : 0)));
+  writer.u64(request.seed);
+  if (request.permits) writer.sized(*request.permits);
+  writer.varint(request.watched.size());
+  for (const auto& watched : request.watched) {
+    writer.sized(watched.key);
+    writer.varint(watched.revision);
+  }
+  for (const auto& words : request.commands) append_command(out, words);
+  return out;
+}
+
+void append_command(Bytes& out, std::span<const BytesView> words) {
+  ByteWriter writer(out);
+  writer.varint(words.size());
+  for (const BytesView word : words) writer.sized(word);
+}
+
+std::vector<BytesView> read_command(ByteReader& reader) {
+  const std::uint64_t count = reader.varint();
+  if (count > std::min(reader.left(), limits::redis_command_words)) return {};
+  std::vector<BytesView> words(count);
+  for (BytesView& word : words) word = reader.sized();
+  return words;
+}
+
+bool only_reads(BytesView request) {
+  return request.size() < 3 || (static_cast<std::uint8_t>(request[2]) & only_reads_bit) != 0;
+}
+
+Result<Request> decode_request(BytesView bytes) {
+  ByteReader reader(bytes);
+  Request out;
+  const std::uint8_t written_as = reader.u8();
+  const bool is_known = written_as == format || written_as == format_with_permits;
+  const std::uint8_t version = reader.u8();
+  const std::uint8_t bits = reader.u8();
+  out.version = static_cast<Version>(version);
+  out.is_transaction = (bits & transaction_bit) != 0;
+  out.only_reads = (bits & only_reads_bit) != 0;
+  out.is_whole_database = (bits & whole_database_bit) != 0;
+  out.seed = reader.u64();
+  if (written_as == format_with_permits) out.permits = reader.sized();
+  for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
+    const BytesView key = reader.sized();
+    out.watched.push_back({.key = key, .revision = reader.varint()});
+  }
+  while (reader.ok() && reader.left() > 0) {
+    const auto& words = out.commands.emplace_back(read_command(reader));
+    if (words.empty()) return fail(ErrorCode::invalid_argument, "a Redis command has no name");
+  }
+  const bool is_version = version == std::to_underlying(Version::resp2) ||
+                          version == std::to_underlying(Version::resp3);
+  if (!is_known || !is_version || !reader.finished()) {
+    return fail(ErrorCode::invalid_argument, "the Redis commands are malformed");
+  }
+  return out;
+}
+
+Bytes encode(const Answer& answer) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.u8(static_cast<std::uint8_t>((answer.must_wait ? must_wait_bit : 0) |
+                                      (answer.is_aborted ? aborted_bit : 0)));
+  writer.varint(answer.replies.size());
+  for (const BytesView reply : answer.replies) writer.varint(reply.size());
+  writer.sized(answer.reply);
+  writer.sized(answer.published);
+  return out;
+}
+
+Result<Answer> decode_answer(BytesView bytes) {
+  ByteReader reader(bytes);
+  const std::uint8_t bits = reader.u8();
+  SmallVector<std::size_t, 16> sizes;
+  for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
+    sizes.push_back(reader.varint());
+  }
+  Answer out;
+  out.must_wait = (bits & must_wait_bit) != 0;
+  out.is_aborted = (bits & aborted_bit) != 0;
+  out.reply = reader.sized();
+  out.published = reader.sized();
+  if (!reader.finished() || !out.cut_replies(sizes)) {
+    return fail(ErrorCode::internal, "the owner's answer is malformed");
+  }
+  return out;
+}
+
+bool Answer::cut_replies(std::span<const std::size_t> sizes) {
+  replies.resize(sizes.size());
+  std::size_t end = reply.size();
+  for (std::size_t i = sizes.size(); i-- > 0;) {
+    if (sizes[i] == 0 || sizes[i] > end) return false;
+    end -= sizes[i];
+    replies[i] = reply.substr(end, sizes[i]);
+  }
+  return true;
+}
+
+}  // namespace coterie::redis

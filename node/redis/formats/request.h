@@ -1,0 +1,82 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/codec.h"
+#include "base/error.h"
+#include "base/small_vector.h"
+#include "node/redis/formats/reply.h"
+
+namespace coterie::redis {
+
+/// The input of the register function "redis": Redis commands to execute on one register. All their
+/// keys share a partition key.
+struct Request {
+  struct Watched {
+    BytesView key;
+    /// The key's revision when the client began to watch it; 0 if the key was absent.
+    std::uint64_t revision = 0;
+  };
+
+  Version version = Version::resp2;
+  /// True for EXEC: the reply is an array of the replies to all commands. If a watched key has
+  /// changed, no command is executed and the reply is null.
+  ///
+  /// False for a pipeline: execution may stop after any command, and the caller resends the rest.
+  bool is_transaction = false;
+  /// True if no command changes data.
+  bool only_reads = false;
+  /// True if commands may treat the register as the whole Redis database, as in a bucket that the
+  /// setting `redis.atomic` names. If false, all keys of a script must share one hash tag, and
+  /// commands such as DBSIZE are refused.
+  bool is_whole_database = false;
+  std::uint64_t seed = 0;  ///< the random seed for commands such as SPOP
+  std::vector<Watched> watched;
+  std::vector<std::vector<BytesView>> commands;
+  /// The user's permits, which limit the commands that scripts may call (permits.h). If nullopt,
+  /// scripts are not limited by the user's grants.
+  std::optional<BytesView> permits = {};
+};
+
+[[nodiscard]] Bytes encode(const Request& request);
+/// Decodes a Request, whose views point into `bytes`. Errors: invalid_argument.
+[[nodiscard]] Result<Request> decode_request(BytesView bytes);
+/// Returns true if the encoded Request is marked as read-only. Does not decode its commands.
+[[nodiscard]] bool only_reads(BytesView request);
+
+/// Encodes a command and appends it to `out`. If `out` holds an encoded Request, this adds the
+/// command to that request.
+void append_command(Bytes& out, std::span<const BytesView> words);
+/// Decodes a Redis command that append_command() encoded.
+[[nodiscard]] std::vector<BytesView> read_command(ByteReader& reader);
+
+/// The result of executing a Request's Redis commands on a register.
+struct Answer {
+  /// True if a blocking command, such as BLPOP, found no data and has to wait.
+  bool must_wait = false;
+  /// True if a transaction was not executed, because a key that the client watched (WATCH) has
+  /// changed.
+  bool is_aborted = false;
+  BytesView reply;  ///< the answer for the client, encoded in RESP
+  /// The reply to each command that was executed. These are consecutive slices at the end of
+  /// `reply`.
+  SmallVector<BytesView, 1> replies;
+  /// The messages that the caller must publish, encoded as pairs of length-prefixed strings:
+  /// channel, then message.
+  BytesView published = {};
+
+  /// Splits `reply` into the replies to the individual commands, and stores them in `replies`.
+  /// `sizes` gives their lengths in bytes. Extra bytes at the start of `reply` are skipped. Returns
+  /// false if a size is 0 or `reply` is too short.
+  [[nodiscard]] bool cut_replies(std::span<const std::size_t> sizes);
+};
+
+[[nodiscard]] Bytes encode(const Answer& answer);
+/// Decodes an Answer, whose views point into `bytes`. Errors: internal.
+[[nodiscard]] Result<Answer> decode_answer(BytesView bytes);
+
+}  // namespace coterie::redis

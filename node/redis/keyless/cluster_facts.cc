@@ -1,0 +1,145 @@
+// The CLUSTER command, which describes the ring in the terms that Redis Cluster clients understand.
+// Every node appears as a master without replicas, because these clients allow only one role per
+// node.
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "node/redis/keyless/facts.h"
+#include "node/redis/server/subcommands.h"
+#include "ring/token.h"
+
+namespace coterie::redis {
+namespace {
+
+constexpr std::uint32_t cluster_slots = 16384;
+
+struct SlotRange {
+  std::uint32_t first = 0;
+  std::uint32_t last = 0;
+  NodeId master;
+};
+
+struct SlotMap {
+  std::map<NodeId, Address> nodes;  // the live members that serve Redis
+  std::vector<SlotRange> ranges;
+
+  [[nodiscard]] std::vector<SlotRange> ranges_of(NodeId node) const {
+    auto out = ranges;
+    std::erase_if(out, [node](const SlotRange& range) { return range.master != node; });
+    return out;
+  }
+};
+
+/// Returns the node's id as a 40-digit string, the format that Redis Cluster clients expect.
+Bytes cluster_name_of(NodeId node) {
+  return to_hex(node) + "00000000";
+}
+
+/// Assigns a master to each Redis Cluster hash slot. The master is the slot's first live owner,
+/// because that node coordinates its writes. If no owner accepts Redis clients, another node is
+/// chosen and forwards the commands.
+SlotMap map_slots(const Context& context, const Caller& caller) {
+  const Epoch& epoch = *context.view().epoch;
+  SlotMap out;
+  out.nodes[context.self] = caller.to;
+  for (const PeerView& peer : context.view().peers) {
+    if (peer.liveness != wire::Liveness::alive || peer.meta.redis.port == 0) continue;
+    if (epoch.member(peer.node) != nullptr) out.nodes[peer.node] = peer.meta.redis;
+  }
+  const std::uint32_t width = cluster_slots / epoch.partitions();
+  for (std::uint32_t partition = 0; partition < epoch.partitions(); ++partition) {
+    const auto owners = epoch.readers(PartitionId{partition});
+    const auto live =
+        std::ranges::find_if(owners, [&](NodeId node) { return out.nodes.contains(node); });
+    const NodeId master = live != owners.end() ? *live : out.nodes.begin()->first;
+    if (out.ranges.empty() || out.ranges.back().master != master) {
+      out.ranges.push_back({.first = partition * width, .master = master});
+    }
+    out.ranges.back().last = (partition + 1) * width - 1;
+  }
+  return out;
+}
+
+void write_slots(const SlotMap& slots, Reply& reply) {
+  reply.array(slots.ranges.size());
+  for (const SlotRange& range : slots.ranges) {
+    reply.array(3);
+    reply.integer(range.first);
+    reply.integer(range.last);
+    reply.array(4);
+    reply.bulk(slots.nodes.at(range.master).host);
+    reply.integer(slots.nodes.at(range.master).port);
+    reply.bulk(cluster_name_of(range.master));
+    reply.map(0);
+  }
+}
+
+void write_shards(const SlotMap& slots, Reply& reply) {
+  const auto field = [&reply](BytesView name) -> Reply& {
+    reply.bulk(name);
+    return reply;
+  };
+  reply.array(slots.nodes.size());
+  for (const auto& [node, address] : slots.nodes) {
+    const auto ranges = slots.ranges_of(node);
+    reply.map(2);
+    field("slots").array(2 * ranges.size());
+    for (const SlotRange& range : ranges) {
+      reply.integer(range.first);
+      reply.integer(range.last);
+    }
+    field("nodes").array(1);
+    reply.map(7);
+    field("id").bulk(cluster_name_of(node));
+    field("port").integer(address.port);
+    field("ip").bulk(address.host);
+    field("endpoint").bulk(address.host);
+    field("role").bulk("master");
+    field("replication-offset").integer(0);
+    field("health").bulk("online");
+  }
+}
+
+Bytes nodes_text(const SlotMap& slots, NodeId self, const Bytes& epoch) {
+  Bytes text;
+  for (const auto& [node, address] : slots.nodes) {
+    text += cluster_name_of(node) + " " + address.host + ":" + std::to_string(address.port);
+    text += node == self ? "@0 myself,master" : "@0 master";
+    text += " - 0 0 " + epoch + " connected";
+    for (const SlotRange& range : slots.ranges_of(node)) {
+      text += " " + std::to_string(range.first) + "-" + std::to_string(range.last);
+    }
+    text += '\n';
+  }
+  return text;
+}
+
+}  // namespace
+
+void describe_cluster(const Command& command, Words words, const Context& context,
+                      const Caller& caller, Reply& reply) {
+  const auto chosen = choose_subcommand(
+      command, words,
+      {{"slots", 2}, {"shards", 2}, {"nodes", 2}, {"keyslot", 3}, {"info", 2}, {"myid", 2}});
+  if (!chosen) return reply.append(chosen.error());
+  if (*chosen == "keyslot") return reply.integer(slot_of(words[2]));
+  if (*chosen == "myid") return reply.bulk(cluster_name_of(context.self));
+  const SlotMap slots = map_slots(context, caller);
+  if (*chosen == "slots") return write_slots(slots, reply);
+  if (*chosen == "shards") return write_shards(slots, reply);
+  const Bytes epoch = std::to_string(context.view().epoch->number().number);
+  if (*chosen == "nodes") return reply.bulk(nodes_text(slots, context.self, epoch));
+  const auto line = [](BytesView name, const Bytes& value) {
+    return "cluster_" + Bytes(name) + ":" + value + "\r\n";
+  };
+  // Always report the state "ok". Otherwise clients would refuse to connect, even if the keys that
+  // they need are available.
+  reply.bulk(line("state", "ok") + line("slots_assigned", std::to_string(cluster_slots)) +
+             line("known_nodes", std::to_string(context.view().epoch->members().size())) +
+             line("size", std::to_string(slots.nodes.size())) + line("current_epoch", epoch) +
+             line("my_epoch", epoch));
+}
+
+}  // namespace coterie::redis

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "node/redis/server/extension.h"
+
+namespace coterie::redis {
+
+/// Implements the Redis commands that report on the node, the cluster and the supported commands.
+/// All of them reply synchronously.
+class Facts final : public Extension {
+ public:
+  explicit Facts(Context& context) : context_(context), started_(context.clock.now()) {}
+
+  bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
+
+ private:
+  void info(Words sections, const Caller& caller, Reply& reply) const;
+  void config(const Command& command, Words words, Reply& reply) const;
+  void wait(Words words, const Caller& caller, Reply& reply) const;
+
+  Context& context_;
+  Instant started_;
+};
+
+/// Implements the Redis command COMMAND. Defined in command_facts.cc.
+void describe_commands(const Command& command, Words words, Reply& reply);
+/// Implements the Redis command CLUSTER. Defined in cluster_facts.cc.
+void describe_cluster(const Command& command, Words words, const Context& context,
+                      const Caller& caller, Reply& reply);
+
+}  // namespace coterie::redis

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <list>
+#include <map>
+#include <memory>
+
+#include "node/redis/keyless/broadcasts.h"
+#include "node/redis/server/extension.h"
+
+namespace coterie::redis {
+
+/// Serves SCRIPT, and turns EVALSHA into EVAL. Each shard keeps the scripts in memory, and sends
+/// each new script to all other shards. When a shard runs out of room for scripts, it forgets the
+/// least recently used ones.
+class KnownScripts final : public Extension {
+ public:
+  explicit KnownScripts(std::shared_ptr<Broadcasts> broadcasts);
+
+  bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
+  Refusable<void> rewrite(std::vector<BytesView>& words) override;
+
+ private:
+  struct Known {
+    Bytes hash;
+    Bytes text;
+  };
+
+  void serve(std::string_view subcommand, Words words, Done& done);
+  void tell_all(Broadcasts::Message message, Bytes reply, Done& done);
+  void hear(const Broadcasts::Message& message);
+  /// Returns the text of the script with this hash, and marks the script as recently used. Returns
+  /// null if the hash is unknown.
+  const Bytes* use(BytesView hash);
+
+  std::shared_ptr<Broadcasts> broadcasts_;
+  std::list<Known> by_use_;  // the scripts, least recently used first
+  std::map<BytesView, std::list<Known>::iterator> by_hash_;
+  std::size_t bytes_ = 0;
+  Bytes rewritten_;
+};
+
+}  // namespace coterie::redis

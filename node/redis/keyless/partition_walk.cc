@@ -1,0 +1,201 @@
+#include "node/redis/keyless/partition_walk.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/redis_limits.h"
+#include "node/coordinator/reads/scan_range.h"
+#include "node/redis/formats/numbers.h"
+#include "node/redis/formats/partition_key.h"
+#include "node/redis/formats/request.h"
+
+namespace coterie::redis {
+namespace {
+
+/// Consumes a line such as "*2" or ":7" from the front of `reply`, and returns the number in that
+/// line.
+std::size_t take_head(BytesView& reply) {
+  const BytesView line = reply.substr(0, reply.find('\r'));
+  reply.remove_prefix(std::min(line.size() + 2, reply.size()));
+  return line.empty() ? 0 : static_cast<std::size_t>(read_integer(line.substr(1)).value_or(0));
+}
+
+BytesView take_bulk(BytesView& reply) {
+  const std::size_t size = take_head(reply);
+  const BytesView text = reply.substr(0, size);
+  reply.remove_prefix(std::min(text.size() + 2, reply.size()));
+  return text;
+}
+
+std::uint64_t stretch_of(Token token) {
+  return token.value >> (64 - stretch_bits);
+}
+
+}  // namespace
+
+bool PartitionWalk::Outcome::is_too_large() const {
+  return keys.size() > limits::redis_keys || bytes > limits::redis_keys_bytes;
+}
+
+template <class Answer>
+Requests::Then<Answer> PartitionWalk::then(void (PartitionWalk::*next)(const Answer&)) {
+  return [weak = weak_from_this(), next](const Result<Answer>& answer) {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    answer ? (*self.*next)(*answer) : self->end(error_reply(answer.error()));
+  };
+}
+
+void PartitionWalk::start() {
+  if (task_.database.is_atomic) {
+    current_.partition_key = atomic_partition_key;
+    return visit();
+  }
+  const Epoch& epoch = *context_.view().epoch;
+  const Token from = std::max(token_of_cursor(task_.search.cursor),
+                              bounds_of(partition_, epoch.partitions()).first);
+  current_.stretch = stretch_of(from);
+  page_cursor_ = coordinator::cursor_at(range_of(partition_, epoch.partitions()), from);
+  page_records_ = task_.search.count;
+  read_page();
+}
+
+void PartitionWalk::go_on() {
+  while (!ahead_.empty()) {
+    if (stops_before(ahead_.front().stretch)) {
+      if (outcome_.next == 0) outcome_.next = ahead_.front().stretch << register_cursor_bits;
+      return end();
+    }
+    const Sight before = std::exchange(current_, std::move(ahead_.front()));
+    ahead_.pop_front();
+    if (current_.kind == Sight::Kind::unread_register) return visit();
+    if (current_.kind == Sight::Kind::end_of_page) continue;
+    if (task_.purpose == Purpose::erase) {
+      if (current_.partition_key != before.partition_key) return visit();
+      continue;
+    }
+    ++outcome_.seen;
+    if (task_.purpose != Purpose::count && task_.search.wants(current_.key, current_.type)) {
+      keep(current_.key);
+    }
+  }
+  const bool gives_up = task_.purpose == Purpose::list && outcome_.is_too_large();
+  page_cursor_ && !gives_up ? read_page() : end();
+}
+
+/// Returns true if the scan has collected enough and must stop before `stretch`. A stretch is a
+/// part of the ring in which all tokens have the same upper 32 bits. The scan never stops between
+/// two registers of one stretch, because a cursor cannot tell them apart.
+bool PartitionWalk::stops_before(std::uint64_t stretch) const {
+  if (stretch == current_.stretch) return false;
+  if (outcome_.is_too_large()) return true;
+  return task_.purpose == Purpose::page &&
+         (outcome_.next != 0 || outcome_.seen >= task_.search.count);
+}
+
+void PartitionWalk::read_page() {
+  page_records_ = std::min(2 * page_records_, limits::scan_page_records);
+  context_.requests.scan({.bucket = task_.database.bucket,
+                          .partition = partition_,
+                          .cursor = *page_cursor_,
+                          .limit_records = static_cast<std::uint32_t>(page_records_)},
+                         then(&PartitionWalk::on_page));
+}
+
+void PartitionWalk::on_page(const wire::ScanReply& page) {
+  const Epoch& epoch = *context_.view().epoch;
+  for (const wire::ScanEntry& entry : page.entries) {
+    Sight sight{.stretch = stretch_of(epoch.token(task_.database.bucket, entry.partition_key)),
+                .partition_key = Bytes(entry.partition_key)};
+    if (!task_.database.is_linearizable) {
+      if (!entry.sort_key.empty()) continue;
+      sight.key = entry.partition_key;
+      sight.context = entry.context;
+    } else if (entry.siblings.empty()) {
+      sight.kind = Sight::Kind::unread_register;
+    } else if (const auto found =
+                   key_in({.sort_key = entry.sort_key, .value = entry.siblings[0].value})) {
+      sight.key = found->first;
+      sight.type = found->second;
+    } else {
+      continue;
+    }
+    ahead_.push_back(std::move(sight));
+  }
+  page_cursor_.reset();
+  if (!page.cursor.empty()) {
+    page_cursor_ = Bytes(page.cursor);
+    // An empty page still took time, because deleted records and records of other buckets had to be
+    // skipped. Count this towards the work limit of the SCAN command.
+    if (ahead_.empty() && task_.purpose == Purpose::page) outcome_.seen += page_records_ / 100;
+    ahead_.push_back({.kind = Sight::Kind::end_of_page,
+                      .stretch = stretch_of(coordinator::token_at(page.cursor))});
+  }
+  go_on();
+}
+
+/// Sends the request that erases, counts or lists the Redis keys under the current partition key.
+void PartitionWalk::visit() {
+  if (!task_.database.is_linearizable) {
+    return context_.requests.put(
+        {.key = {.bucket = task_.database.bucket, .partition_key = current_.partition_key},
+         .context = current_.context,
+         .is_delete = true},
+        then(&PartitionWalk::on_erased));
+  }
+  if (task_.purpose == Purpose::erase) return call_register({"flushdb"});
+  if (task_.purpose == Purpose::count) return call_register({"dbsize"});
+  const std::uint64_t begin = current_.stretch << register_cursor_bits;
+  list_register(std::max(task_.search.cursor, begin) - begin);
+}
+
+void PartitionWalk::list_register(std::uint64_t cursor) {
+  const Bytes from = std::to_string(cursor);
+  const Bytes count = std::to_string(task_.search.count);
+  std::vector<BytesView> words = {"scan", from, "count", count, "match", task_.search.pattern};
+  if (task_.search.type) words.insert(words.end(), {"type", *task_.search.type});
+  call_register(std::move(words));
+}
+
+void PartitionWalk::call_register(std::vector<BytesView> words) {
+  Request request{.only_reads = task_.purpose != Purpose::erase, .is_whole_database = true};
+  request.commands.push_back(std::move(words));
+  context_.requests.apply({.bucket = task_.database.bucket,
+                           .partition_key = current_.partition_key,
+                           .arguments = encode(request),
+                           .only_reads = request.only_reads},
+                          then(&PartitionWalk::on_register));
+}
+
+void PartitionWalk::on_register(const wire::ApplyReply& applied) {
+  const auto answer = decode_answer(applied.result);
+  if (!answer) return end(error_reply(answer.error()));
+  BytesView reply = answer->reply;
+  if (reply.starts_with('-')) return end(Bytes(reply));
+  const std::size_t head = take_head(reply);
+  if (task_.purpose == Purpose::count) outcome_.seen += head;
+  if (task_.purpose == Purpose::count || task_.purpose == Purpose::erase) return go_on();
+  const auto cursor = static_cast<std::uint64_t>(read_integer(take_bulk(reply)).value_or(0));
+  outcome_.seen += std::max<std::size_t>(take_head(reply), 1);
+  while (!reply.empty()) keep(take_bulk(reply));
+  if (cursor == 0) return go_on();
+  if (task_.purpose == Purpose::list)
+    return outcome_.is_too_large() ? end() : list_register(cursor);
+  const std::uint64_t next = current_.stretch << register_cursor_bits | cursor;
+  outcome_.next = outcome_.next == 0 ? next : std::min(outcome_.next, next);
+  go_on();
+}
+
+void PartitionWalk::keep(BytesView key) {
+  outcome_.keys.emplace_back(key);
+  outcome_.bytes += key.size();
+}
+
+void PartitionWalk::end(Bytes failure) {
+  outcome_.failure = std::move(failure);
+  ended_();
+}
+
+}  // namespace coterie::redis

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "node/redis/keyless/partition_walk.h"
+#include "node/redis/server/extension.h"
+
+namespace coterie::redis {
+
+/// Serves SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB and FLUSHALL. These commands scan the partitions
+/// in the order of the ring, several at a time, and stop if their client disconnects.
+class WholeDatabase final : public Extension {
+ public:
+  explicit WholeDatabase(Context& context) : context_(context) {}
+
+  bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
+  void forget(Caller& caller) override { tours_.erase(caller.connection); }
+
+ private:
+  using Task = PartitionWalk::Task;
+  using Purpose = PartitionWalk::Purpose;
+  /// One command in progress.
+  struct Tour {
+    const Caller* caller = nullptr;
+    bool draws_key = false;  // true if the command is RANDOMKEY, which returns one random key
+    Done done = {};
+    std::vector<Task> tasks = {};  // the command's remaining scans; tasks.back() is running
+    std::uint32_t partition = 0;   // the first partition whose result is not yet added to `sum`
+    std::vector<std::shared_ptr<PartitionWalk>> walks = {};
+    std::size_t walking = 0;
+    PartitionWalk::Outcome sum = {};
+  };
+
+  [[nodiscard]] Refusable<std::vector<Task>> plan(std::string_view name, Words words,
+                                                  const Caller& caller);
+  [[nodiscard]] std::uint32_t partitions(const Task& task) const;
+  void begin_task(Tour& tour);
+  void start_walks(Tour& tour);
+  void on_walks_ended(Tour& tour);
+  void end_task(Tour& tour);
+  void finish(Tour& tour, Bytes reply);
+
+  Context& context_;
+  std::map<ConnectionId, Tour> tours_;
+};
+
+}  // namespace coterie::redis

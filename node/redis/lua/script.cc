@@ -1,0 +1,281 @@
+#include "node/redis/lua/script.h"
+
+#include <nettle/base16.h>
+#include <nettle/sha1.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <lua.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/redis_limits.h"
+#include "node/redis/formats/partition_key.h"
+#include "node/redis/formats/permits.h"
+#include "node/redis/lua/library.h"
+#include "node/redis/lua/values.h"
+
+namespace coterie::redis::lua {
+namespace {
+
+constexpr std::uint64_t steps_a_start = 1000;
+constexpr std::uint64_t steps_a_command = 200;
+constexpr std::uint64_t steps_a_record = 4;
+constexpr std::uint64_t steps_a_word = 20;
+constexpr std::size_t error_bytes = 4096;  // longer script error messages are truncated
+constexpr const char* chunk_name = "@user_script";
+
+/// The state of a running script, shared by the functions in the Lua table `redis`.
+struct Running {
+  Invocation& call;
+  Script script;
+  Version spoken = Version::resp2;
+  int failed_line = 0;
+};
+
+Running& running_in(lua_State* state) {
+  return *static_cast<Running*>(lua_touserdata(state, lua_upvalueindex(1)));
+}
+
+/// Returns an error message if the script is not allowed to execute this command, and an empty view
+/// otherwise.
+BytesView objection(const Running& running, Words words) {
+  if (words.empty()) return "ERR Please specify at least one argument for this redis lib call";
+  const Command* command = find_command(words[0]);
+  if (command == nullptr) return "ERR Unknown Redis command called from script";
+  if (refusal(words)) return "ERR Wrong number of args calling Redis command from script";
+  if (command->run == nullptr || (command->flags & noscript) != 0) {
+    return "ERR This Redis command is not allowed from script";
+  }
+  if (running.script.only_reads && (command->flags & write) != 0) {
+    return "ERR Write commands are not allowed from read-only scripts.";
+  }
+  if (const auto& permits = running.call.permits) {
+    if (const BytesView error = denial(*permits, *command, words); !error.empty()) return error;
+  }
+  const auto is_foreign = [named = running.script.keys](BytesView key) {
+    return named.empty() || tag_of(key) != tag_of(named[0]);
+  };
+  const auto used = keys_of(*command, words);
+  if (running.call.is_whole_database || !used || std::ranges::none_of(*used, is_foreign)) return {};
+  return "ERR Script attempted to access a non local key: pass the keys in KEYS and give them one "
+         "hash tag, as in {user1}:cart, or use an atomic database";
+}
+
+/// Executes the Redis command whose name and arguments are on the Lua stack.
+void execute_stack(lua_State* state, Running& running, Reply& reply) {
+  std::vector<BytesView> words;
+  for (int i = 1; i <= lua_gettop(state); ++i) {
+    if (lua_type(state, i) == LUA_TNUMBER) {
+      // Format the number here, because Lua's own conversion keeps only 14 significant digits.
+      std::array<char, 32> digits{};
+      const auto printed = std::to_chars(digits.begin(), digits.end(), lua_tonumber(state, i),
+                                         std::chars_format::general, 17);
+      push_text(state, BytesView(digits.begin(), printed.ptr));
+      lua_replace(state, i);
+    } else if (lua_type(state, i) != LUA_TSTRING) {
+      return reply.error("ERR Lua redis lib command arguments must be strings or integers");
+    }
+    words.push_back(text_at(state, i));
+    Sandbox::of(state).spend(steps_a_word + words.back().size() / 4);
+  }
+  if (const BytesView error = objection(running, words); !error.empty()) return reply.error(error);
+  const Invocation& outer = running.call;
+  Invocation inner{.data = outer.data,
+                   .words = words,
+                   .reply = reply,
+                   .random = outer.random,
+                   .is_whole_database = outer.is_whole_database,
+                   .effects = outer.effects};
+  find_command(words[0])->run(inner);
+  if (outer.data.is_stuck()) Sandbox::of(state).stop("the script uses too much data");
+  if (!outer.effects->abort_reason.empty()) Sandbox::of(state).stop(outer.effects->abort_reason);
+}
+
+template <bool Raises>
+int call_command(lua_State* state) {
+  Running& running = running_in(state);
+  Reply reply(running.spoken);
+  const std::uint64_t reads = running.call.data.reads();
+  execute_stack(state, running, reply);
+  Sandbox::of(state).spend(steps_a_record * (running.call.data.reads() - reads));
+  BytesView written = reply.bytes();
+  Sandbox::of(state).spend(steps_a_command + written.size() / Sandbox::bytes_a_step);
+  push_answer(state, written);
+  return Raises && reply.bytes().starts_with('-') ? lua_error(state) : 1;
+}
+
+template <bool IsError>
+int make_reply(lua_State* state) {
+  const bool is_text = lua_gettop(state) == 1 && lua_type(state, 1) == LUA_TSTRING;
+  if (!is_text) {
+    push_text(state, "ERR wrong number or type of arguments");
+  } else if (IsError) {
+    BytesView text = text_at(state, 1).substr(0, error_bytes);
+    if (text.starts_with('-')) text.remove_prefix(1);
+    push_text(state, (text.contains(' ') ? "" : "ERR ") + Bytes(text));
+  }
+  wrap_as(state, IsError || !is_text ? "err" : "ok");
+  return 1;
+}
+
+int hash_text(lua_State* state) {
+  if (lua_gettop(state) != 1) return luaL_error(state, "wrong number of arguments");
+  Sandbox::of(state).spend(steps_a_word + text_at(state, 1).size() / 2);
+  push_text(state, sha1_hex(text_at(state, 1)));
+  return 1;
+}
+
+int choose_version(lua_State* state) {
+  const lua_Integer version = luaL_checkinteger(state, 1);
+  if (version != 2 && version != 3) return luaL_error(state, "RESP version must be 2 or 3.");
+  running_in(state).spoken = static_cast<Version>(version);
+  return 0;
+}
+
+/// Implements redis.log() by discarding the message. A script may be executed several times
+/// although only one execution takes effect, so its log lines would be misleading.
+int drop_log(lua_State* state) {
+  return lua_gettop(state) < 2 ? luaL_error(state, "redis.log() requires two arguments or more.")
+                               : 0;
+}
+
+/// Implements redis.replicate_commands(), which just returns true. Older scripts call it to ask
+/// that their writes be replicated rather than their source code. Coterie always replicates the
+/// writes.
+int confirm_replication(lua_State* state) {
+  lua_pushboolean(state, 1);
+  return 1;
+}
+
+/// Records the line at which the script failed, before Lua unwinds the stack.
+int note_line(lua_State* state) {
+  lua_Debug where{};
+  for (int level = 1; where.currentline <= 0 && lua_getstack(state, level, &where) != 0; ++level) {
+    lua_getinfo(state, "l", &where);
+  }
+  running_in(state).failed_line = where.currentline;
+  return 1;
+}
+
+void push_function(lua_State* state, Running& running, lua_CFunction function) {
+  lua_pushlightuserdata(state, &running);
+  lua_pushcclosure(state, function, 1);
+}
+
+void set_words(lua_State* state, const char* name, Words words) {
+  lua_createtable(state, static_cast<int>(words.size()), 0);
+  for (int i = 0; const BytesView word : words) {
+    push_text(state, word);
+    lua_rawseti(state, -2, ++i);
+  }
+  lua_setglobal(state, name);
+}
+
+void set_globals(lua_State* state, Running& running) {
+  static constexpr auto functions = std::to_array<luaL_Reg>({
+      {"call", call_command<true>},
+      {"pcall", call_command<false>},
+      {"error_reply", make_reply<true>},
+      {"status_reply", make_reply<false>},
+      {"sha1hex", hash_text},
+      {"setresp", choose_version},
+      {"log", drop_log},
+      {"replicate_commands", confirm_replication},
+  });
+  lua_newtable(state);
+  for (const luaL_Reg& each : functions) {
+    push_function(state, running, each.func);
+    lua_setfield(state, -2, each.name);
+  }
+  for (int i = 0; const char* level : {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"}) {
+    lua_pushinteger(state, i++);
+    lua_setfield(state, -2, level);
+  }
+  lua_setglobal(state, "redis");
+  set_words(state, "KEYS", running.script.keys);
+  set_words(state, "ARGV", running.script.arguments);
+}
+
+/// Returns the script's shebang line, such as "#!lua flags=no-writes", or an empty view if it has
+/// none.
+BytesView shebang_of(BytesView text) {
+  return text.starts_with("#!lua") ? text.substr(0, text.find('\n')) : BytesView();
+}
+
+/// Compiles the script and pushes it onto the Lua stack as a function. On failure, returns the
+/// error message.
+std::optional<Bytes> compile(lua_State* state, BytesView text) {
+  const Bytes failed = "ERR Error compiling script (new function): ";
+  if (text.size() > limits::redis_script_bytes) {
+    return failed + "it has more than " + std::to_string(limits::redis_script_bytes) + " bytes";
+  }
+  text.remove_prefix(shebang_of(text).size());
+  if (text.starts_with(LUA_SIGNATURE[0])) return failed + "bytecode is not allowed";
+  // Stop the garbage collector while compiling. Otherwise it could free the script's name, which
+  // the parser of Lua 5.1 still uses but does not protect.
+  lua_gc(state, LUA_GCSTOP, 0);
+  const int status = luaL_loadbuffer(state, text.data(), text.size(), chunk_name);
+  lua_gc(state, LUA_GCRESTART, 0);
+  if (status == 0) return std::nullopt;
+  return failed + Bytes(text_at(state, -1).substr(0, error_bytes));
+}
+
+Bytes describe_failure(lua_State* state, const Running& running) {
+  const bool has_code = lua_istable(state, -1) && push_field(state, "err") == LUA_TSTRING;
+  const BytesView text = lua_isstring(state, -1) != 0 ? text_at(state, -1) : "unknown error";
+  return (has_code ? "" : "ERR ") + Bytes(text.substr(0, error_bytes)) +
+         " script: " + sha1_hex(running.script.text) + ", on " + chunk_name + ":" +
+         std::to_string(running.failed_line) + ".";
+}
+
+}  // namespace
+
+void run_script(Invocation& call, const Script& script) {
+  Effects& effects = *call.effects;
+  Running running{.call = call, .script = script};
+  if (shebang_of(script.text).contains("no-writes")) running.script.only_reads = true;
+  Random random = call.random.fork();
+  Reply reply(call.reply.version());
+  Sandbox box;
+  const bool has_ended = box.protect([&](lua_State* state) {
+    box.spend(effects.script_steps + steps_a_start +
+              2 * std::min(script.text.size(), limits::redis_script_bytes));
+    push_function(state, running, note_line);
+    if (const auto error = compile(state, script.text)) return reply.error(*error);
+    set_globals(state, running);
+    open_library(state, random);
+    if (lua_pcall(state, 0, 1, 1) != 0) return reply.error(describe_failure(state, running));
+    write_value(state, running.spoken, reply);
+  });
+  effects.script_steps = limits::redis_script_steps - box.steps_left();
+  effects.abort_reason = box.exceeded();
+  if (!has_ended && effects.abort_reason.empty()) {
+    effects.abort_reason = "the answer of the script cannot be written; nothing was changed";
+  }
+  if (effects.abort_reason.empty()) call.reply.append(reply.bytes());
+}
+
+std::optional<Bytes> compile_error(BytesView text) {
+  std::optional<Bytes> error;
+  Sandbox box;
+  if (box.protect([&](lua_State* state) { error = compile(state, text); })) return error;
+  return "ERR the script needs too much memory";
+}
+
+Bytes sha1_hex(BytesView text) {
+  sha1_ctx context{};
+  sha1_init(&context);
+  if (!text.empty()) {
+    sha1_update(&context, text.size(), reinterpret_cast<const std::uint8_t*>(text.data()));
+  }
+  std::array<std::uint8_t, SHA1_DIGEST_SIZE> digest{};
+  sha1_digest(&context, digest.size(), digest.data());
+  Bytes out(2 * digest.size(), '0');
+  base16_encode_update(out.data(), digest.size(), digest.data());
+  return out;
+}
+
+}  // namespace coterie::redis::lua

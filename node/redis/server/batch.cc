@@ -1,0 +1,186 @@
+#include "node/redis/server/batch.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/redis_limits.h"
+#include "node/redis/server/eventual.h"
+
+namespace coterie::redis {
+
+void Batch::add(const Command& command, Words words) {
+  if (!database_.is_linearizable && !works_when_eventual(command)) {
+    return add_refused(needs_linearizable(command.name));
+  }
+  const Route route = route_of(database_, command, words);
+  const bool only_reads = !may_write(command);
+  if (!route.is_spread) return add_part(route.key.value_or(""), words, {.only_reads = only_reads});
+  if (command.split == Split::never) return add_refused(cross_slot);
+  const auto step = static_cast<std::size_t>(command.keys.step);
+  const std::size_t shares = (words.size() - 1) / step;
+  if (shares > limits::redis_split_keys) {
+    return add_refused("ERR a command may have " + std::to_string(limits::redis_split_keys) +
+                       " keys, unless they share a hash tag");
+  }
+  std::vector<BytesView> share(1 + step, words[0]);
+  for (std::size_t i = 0; i < shares; ++i) {
+    std::ranges::copy(words.subspan(1 + i * step, step), share.begin() + 1);
+    add_part(share[1], share, {.shares = shares, .split = command.split, .only_reads = only_reads});
+  }
+}
+
+void Batch::add_refused(BytesView error) {
+  parts_.push_back({.reply = error_reply(error)});
+  reply_bytes_ += parts_.back().reply.size();
+}
+
+void Batch::add_part(BytesView key, Words words, Part part) {
+  part.at = commands_.size();
+  append_command(commands_, words);
+  part.size = commands_.size() - part.at;
+  auto& [partition_key, lane] = *lanes_.try_emplace(database_.partition_key(key)).first;
+  if (lane.first == none) {
+    lane.partition_key = partition_key;
+    lane.first = parts_.size();
+    make_ready(lane);
+  } else {
+    parts_[lane.last].next = parts_.size();
+  }
+  lane.last = parts_.size();
+  parts_.push_back(std::move(part));
+}
+
+void Batch::make_ready(Lane& lane) {
+  ready_.push_back(&lane);
+  std::ranges::push_heap(ready_, std::greater(), &Lane::first);
+}
+
+bool Batch::is_full() const {
+  return parts_.size() >= limits::redis_batch_commands ||
+         commands_.size() >= limits::redis_window_bytes;
+}
+
+std::size_t Batch::held_bytes() const {
+  // Count the commands twice, because requests in flight hold a duplicate of them.
+  return 2 * commands_.size() + reply_bytes_ + parts_.size() * sizeof(Part) +
+         lanes_.size() * sizeof(Lane);
+}
+
+bool Batch::advance(Bytes& out) {
+  while (answered_ < parts_.size() && !parts_[answered_].reply.empty()) ++answered_;
+  while (written_ < answered_ && written_ + parts_[written_].shares <= answered_) {
+    const auto command = std::span(parts_).subspan(written_, parts_[written_].shares);
+    merge(command, out);
+    for (Part& part : command) reply_bytes_ -= std::exchange(part.reply, {}).size();
+    written_ += command.size();
+  }
+  // If too many reply bytes are buffered, send requests only for the partition key of the oldest
+  // unanswered command. The buffered replies cannot go to the client until that command is
+  // answered.
+  while (!ready_.empty() && in_flight_ < limits::redis_batch_requests &&
+         (reply_bytes_ < limits::redis_waiting_reply_bytes || ready_.front()->first == answered_)) {
+    std::ranges::pop_heap(ready_, std::greater(), &Lane::first);
+    Lane& lane = *ready_.back();
+    ready_.pop_back();
+    send(lane);
+  }
+  return written_ == parts_.size();
+}
+
+void Batch::send(Lane& lane) {
+  ++in_flight_;
+  const auto text_of = [this](std::size_t part) {
+    return BytesView(commands_).substr(parts_[part].at, parts_[part].size);
+  };
+  if (!database_.is_linearizable) {
+    ByteReader reader(text_of(lane.first));
+    return run_eventual(context_, database_.bucket, version_, read_command(reader),
+                        [self = shared_from_this(), &lane](const Bytes& reply) {
+                          if (reply.starts_with("-CLUSTERDOWN")) self->has_given_up_ = true;
+                          self->answer_first(lane, reply);
+                          self->end_request(lane);
+                        });
+  }
+  bool only_reads = true;
+  std::size_t end = lane.first;
+  const std::size_t most = std::min(lane.most, limits::redis_batch_commands);
+  for (lane.sent = 0; end != none && lane.sent < most; end = parts_[end].next, ++lane.sent) {
+    only_reads = only_reads && parts_[end].only_reads;
+  }
+  auto call = call_for(context_, database_, Bytes(lane.partition_key),
+                       {.version = version_, .only_reads = only_reads});
+  for (std::size_t part = lane.first; part != end; part = parts_[part].next) {
+    call.arguments += text_of(part);
+  }
+  context_.requests.apply(
+      std::move(call), [self = shared_from_this(), &lane](const Result<wire::ApplyReply>& reply) {
+        self->on_answer(lane, answer_in(reply));
+        self->end_request(lane);
+      });
+}
+
+void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
+  if (answer && !answer->published.empty()) context_.publish(answer->published);
+  if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
+    for (const BytesView reply : answer->replies) answer_first(lane, reply);
+    lane.most = 2 * answer->replies.size();
+  } else if (!answer && answer.error().code == ErrorCode::too_large && lane.sent > 1) {
+    // The request was too large and nothing was executed, so retry with half as many commands.
+    lane.most = lane.sent / 2;
+  } else {
+    const Bytes error =
+        error_reply(answer ? Error{.message = "the owner's answer is malformed"} : answer.error());
+    if (!answer && retryable(answer.error().code)) has_given_up_ = true;
+    for (std::size_t i = 0; i < lane.sent; ++i) answer_first(lane, error);
+  }
+}
+
+void Batch::answer_first(Lane& lane, BytesView reply) {
+  Part& part = parts_[lane.first];
+  part.reply = reply;
+  reply_bytes_ += reply.size();
+  lane.first = part.next;
+}
+
+void Batch::end_request(Lane& lane) {
+  --in_flight_;
+  if (lane.first != none) make_ready(lane);
+  if (has_given_up_) refuse_ready_lanes();
+  on_progress_();
+}
+
+/// Fails the commands that are waiting to be sent, after another request of the pipeline has
+/// failed. Otherwise a long pipeline would time out on unreachable owners again and again.
+/// Partition keys with a request in flight are handled when that request ends.
+void Batch::refuse_ready_lanes() {
+  const Bytes error = error_reply(
+      "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "
+      "owners");
+  for (Lane* lane : std::exchange(ready_, {})) {
+    while (lane->first != none) answer_first(*lane, error);
+  }
+}
+
+/// Writes the answer to a command, given the answers to its parts.
+void Batch::merge(std::span<const Part> parts, Bytes& out) {
+  const auto failed =
+      std::ranges::find_if(parts, [](const Part& part) { return part.reply[0] == '-'; });
+  if (failed != parts.end() && parts.size() > 1 && !failed->only_reads) {
+    out += "-ERR the command failed for some of its keys: ";
+    out += BytesView(failed->reply).substr(1);
+  } else if (failed != parts.end()) {
+    out += failed->reply;
+  } else if (parts[0].split == Split::values) {
+    out += '*' + std::to_string(parts.size()) + "\r\n";
+    for (const Part& part : parts) out += elements_in(part.reply);
+  } else if (parts[0].split == Split::sum) {
+    std::int64_t sum = 0;
+    for (const Part& part : parts) sum += integer_in(part.reply);
+    out += ':' + std::to_string(sum) + "\r\n";
+  } else {
+    out += parts[0].reply;
+  }
+}
+
+}  // namespace coterie::redis

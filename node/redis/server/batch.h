@@ -1,0 +1,84 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "node/redis/server/routing.h"
+
+namespace coterie::redis {
+
+/// Executes a pipeline of data commands from one client. The commands for one partition key form a
+/// lane: they run in order, and as many as possible are sent in one request. Different lanes run
+/// concurrently. The answers are returned in the order of the commands.
+class Batch : public std::enable_shared_from_this<Batch> {
+ public:
+  /// `on_progress` tells the caller to call advance() again, because there are answers to output or
+  /// requests to send. It is always called asynchronously, from the event loop.
+  Batch(Context& context, const Database& database, Version version,
+        std::move_only_function<void()> on_progress)
+      : context_(context),
+        database_(database),
+        version_(version),
+        on_progress_(std::move(on_progress)) {}
+
+  /// Adds a copy of the command to the batch. Call this only before the first advance().
+  void add(const Command& command, Words words);
+  /// Adds a command that is answered with this error.
+  void add_refused(BytesView error);
+  [[nodiscard]] bool is_full() const;
+
+  /// Appends finished answers to `out` in the order of the commands, and sends further requests.
+  /// Returns true once all commands are answered.
+  [[nodiscard]] bool advance(Bytes& out);
+  [[nodiscard]] std::size_t held_bytes() const;
+
+ private:
+  static constexpr std::size_t none = SIZE_MAX;
+
+  /// A whole command or, if the command was split by key, the piece for one key.
+  struct Part {
+    std::size_t at = 0;  // where this Part's encoded command starts in commands_
+    std::size_t size = 0;
+    std::size_t next = none;  // the index of the next Part with the same partition key
+    std::size_t shares = 1;   // how many parts the command was split into
+    Split split = Split::never;
+    bool only_reads = true;
+    Bytes reply = {};  // the reply in RESP; empty until it has arrived
+  };
+  struct Lane {
+    BytesView partition_key;
+    std::size_t first = none;  // the index of this Lane's first unanswered Part
+    std::size_t last = none;
+    std::size_t sent = 0;     // the number of this Lane's Parts in the request in flight
+    std::size_t most = none;  // how many commands one request may carry at most
+  };
+
+  void add_part(BytesView key, Words words, Part part);
+  void make_ready(Lane& lane);
+  void send(Lane& lane);
+  void refuse_ready_lanes();
+  void on_answer(Lane& lane, const Result<Answer>& answer);
+  void answer_first(Lane& lane, BytesView reply);
+  void end_request(Lane& lane);
+  static void merge(std::span<const Part> parts, Bytes& out);
+
+  Context& context_;
+  Database database_;
+  Version version_;
+  std::move_only_function<void()> on_progress_;
+  Bytes commands_;  // the encoded commands of all Parts, one after the other
+  std::vector<Part> parts_;
+  std::map<Bytes, Lane> lanes_;
+  // The lanes (one per partition key) that are waiting to send a request. This is a heap, with the
+  // lane of the oldest unanswered command on top.
+  std::vector<Lane*> ready_;
+  std::size_t in_flight_ = 0;
+  std::size_t answered_ = 0;  // the number of Parts at the start of parts_ that have their reply
+  std::size_t written_ = 0;   // the first part whose answer advance() has not output yet
+  std::size_t reply_bytes_ = 0;
+  bool has_given_up_ = false;  // true once a request has failed despite its retries
+};
+
+}  // namespace coterie::redis

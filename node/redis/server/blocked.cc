@@ -1,0 +1,141 @@
+#include "node/redis/server/blocked.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/redis_limits.h"
+#include "node/redis/formats/numbers.h"
+#include "node/redis/server/eventual.h"
+#include "node/redis/server/reader.h"
+
+namespace coterie::redis {
+
+void Blocked::start(const Command& command, Words words, Done done) {
+  command_ = &command;
+  done_ = std::move(done);
+  if (const auto planned = plan(words); !planned) return finish(error_reply(planned.error()));
+  // An invalid timeout is rejected later, when the command runs. A timeout of more than about 30
+  // years is treated as infinite.
+  const double seconds =
+      read_number(command.keys.counted_at != 0 ? words[1] : words.back()).value_or(0);
+  if (seconds > 0 && seconds < 1e9) {
+    timer_ =
+        context_.timers.start(std::chrono::ceil<Duration>(std::chrono::duration<double>(seconds)),
+                              [self = shared_from_this()] { self->end(End::timed_out); });
+  }
+  attempt(0);
+}
+
+Refusable<void> Blocked::plan(Words words) {
+  if (!database_.is_linearizable) return std::unexpected(needs_linearizable(command_->name));
+  const Route route = route_of(database_, *command_, words);
+  if (!route.is_spread) {
+    add_attempt(route.key.value_or(""), words);
+    return {};
+  }
+  // The keys are in different registers. A command with a fixed number of keys, such as BLMOVE,
+  // cannot be split into one command per key, so it is refused.
+  if (command_->arity > 0) return std::unexpected(Bytes(cross_slot));
+  const auto keys = *keys_of(*command_, words);
+  const auto counted_at = static_cast<std::size_t>(command_->keys.counted_at);
+  const std::size_t key_at = counted_at + 1;
+  std::vector<BytesView> single;
+  for (const Words kept : {words.first(key_at + 1), words.subspan(key_at + keys.size())}) {
+    single.insert(single.end(), kept.begin(), kept.end());
+  }
+  if (counted_at != 0) single[counted_at] = "1";
+  for (const BytesView key : keys) {
+    if (attempts_.size() == limits::redis_blocking_keys || bytes_ > limits::redis_command_bytes) {
+      return std::unexpected("ERR a command may wait for " +
+                             std::to_string(limits::redis_blocking_keys) +
+                             " keys, unless they share a hash tag");
+    }
+    single[key_at] = key;
+    add_attempt(key, single);
+  }
+  return {};
+}
+
+void Blocked::add_attempt(BytesView key, Words words) {
+  attempts_.push_back({.where = {database_.bucket, database_.partition_key(key)}});
+  append_command(attempts_.back().command, words);
+  bytes_ += sizeof(Attempt) + attempts_.back().command.size();
+}
+
+void Blocked::attempt(std::size_t index) {
+  auto call = call_for(context_, database_, attempts_[index].where.second, {.version = version_});
+  call.arguments += attempts_[index].command;
+  context_.requests.apply(
+      std::move(call), [self = shared_from_this(), index](const Result<wire::ApplyReply>& reply) {
+        self->on_answer(index, reply);
+      });
+}
+
+void Blocked::on_answer(std::size_t index, const Result<wire::ApplyReply>& reply) {
+  const auto answer = answer_in(reply);
+  if (!answer) return finish(error_reply(answer.error()));
+  if (!answer->must_wait) {
+    return end_ == End::abandoned ? put_back(answer->reply) : finish(Bytes(answer->reply));
+  }
+  timeout_reply_ = answer->reply;
+  attempts_[index].seen = reply->revision;
+  if (end_ == End::interrupted || end_ == End::abandoned) return finish({});
+  if (index + 1 < attempts_.size()) return attempt(index + 1);
+  end_ == End::timed_out ? finish(timeout_reply_) : wait();
+}
+
+void Blocked::wait() {
+  is_waiting_ = true;
+  ++context_.own_counters().blocked;
+  for (const Attempt& each : attempts_) {
+    waits_.add(each.where, ticket_, each.seen, [self = shared_from_this()] {
+      self->stop_waiting();
+      self->attempt(0);
+    });
+  }
+}
+
+void Blocked::stop_waiting() {
+  is_waiting_ = false;
+  --context_.own_counters().blocked;
+  for (const Attempt& each : attempts_) waits_.remove(each.where, ticket_);
+}
+
+void Blocked::interrupt() {
+  end(End::interrupted);
+}
+
+void Blocked::abandon() {
+  end(End::abandoned);
+}
+
+void Blocked::end(End why) {
+  end_ = std::max(end_, why);
+  if (!is_waiting_) return;
+  stop_waiting();
+  finish(why == End::timed_out ? timeout_reply_ : Bytes());
+}
+
+void Blocked::finish(Bytes answer) {
+  context_.timers.cancel(timer_);
+  done_(std::move(answer));
+}
+
+void Blocked::put_back(BytesView reply) {
+  const bool is_left = command_->name == "blpop";
+  if ((!is_left && command_->name != "brpop") || !reply.starts_with('*'))
+    return finish(Bytes(reply));
+  // A BLPOP or BRPOP reply is an array of two strings, the key and the element. Commands have the
+  // same format, so the command parser can read it.
+  Reader reader;
+  reader.feed(reply);
+  const Words popped = reader.peek().value_or(Words());
+  if (popped.size() != 2) return finish(Bytes(reply));
+  context_.requests.apply(
+      call_for(context_, database_, database_.partition_key(popped[0]),
+               {.commands = {{is_left ? "lpush" : "rpush", popped[0], popped[1]}}}),
+      [self = shared_from_this()](const Result<wire::ApplyReply>&) { self->finish({}); });
+}
+
+}  // namespace coterie::redis

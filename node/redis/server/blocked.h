@@ -1,0 +1,68 @@
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "node/redis/server/routing.h"
+#include "node/redis/server/waits.h"
+
+namespace coterie::redis {
+
+/// Runs one blocking command, such as BLPOP. It tries the command's keys in order. If none has
+/// data, it waits until one of their registers changes, and then retries. The wait itself is
+/// read-only, so no element is lost if the client disconnects during it.
+class Blocked : public std::enable_shared_from_this<Blocked> {
+ public:
+  Blocked(Context& context, Waits& waits, const Database& database, Version version)
+      : context_(context),
+        waits_(waits),
+        database_(database),
+        version_(version),
+        ticket_(waits.next_ticket()) {}
+
+  /// Starts the command. `done` is called exactly once, possibly before start() returns.
+  void start(const Command& command, Words words, Done done);
+  /// Stops waiting. The callback passed to start() receives an empty reply, unless a request that
+  /// is already in flight finds data.
+  void interrupt();
+  /// Stops waiting because the client has disconnected. A request that is still in flight may pop
+  /// an element from a list. Nobody would receive that element, so it is pushed back.
+  void abandon();
+  [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
+
+ private:
+  /// The part of the blocking command that covers the keys in one register.
+  struct Attempt {
+    Waits::Register where;
+    Bytes command = {};
+    std::uint64_t seen = 0;  // the register's revision when the command found no data
+  };
+  /// The reasons to stop waiting. If several apply, the one listed last takes precedence.
+  enum class End : std::uint8_t { none, interrupted, timed_out, abandoned };
+
+  [[nodiscard]] Refusable<void> plan(Words words);
+  void add_attempt(BytesView key, Words words);
+  void attempt(std::size_t index);
+  void on_answer(std::size_t index, const Result<wire::ApplyReply>& reply);
+  void wait();
+  void stop_waiting();
+  void end(End why);
+  void finish(Bytes answer);
+  void put_back(BytesView reply);
+
+  Context& context_;
+  Waits& waits_;
+  Database database_;
+  Version version_;
+  std::uint64_t ticket_;
+  const Command* command_ = nullptr;
+  Done done_;
+  std::vector<Attempt> attempts_;
+  std::size_t bytes_ = 0;
+  Bytes timeout_reply_;
+  TimerId timer_;
+  End end_ = End::none;
+  bool is_waiting_ = false;
+};
+
+}  // namespace coterie::redis

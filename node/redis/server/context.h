@@ -1,0 +1,120 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <span>
+
+#include "base/address.h"
+#include "base/env/clock.h"
+#include "base/env/timers.h"
+#include "base/env/transport.h"
+#include "base/random.h"
+#include "node/common/ring_view.h"
+#include "node/config/config.h"
+#include "node/redis/commands/command.h"
+#include "node/service/requests.h"
+
+namespace coterie {
+class Mailbox;
+}
+namespace coterie::accounts {
+class Accounts;
+}
+
+namespace coterie::redis {
+
+/// A callback that receives a command's reply, encoded in RESP.
+using Done = std::move_only_function<void(Bytes answer)>;
+
+/// A value, or the text of an error for the client, such as "ERR syntax error".
+template <class T>
+using Refusable = std::expected<T, Bytes>;
+
+/// The per-connection state that commands can read and modify.
+struct Caller {
+  ConnectionId connection;  ///< the client's connection; a shard never reuses this id
+  std::uint64_t id = 0;     ///< the number that CLIENT ID returns; unique on this node
+  Address from;
+  Address to;  ///< the local address that the client connected to
+  Instant since;
+  Version version = Version::resp2;
+  std::size_t database = 0;
+  /// The number of subscribed channels and patterns. While a RESP2 client has subscriptions, it may
+  /// use only a few commands.
+  std::size_t subscriptions = 0;
+  Bytes name = {};
+  Bytes library = {};
+  Bytes library_version = {};
+  Bytes certificate_user = {};
+  Bytes user = "default";
+};
+
+/// The bucket that a Redis database number maps to.
+struct Database {
+  BucketId bucket;
+  bool is_linearizable = true;
+  bool is_atomic = false;
+  /// The user's encoded grants for this database, which limit the commands that scripts may call.
+  /// Null if the user may do everything.
+  std::shared_ptr<const Bytes> permits = {};
+
+  /// Returns the partition key for a Redis key. In an eventually consistent bucket, this is the
+  /// whole Redis key, and the sort key is empty.
+  [[nodiscard]] Bytes partition_key(BytesView key) const;
+  /// Returns true if one command can work on both keys atomically.
+  [[nodiscard]] bool are_together(BytesView key, BytesView other) const;
+};
+
+/// One shard's Redis statistics. Only that shard updates them, but any shard may read them.
+struct alignas(64) Counters {
+  std::atomic<std::uint64_t> connected = 0;
+  std::atomic<std::uint64_t> blocked = 0;
+  std::atomic<std::uint64_t> accepted = 0;
+  /// The number of connections that were closed because they exceeded a limit, such as on memory or
+  /// on the time to finish sending a command.
+  std::atomic<std::uint64_t> cut_off = 0;
+  std::atomic<std::uint64_t> commands = 0;
+  std::atomic<std::uint64_t> bytes_in = 0;
+  std::atomic<std::uint64_t> bytes_out = 0;
+};
+
+/// The state and the services that all commands on one shard use.
+struct Context {
+  const Clock& clock;
+  Timers& timers;
+  Requests& requests;
+  const Config& config;
+  NodeId self;
+  ShardIndex shard;
+  std::span<Counters> counters;  ///< the Redis statistics of every shard of the node
+  Random random;
+  /// Returns this shard's view of the ring. It is valid until the current event has been handled.
+  std::function<const RingView&()> view;
+  /// Sends unsolicited data, such as a published message, to a client. Never closes a connection.
+  std::function<void(ConnectionId, BytesView)> push = {};
+  /// Delivers the messages that a command published (Answer::published) to their subscribers.
+  std::function<void(BytesView)> publish = [](BytesView) {};
+  accounts::Accounts* accounts = nullptr;  ///< the user accounts; null if they are turned off
+  std::shared_ptr<Mailbox> mailbox = {};   ///< lets other threads post tasks to this shard
+
+  [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
+  /// Looks up a Redis database by number. If its bucket is missing or unsuitable, the error message
+  /// says how to fix that.
+  [[nodiscard]] Refusable<Database> database(std::size_t number) const;
+};
+
+/// These functions encode an error in RESP.
+[[nodiscard]] Bytes error_reply(BytesView text);
+[[nodiscard]] Bytes error_reply(const Error& error);
+
+inline constexpr BytesView ok_reply = "+OK\r\n";
+inline constexpr BytesView wrong_user =
+    "WRONGPASS invalid username-password pair or user is disabled.";
+inline constexpr BytesView cross_slot =
+    "CROSSSLOT Keys in request don't hash to the same slot. Give the keys one hash tag, as in "
+    "{user1}:cart and {user1}:name, or name the bucket in the setting redis.atomic";
+
+}  // namespace coterie::redis

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "node/redis/server/context.h"
+
+namespace coterie {
+class Mailbox;
+class Shard;
+}  // namespace coterie
+
+namespace coterie::redis {
+
+/// Handles a family of Redis commands that do not operate on individual keys. Each shard has its
+/// own instance.
+class Extension {
+ public:
+  virtual ~Extension() = default;
+
+  /// Executes a command that has no handler of its own in the command table. The argument count has
+  /// already been checked. Returns false if this extension does not handle the command. Otherwise
+  /// calls `done` exactly once, during or after this call; until then, no other command runs on the
+  /// connection. `words` is valid only during the call, and `caller` until forget(). `done` may
+  /// outlive the connection.
+  virtual bool execute(const Command& command, Words words, Caller& caller, Done& done) = 0;
+
+  /// Lets the extension change a command whose name starts with "eval" before it is executed, for
+  /// example to turn EVALSHA into EVAL. The new `words` must stay valid until the next call.
+  virtual Refusable<void> rewrite(std::vector<BytesView>& /*words*/) { return {}; }
+
+  /// Drops the extension's state for a connection. Called when the connection ends or sends RESET.
+  virtual void forget(Caller& /*caller*/) {}
+};
+
+using Extensions = std::vector<std::unique_ptr<Extension>>;
+
+/// Makes the extensions of one shard, on its thread. Other threads reach that thread through the
+/// mailbox, which runs no task after the extensions have been destroyed.
+using MakeExtensions = std::function<Extensions(Context&, Shard&, const std::shared_ptr<Mailbox>&)>;
+
+/// Returns a factory for each shard's extensions. Call this once per node, because the factory
+/// holds the state that the shards share.
+[[nodiscard]] MakeExtensions extensions_of_node();
+
+}  // namespace coterie::redis

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <optional>
+
+#include "node/redis/formats/request.h"
+#include "node/redis/server/context.h"
+
+/// Translates Redis commands that access data into calls of the register function "redis".
+namespace coterie::redis {
+
+/// Returns true if the command can have keys. A particular call may still have none.
+[[nodiscard]] inline bool takes_keys(const Command& command) {
+  return command.keys.first != 0 || command.keys.counted_at != 0;
+}
+
+[[nodiscard]] inline bool may_write(const Command& command) {
+  return (command.flags & write) != 0 || (takes_keys(command) && (command.flags & readonly) == 0);
+}
+
+/// Describes which register a command must be sent to, based on its keys.
+struct Route {
+  /// The command's first key. A command with no keys, or the wrong number of them, is sent to the
+  /// register of the empty key, which then produces the reply or error.
+  std::optional<BytesView> key;
+  bool is_spread = false;  ///< true if the command's keys span several registers
+};
+[[nodiscard]] Route route_of(const Database& database, const Command& command, Words words);
+
+/// Builds a call of the register function "redis" that runs the commands in `request`. Use
+/// append_command() to add more commands to the call's arguments.
+[[nodiscard]] Requests::Call call_for(Context& context, const Database& database,
+                                      Bytes partition_key, Request request);
+
+/// Decodes the answer of the register function. The result points into `reply`.
+[[nodiscard]] Result<Answer> answer_in(const Result<wire::ApplyReply>& reply);
+
+/// Returns the encoded elements of a RESP array, without the array header.
+[[nodiscard]] inline BytesView elements_in(BytesView array) {
+  return array.substr(array.find('\n') + 1);
+}
+/// Returns the number at the start of a RESP reply such as ":12\r\n", or 0 if there is none.
+[[nodiscard]] std::int64_t integer_in(BytesView written);
+
+}  // namespace coterie::redis

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "node/common/alarm.h"
+#include "node/common/port.h"
+#include "node/redis/server/session.h"
+
+namespace coterie::redis {
+
+/// Serves the Redis connections of one shard. It moves bytes between the sockets and the sessions,
+/// and enforces timeouts and memory limits on each client.
+class Server final : public PortServer {
+ public:
+  /// `context` must hold a reference to the same Requests object that `requests` owns.
+  Server(Context context, std::unique_ptr<Requests> requests, ByteStreams& streams,
+         const std::function<Extensions(Context&)>& make_extensions);
+
+  void on_open(ConnectionId id, const StreamEnds& ends) override;
+  void on_bytes(ConnectionId id, BytesView bytes) override;
+  void on_input_end(ConnectionId id) override;
+  void on_sent(ConnectionId id) override { serve(id); }
+  void on_closed(ConnectionId id) override;
+  void drain() override;
+  [[nodiscard]] bool is_drained() const override;
+
+  /// Returns the total size of the commands and replies buffered by all connections.
+  [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
+
+ private:
+  struct Connection {
+    // Executes the connection's commands. Null once the connection is being closed.
+    std::shared_ptr<Session> session;
+    std::size_t held_bytes = 0;
+    Duration silence = {};  // how long the server has waited for the rest of a command
+    bool is_within_command = false;
+    // True if the connection is queued in due_, so that a later event continues its commands.
+    bool is_due = false;
+    bool has_lost_message = false;
+  };
+
+  [[nodiscard]] Connection* find(ConnectionId id);
+  void serve(ConnectionId id);
+  void serve_later(ConnectionId id);
+  void run_session(ConnectionId id, Connection& connection);
+  void flush(ConnectionId id, Session& session);
+  void push(ConnectionId id, BytesView bytes);
+  void end_session(Connection& connection);
+  void count_memory(ConnectionId id, Connection& connection);
+  void cut_off(ConnectionId id);
+  void close_silent();
+  void review_users();
+  /// Counts the bytes that a client sends before logging in. Returns false if they exceed the
+  /// limit.
+  [[nodiscard]] bool count_early_bytes(ConnectionId id, Session& session, std::size_t bytes);
+  void close_connection(ConnectionId id, Connection& connection);
+
+  Context context_;
+  std::unique_ptr<Requests> requests_;
+  ByteStreams& streams_;
+  Waits waits_;
+  Extensions extensions_;
+  Session::Parts session_parts_;
+  std::map<ConnectionId, Connection> connections_;
+  // The connections that have yet to log in, oldest first, with the number of bytes received on
+  // each.
+  std::map<ConnectionId, std::size_t> without_user_;
+  std::vector<ConnectionId> due_;
+  Alarm due_alarm_;
+  Alarm silence_alarm_;
+  Alarm review_alarm_;
+  std::size_t held_bytes_ = 0;
+  bool is_draining_ = false;
+};
+
+}  // namespace coterie::redis

@@ -1,0 +1,310 @@
+#include "node/redis/server/session.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "node/redis/server/acl_command.h"
+#include "node/redis/server/connection_commands.h"
+
+namespace coterie::redis {
+namespace {
+
+/// Looks up the Redis command that `words` names. Returns null if the command is unknown or has the
+/// wrong number of arguments.
+const Command* accepted_command(Words words) {
+  return refusal(words) ? nullptr : find_command(words[0]);
+}
+
+bool may_be_rewritten(const Command& command) {
+  return command.name.starts_with("eval") || command.name == "copy";
+}
+
+bool goes_in_batch(const Command& command) {
+  if (command.name.starts_with("eval")) return true;
+  return command.run != nullptr && takes_keys(command) && (command.flags & blocking) == 0 &&
+         command.name != "watch";
+}
+
+}  // namespace
+
+Session::Session(const Parts& parts, Caller caller) : parts_(parts), caller_(std::move(caller)) {
+  if (parts.context.accounts != nullptr) access_ = std::make_shared<Access>(parts.context, caller_);
+}
+
+std::size_t Session::held_bytes() const {
+  const auto of = [](const auto& part) { return part == nullptr ? 0 : part->held_bytes(); };
+  return input_.held_bytes() + output_.size() + of(batch_) + of(blocked_) + of(transaction_);
+}
+
+Session::Step Session::step() {
+  if (is_awaiting_) return blocked_ != nullptr ? Step::blocked : Step::busy;
+  blocked_.reset();
+  if (batch_ != nullptr) {
+    if (!batch_->advance(output_)) return Step::busy;
+    batch_.reset();
+    return Step::advanced;
+  }
+  if (is_in(Transaction::Phase::executing)) {
+    continue_exec();
+    return Step::advanced;
+  }
+  return is_stopping_ ? Step::ended : begin_next();
+}
+
+Session::Step Session::begin_next() {
+  const auto words = input_.peek();
+  if (!words) {
+    answer(error_reply(words.error()));
+    is_stopping_ = true;
+    return Step::ended;
+  }
+  if (words->empty()) {
+    if (must_log_in() && input_.waiting_bytes() > limits::log_in_bytes) {
+      answer(error_reply("NOAUTH Authentication required before a command of this size."));
+      return Step::ended;
+    }
+    return has_input_ended_ ? Step::ended : Step::needs_input;
+  }
+  if (access_ != nullptr && !may_take_command()) return Step::ended;
+  pop_command();
+  dispatch(*words);
+  return Step::advanced;
+}
+
+bool Session::may_go_on() {
+  // Give up on a login or ACL command that has timed out. Its answer may never arrive, because
+  // answers are dropped when the shard's mailbox is full.
+  if (accounts_due_ && parts_.context.clock.now() >= *accounts_due_) return false;
+  // Let an ACL command finish, so that an administrator who changes their own account gets the
+  // answer before being disconnected.
+  if (is_in_acl_ && caller_.subscriptions == 0) return true;
+  const Access::Loss loss = access_->refresh();
+  const bool is_idle =
+      !is_awaiting_ && batch_ == nullptr && transaction_ == nullptr && caller_.subscriptions == 0;
+  return !access_->visitor().is_overdue() &&
+         (loss == Access::Loss::nothing || (loss == Access::Loss::some_rights && is_idle));
+}
+
+bool Session::may_take_command() {
+  return may_go_on() && (!must_log_in() || access_->visitor().count_early_request());
+}
+
+Refusable<Database> Session::selected_database() {
+  auto database = parts_.context.database(caller_.database);
+  if (database && access_ != nullptr) database->permits = access_->permits();
+  return database;
+}
+
+void Session::refuse(BytesView error) {
+  answer(is_in(Transaction::Phase::queueing) ? transaction_->refuse(error) : error_reply(error));
+}
+
+void Session::pop_command() {
+  input_.pop();
+  ++parts_.context.own_counters().commands;
+}
+
+void Session::dispatch(Words words) {
+  const Command* command = accepted_command(words);
+  if (command == nullptr) {
+    // Disconnect HTTP clients. Otherwise a web page could make a browser send Redis commands in the
+    // body of an HTTP request.
+    if (is_word(words[0], "post") || is_word(words[0], "host:")) return stop();
+    return refuse(*refusal(words));
+  }
+  const BytesView name = command->name;
+  if (name == "reset") return reset();
+  if (name == "quit") {
+    answer(Bytes(ok_reply));
+    return stop();
+  }
+  if (caller_.subscriptions > 0 && caller_.version == Version::resp2 && name != "ping" &&
+      !name.ends_with("subscribe")) {
+    return answer(error_reply("ERR Can't execute '" + Bytes(name) +
+                              "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
+                              "allowed in this context"));
+  }
+  if (access_ != nullptr) {
+    if (const BytesView error = access_->objection(*command, words); !error.empty())
+      return refuse(error);
+  }
+  if (run_in_transaction(*command, words)) return;
+  if (goes_in_batch(*command)) return begin_batch(*command, words);
+  if ((command->flags & blocking) != 0 && takes_keys(*command)) return block(*command, words);
+  if (!run_without_keys(*command, words)) begin_batch(*command, words);
+}
+
+void Session::begin_batch(const Command& first, Words words) {
+  const auto database = selected_database();
+  if (!database) return answer(error_reply(database.error()));
+  batch_ =
+      std::make_shared<Batch>(parts_.context, *database, caller_.version,
+                              [&parts = parts_, id = caller_.connection] { parts.resume(id); });
+  add_to_batch(first, words);
+  while (!batch_->is_full()) {
+    const Words next = input_.peek().value_or(Words());
+    const Command* command = next.empty() ? nullptr : accepted_command(next);
+    if (command == nullptr || !goes_in_batch(*command)) return;
+    if (access_ != nullptr && !access_->objection(*command, next).empty()) return;
+    pop_command();
+    add_to_batch(*command, next);
+  }
+}
+
+void Session::add_to_batch(const Command& command, Words words) {
+  if (!may_be_rewritten(command)) return batch_->add(command, words);
+  const auto changed = rewritten(words);
+  changed ? batch_->add(*find_command(changed->front()), *changed)
+          : batch_->add_refused(changed.error());
+}
+
+Refusable<std::vector<BytesView>> Session::rewritten(Words words) {
+  std::vector<BytesView> out(words.begin(), words.end());
+  if (is_word(words[0], "copy")) {
+    const auto option =
+        std::adjacent_find(out.begin() + 3, out.end(), [this](BytesView name, BytesView value) {
+          return is_word(name, "db") && value == std::to_string(caller_.database);
+        });
+    if (option != out.end()) out.erase(option, option + 2);
+    return out;
+  }
+  for (const auto& extension : parts_.extensions) {
+    if (const auto done = extension->rewrite(out); !done) return std::unexpected(done.error());
+  }
+  return out;
+}
+
+void Session::block(const Command& command, Words words) {
+  if (has_input_ended_) return stop();
+  const auto database = selected_database();
+  if (!database) return answer(error_reply(database.error()));
+  blocked_ = std::make_shared<Blocked>(parts_.context, parts_.waits, *database, caller_.version);
+  blocked_->start(command, words, await());
+}
+
+bool Session::run_on_accounts(const Command& command, Words words) {
+  if (command.name == "acl") {
+    is_in_acl_ = true;
+    accounts_due_ = parts_.context.clock.now() + limits::accounts_answer_time;
+    run_acl(parts_.context, caller_, access_ == nullptr ? nullptr : &access_->visitor(), words,
+            await());
+    return true;
+  }
+  if (access_ == nullptr) return false;
+  Done done = await();
+  is_awaiting_ = access_->log_in(command, words, done);
+  if (is_awaiting_) accounts_due_ = parts_.context.clock.now() + limits::accounts_answer_time;
+  return is_awaiting_;
+}
+
+/// Executes a command that has no keys. Returns false if there is no handler for it.
+bool Session::run_without_keys(const Command& command, Words words) {
+  if (run_on_accounts(command, words)) return true;
+  if (auto reply = run_on_connection(parts_.context, caller_, command, words)) {
+    answer(*std::move(reply));
+    return true;
+  }
+  Done done = await();
+  for (const auto& extension : parts_.extensions) {
+    if (extension->execute(command, words, caller_, done)) return true;
+  }
+  is_awaiting_ = false;
+  return false;
+}
+
+bool Session::run_in_transaction(const Command& command, Words words) {
+  const BytesView name = command.name;
+  const bool is_queueing = is_in(Transaction::Phase::queueing);
+  if (name == (is_queueing ? "discard" : "unwatch")) {
+    transaction_.reset();
+    answer(Bytes(ok_reply));
+  } else if (!is_queueing && (name == "exec" || name == "discard")) {
+    answer(error_reply(name == "exec" ? "ERR EXEC without MULTI" : "ERR DISCARD without MULTI"));
+  } else if (is_queueing && (name == "multi" || name == "watch")) {
+    answer(error_reply(name == "multi" ? "ERR MULTI calls can not be nested"
+                                       : "ERR WATCH inside MULTI is not allowed"));
+  } else if (is_queueing || name == "multi" || name == "watch") {
+    if (transaction_ == nullptr) transaction_ = std::make_shared<Transaction>(parts_.context);
+    extend_transaction(command, words);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void Session::extend_transaction(const Command& command, Words words) {
+  const BytesView name = command.name;
+  if (name == "multi") {
+    transaction_->begin();
+    return answer(Bytes(ok_reply));
+  }
+  const auto database = selected_database();
+  if (!database) {
+    answer(name == "watch" ? error_reply(database.error())
+                           : transaction_->refuse(database.error()));
+    if (name == "exec") transaction_.reset();
+    return;
+  }
+  if (name == "watch") return transaction_->watch(*database, command, words, await());
+  if (name == "exec") return transaction_->execute(*database, caller_.version, await());
+  if (!may_be_rewritten(command)) return answer(transaction_->queue(*database, command, words));
+  const auto changed = rewritten(words);
+  answer(changed ? transaction_->queue(*database, *find_command(changed->front()), *changed)
+                 : transaction_->queue_failed(changed.error()));
+}
+
+void Session::continue_exec() {
+  const auto words = transaction_->next_command();
+  if (words.empty()) return answer(std::exchange(transaction_, nullptr)->answer());
+  if (!run_without_keys(*find_command(words[0]), words)) {
+    answer(error_reply("ERR Command not allowed inside a transaction"));
+  }
+}
+
+void Session::reset() {
+  for (const auto& extension : parts_.extensions) extension->forget(caller_);
+  transaction_.reset();
+  caller_.version = Version::resp2;
+  caller_.database = 0;
+  caller_.name.clear();
+  if (access_ != nullptr) access_->log_out();
+  answer("+RESET\r\n");
+}
+
+Done Session::await() {
+  is_awaiting_ = true;
+  return [weak = weak_from_this()](Bytes bytes) {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->is_awaiting_ = false;
+    self->is_in_acl_ = false;
+    self->accounts_due_.reset();
+    if (!bytes.empty()) self->answer(std::move(bytes));
+    self->parts_.resume_later(self->caller_.connection);
+  };
+}
+
+void Session::answer(Bytes bytes) {
+  if (is_in(Transaction::Phase::executing)) return transaction_->add_answer(std::move(bytes));
+  output_ += bytes;
+}
+
+void Session::end_input() {
+  has_input_ended_ = true;
+  if (blocked_ == nullptr || !is_awaiting_) return;
+  is_stopping_ = true;
+  blocked_->abandon();
+}
+
+void Session::stop() {
+  is_stopping_ = true;
+  if (blocked_ != nullptr) blocked_->interrupt();
+}
+
+void Session::close() {
+  end_input();
+  for (const auto& extension : parts_.extensions) extension->forget(caller_);
+}
+
+}  // namespace coterie::redis

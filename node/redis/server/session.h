@@ -1,0 +1,109 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "node/redis/server/access.h"
+#include "node/redis/server/batch.h"
+#include "node/redis/server/blocked.h"
+#include "node/redis/server/extension.h"
+#include "node/redis/server/reader.h"
+#include "node/redis/server/transaction.h"
+
+namespace coterie::redis {
+
+/// Executes the commands of one connection in order. Consecutive commands that access data run
+/// together in a `Batch`; all others run one at a time. `Server` does the socket I/O.
+class Session : public std::enable_shared_from_this<Session> {
+ public:
+  /// The dependencies that all sessions of a shard share.
+  struct Parts {
+    Context& context;
+    Waits& waits;
+    Extensions& extensions;
+    /// Callbacks that make `Server` continue a connection's session. `resume` calls step()
+    /// immediately, and `resume_later` defers the call to the event loop.
+    std::function<void(ConnectionId)> resume;
+    std::function<void(ConnectionId)> resume_later;
+  };
+  enum class Step : std::uint8_t { advanced, needs_input, busy, blocked, ended };
+
+  Session(const Parts& parts, Caller caller);
+
+  [[nodiscard]] Reader& input() { return input_; }
+  /// The bytes to send to the client. The buffer never ends in the middle of a reply, so a pub/sub
+  /// message can be appended at any time.
+  [[nodiscard]] Bytes& output() { return output_; }
+  [[nodiscard]] std::size_t held_bytes() const;
+
+  /// Does the next piece of work, or returns the reason why the session cannot make progress.
+  [[nodiscard]] Step step();
+  /// Tells the session that the client will send no more input. Commands that were received in full
+  /// still run, up to the first blocking one.
+  void end_input();
+  /// Ends the session once the commands that are already running have finished.
+  void stop();
+  /// Ends the session's input and drops the client's state, such as its subscriptions. Call this
+  /// when the connection has ended.
+  void close();
+
+  [[nodiscard]] bool must_log_in() const {
+    return access_ != nullptr && access_->visitor().user() == nullptr;
+  }
+  /// Returns false if the connection must be closed: the client missed the login deadline, the
+  /// login is no longer valid, or the user has lost a permission that a running command,
+  /// transaction or subscription may need. Call this only if accounts are enabled.
+  [[nodiscard]] bool may_go_on();
+
+ private:
+  [[nodiscard]] Step begin_next();
+  void dispatch(Words words);
+  /// Returns true if the client may send another command. Checks that its login is still valid
+  /// (may_go_on()), and limits how many commands it may send before it logs in.
+  [[nodiscard]] bool may_take_command();
+  /// Answers with an error. If the client is between MULTI and EXEC, its EXEC will fail too.
+  void refuse(BytesView error);
+  /// Handles an ACL or login command. Returns false for any other command.
+  [[nodiscard]] bool run_on_accounts(const Command& command, Words words);
+  [[nodiscard]] Refusable<Database> selected_database();
+  void begin_batch(const Command& first, Words words);
+  void add_to_batch(const Command& command, Words words);
+  void block(const Command& command, Words words);
+  [[nodiscard]] bool run_without_keys(const Command& command, Words words);
+  /// Handles a command that controls a transaction or is part of one. Returns false for any other.
+  [[nodiscard]] bool run_in_transaction(const Command& command, Words words);
+  void extend_transaction(const Command& command, Words words);
+  void continue_exec();
+  void reset();
+  /// Returns the command in the form in which it is executed. Extensions may rewrite script
+  /// commands, for example EVALSHA to EVAL. COPY loses its DB option if that names the selected
+  /// database, because some clients always send the option.
+  [[nodiscard]] Refusable<std::vector<BytesView>> rewritten(Words words);
+  [[nodiscard]] bool is_in(Transaction::Phase phase) const {
+    return transaction_ != nullptr && transaction_->phase() == phase;
+  }
+  void pop_command();
+  /// Pauses the session until the returned callback is called.
+  [[nodiscard]] Done await();
+  void answer(Bytes bytes);
+
+  const Parts& parts_;
+  Caller caller_;
+  // The connection's login and permissions. Null if accounts are off.
+  std::shared_ptr<Access> access_;
+  Reader input_;
+  Bytes output_;
+  std::shared_ptr<Batch> batch_;
+  std::shared_ptr<Blocked> blocked_;
+  std::shared_ptr<Transaction> transaction_;
+  bool is_awaiting_ = false;
+  bool is_in_acl_ = false;  // true while an ACL command is in progress
+  // The deadline of the ACL command or login that is in progress, if any.
+  std::optional<Instant> accounts_due_;
+  bool has_input_ended_ = false;
+  bool is_stopping_ = false;
+};
+
+}  // namespace coterie::redis

@@ -1,0 +1,155 @@
+#include "node/redis/server/transaction.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/redis_limits.h"
+#include "node/redis/server/eventual.h"
+
+namespace coterie::redis {
+namespace {
+
+constexpr BytesView plain_pipeline_hint =
+    ". If the commands need not be atomic, send a plain pipeline without MULTI, as with "
+    "pipeline(transaction=False) in redis-py";
+
+Bytes transaction_too_large() {
+  return "ERR a transaction may have " + std::to_string(limits::redis_command_bytes) + " bytes";
+}
+
+}  // namespace
+
+bool Transaction::join(const Database& database, const Route& route) {
+  if (route.is_spread) return false;
+  if (!first_key_ && route.key) first_key_.emplace(database.bucket, *route.key);
+  if (!first_key_) return true;
+  return first_key_->first == database.bucket &&
+         (!route.key || database.are_together(first_key_->second, *route.key));
+}
+
+void Transaction::watch(const Database& database, const Command& command, Words words, Done done) {
+  if (!database.is_linearizable) return done(error_reply(needs_linearizable("watch")));
+  if (!join(database, route_of(database, command, words))) return done(error_reply(cross_slot));
+  std::size_t more = 0;
+  for (const BytesView key : words.subspan(1)) more += sizeof(watched_[0]) + key.size();
+  if (bytes_ + more > limits::redis_command_bytes)
+    return done(error_reply(transaction_too_large()));
+  bytes_ += more;
+  const std::size_t first = watched_.size();
+  for (const BytesView key : words.subspan(1)) watched_.emplace_back(key, 0);
+  auto call = call_for(context_, database, database.partition_key(words[1]), {.only_reads = true});
+  append_command(call.arguments, words);
+  context_.requests.apply(std::move(call),
+                          [self = shared_from_this(), first,
+                           tell = std::move(done)](const Result<wire::ApplyReply>& reply) mutable {
+                            const auto read = answer_in(reply);
+                            if (!read || !read->reply.starts_with('*')) {
+                              self->watched_.resize(first);
+                              if (first == 0) self->first_key_.reset();
+                              return tell(read ? Bytes(read->reply) : error_reply(read.error()));
+                            }
+                            BytesView rest = read->reply;
+                            for (auto& watched : std::span(self->watched_).subspan(first)) {
+                              rest = elements_in(rest);
+                              watched.second = static_cast<std::uint64_t>(integer_in(rest));
+                            }
+                            tell(Bytes(ok_reply));
+                          });
+}
+
+Bytes Transaction::queue(const Database& database, const Command& command, Words words) {
+  const BytesView name = command.name;
+  const bool is_on_accounts = name == "acl" || (name == "auth" && context_.accounts != nullptr);
+  if (is_on_accounts || name == "select" || name == "hello" || name.ends_with("subscribe")) {
+    return refuse("ERR Command not allowed inside a transaction");
+  }
+  if (name == "unwatch") return add({.reply = Bytes(ok_reply)});
+  Queued queued{.is_on_data = command.run != nullptr};
+  if (queued.is_on_data) {
+    if (!database.is_linearizable)
+      return refuse(needs_linearizable("multi").append(plain_pipeline_hint));
+    if (failure_.empty() && !join(database, route_of(database, command, words))) {
+      failure_ = error_reply(Bytes(cross_slot).append(plain_pipeline_hint));
+    }
+    only_reads_ = only_reads_ && !may_write(command);
+  }
+  append_command(queued.command, words);
+  return add(std::move(queued));
+}
+
+Bytes Transaction::queue_failed(BytesView error) {
+  return add({.reply = error_reply(error)});
+}
+
+Bytes Transaction::add(Queued queued) {
+  if (failure_.empty()) {
+    bytes_ += sizeof(Queued) + queued.command.size() + queued.reply.size();
+    if (bytes_ > limits::redis_command_bytes) return refuse(transaction_too_large());
+    queued_.push_back(std::move(queued));
+  }
+  return "+QUEUED\r\n";
+}
+
+Bytes Transaction::refuse(BytesView error) {
+  failure_ = error_reply("EXECABORT Transaction discarded because of previous errors.");
+  return error_reply(error);
+}
+
+void Transaction::execute(const Database& database, Version version, Done done) {
+  phase_ = Phase::executing;
+  if (!join(database, {})) failure_ = error_reply("ERR WATCH and EXEC must use the same database");
+  const bool uses_data = !watched_.empty() || std::ranges::any_of(queued_, &Queued::is_on_data);
+  if (!failure_.empty() || !uses_data) return done({});
+  Request request{.version = version, .is_transaction = true, .only_reads = only_reads_};
+  for (const auto& [key, revision] : watched_) request.watched.push_back({key, revision});
+  auto call = call_for(context_, database,
+                       database.partition_key(first_key_ ? first_key_->second : Bytes()),
+                       std::move(request));
+  for (const Queued& each : queued_) {
+    if (each.is_on_data) call.arguments += each.command;
+  }
+  context_.requests.apply(std::move(call), [self = shared_from_this(), tell = std::move(done)](
+                                               const Result<wire::ApplyReply>& reply) mutable {
+    self->on_executed(answer_in(reply));
+    tell({});
+  });
+}
+
+void Transaction::on_executed(const Result<Answer>& answer) {
+  if (answer && !answer->published.empty()) context_.publish(answer->published);
+  if (!answer) {
+    failure_ = error_reply(answer.error());
+  } else if (answer->is_aborted) {
+    failure_ = answer->reply;
+  } else if (std::ssize(answer->replies) != std::ranges::count_if(queued_, &Queued::is_on_data)) {
+    failure_ = error_reply(Error{.message = "the owner's answer is malformed"});
+  } else {
+    bytes_ += answer->reply.size();
+    std::size_t index = 0;
+    for (Queued& each : queued_) {
+      if (each.is_on_data) each.reply = answer->replies[index++];
+    }
+  }
+}
+
+std::vector<BytesView> Transaction::next_command() {
+  while (next_ < queued_.size() && !queued_[next_].reply.empty()) ++next_;
+  if (!failure_.empty() || next_ == queued_.size()) return {};
+  ByteReader reader(queued_[next_].command);
+  return read_command(reader);
+}
+
+void Transaction::add_answer(Bytes answer) {
+  bytes_ += answer.size();
+  queued_[next_++].reply = std::move(answer);
+}
+
+Bytes Transaction::answer() const {
+  if (!failure_.empty()) return failure_;
+  Bytes out = '*' + std::to_string(queued_.size()) + "\r\n";
+  for (const Queued& each : queued_) out += each.reply;
+  return out;
+}
+
+}  // namespace coterie::redis

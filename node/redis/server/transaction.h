@@ -1,0 +1,69 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "node/redis/server/routing.h"
+
+namespace coterie::redis {
+
+/// One Redis transaction, from the first WATCH or MULTI to the answer to EXEC. The commands that
+/// access data run atomically in one request. The connection executes the others, such as PUBLISH,
+/// afterwards.
+class Transaction : public std::enable_shared_from_this<Transaction> {
+ public:
+  enum class Phase : std::uint8_t { watching, queueing, executing };
+
+  explicit Transaction(Context& context) : context_(context) {}
+  [[nodiscard]] Phase phase() const { return phase_; }
+  [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
+
+  /// Executes WATCH. Calls `done` exactly once, during this call or after it.
+  void watch(const Database& database, const Command& command, Words words, Done done);
+  void begin() { phase_ = Phase::queueing; }
+  /// Adds a copy of the command to the transaction, and returns the answer: QUEUED or an error.
+  [[nodiscard]] Bytes queue(const Database& database, const Command& command, Words words);
+  /// Queues a command that is already known to fail with `error`.
+  [[nodiscard]] Bytes queue_failed(BytesView error);
+  /// Returns `error` encoded as a Redis reply, and makes the later EXEC fail.
+  [[nodiscard]] Bytes refuse(BytesView error);
+
+  /// Executes the queued commands that access data. Then calls `done`, possibly before returning.
+  /// `done` gets an empty reply; use answer() for the results.
+  void execute(const Database& database, Version version, Done done);
+  /// Returns the next queued command that does not access data, such as PUBLISH. The connection
+  /// must execute that command itself. Returns an empty vector if none is left.
+  [[nodiscard]] std::vector<BytesView> next_command();
+  /// Stores the answer to the command that next_command() has returned.
+  void add_answer(Bytes answer);
+  /// Returns the answer to EXEC. Call this after all queued commands have been executed.
+  [[nodiscard]] Bytes answer() const;
+
+ private:
+  struct Queued {
+    bool is_on_data = false;
+    Bytes command = {};  // the command's name and arguments, encoded by append_command()
+    Bytes reply = {};
+  };
+
+  /// Checks that the keys of `route` are in the same register as the transaction's earlier keys.
+  /// Returns false if they are not.
+  [[nodiscard]] bool join(const Database& database, const Route& route);
+  [[nodiscard]] Bytes add(Queued queued);
+  void on_executed(const Result<Answer>& answer);
+
+  Context& context_;
+  Phase phase_ = Phase::watching;
+  std::optional<std::pair<BucketId, Bytes>> first_key_;
+  // The keys named by WATCH, each with the revision that it had at that time.
+  std::vector<std::pair<Bytes, std::uint64_t>> watched_;
+  std::vector<Queued> queued_;
+  std::size_t next_ = 0;  // all commands before this index have a reply
+  std::size_t bytes_ = 0;
+  bool only_reads_ = true;
+  // The reply that EXEC returns if the transaction has failed as a whole. Empty otherwise.
+  Bytes failure_;
+};
+
+}  // namespace coterie::redis

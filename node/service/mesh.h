@@ -1,0 +1,36 @@
+#pragma once
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "node/coordinator/admission.h"
+#include "node/coordinator/common/outbox.h"
+#include "node/service/client_protocol.h"
+
+namespace coterie {
+
+/// A client's request that one shard has received and passes on to another shard, which holds the
+/// partition. `client` is the handle that the first shard gave to the request.
+struct PassedRequest {
+  ShardIndex from;
+  coordinator::ClientHandle client;
+  service::ProtocolId protocol;
+  coordinator::Arrival arrived;
+  // The request as a frame of the native protocol, even if the client uses another protocol.
+  Bytes frame;
+};
+
+/// Passes messages between the threads of one node.
+class Mesh {
+ public:
+  virtual ~Mesh() = default;
+  /// Passes a request to the shard `to`. Returns false if that shard's mailbox is full.
+  [[nodiscard]] virtual bool pass_on(ShardIndex to, PassedRequest request) = 0;
+  /// Sends an answer back to the shard that received the client's request. If that shard's mailbox
+  /// is full, the answer is lost, and the request ends at its deadline.
+  virtual void answer(ShardIndex to, coordinator::ClientHandle client, Bytes answer) = 0;
+  /// Tells the control loop that the node `from` knows a later epoch than this shard. The control
+  /// loop then fetches that epoch.
+  virtual void seek_epoch(NodeId from) = 0;
+};
+
+}  // namespace coterie

@@ -1,0 +1,106 @@
+#include "node/service/parked_frames.h"
+
+#include <algorithm>
+
+#include "storage/records/key.h"
+
+namespace coterie {
+namespace {
+
+std::size_t part_of(ParkedFrames::Whose whose) {
+  switch (whose) {
+    case ParkedFrames::Whose::clients:
+      return limits::fetch_part_of_clients;
+    case ParkedFrames::Whose::background:
+      return limits::fetch_part_of_background;
+    default:
+      return 1;
+  }
+}
+
+}  // namespace
+
+Wanted page_of(PartitionId partition, std::uint32_t partitions, BytesView from, std::size_t records,
+               std::size_t bytes) {
+  if (partition.value >= partitions) return {};
+  KeyRange range = range_of(partition, partitions);
+  return {.key = Bytes(std::max<BytesView>(range.from, from)),
+          .to = std::move(range.to),
+          .records = records + 1,
+          .bytes = bytes};
+}
+
+Error ParkedFrames::no_room() {
+  return {.code = ErrorCode::overloaded,
+          .message = "too many requests wait for the disk; try again later",
+          .retry_after_ms = 100};
+}
+
+ParkedFrames::~ParkedFrames() {
+  for (const auto& [id, waiting] : waiting_) timers_.cancel(waiting.timer);
+}
+
+void ParkedFrames::when_at_hand(Wanted wanted, std::move_only_function<void()> then) {
+  const auto waiting = std::make_shared<std::move_only_function<void()>>(std::move(then));
+  const BytesView key = wanted.records == 0 ? BytesView(wanted.key) : BytesView();
+  if (!store_.is_at_hand(wanted.space, key)) {
+    Request request{.whose = Whose::background};
+    request.wanted.push_back(std::move(wanted));
+    if (park(std::move(request), [waiting](bool) { (*waiting)(); })) return;
+  }
+  (*waiting)();
+}
+
+/// Returns true if another request can be parked. Client requests, quorum requests and background
+/// requests each have their own share of the capacity. A request may exceed its kind's byte limit
+/// if no other request of that kind is parked.
+bool ParkedFrames::has_room(Whose whose, std::size_t bytes) const {
+  const auto& held = held_.at(static_cast<std::size_t>(whose));
+  const std::size_t part = part_of(whose);
+  if (waiting_.size() >= limits::fetches_a_shard) return false;
+  if (held.requests >= limits::fetches_a_shard / part) return false;
+  if (!waiting_.empty() && bytes_ + bytes > limits::fetch_frame_bytes_a_shard) return false;
+  return held.requests == 0 || held.bytes + bytes <= limits::fetch_frame_bytes_a_shard / part;
+}
+
+bool ParkedFrames::park(Request request, Serve serve) {
+  const std::uint64_t id = ++last_id_;
+  auto done = [this, id, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) this->serve(id, true);
+  };
+  if (!has_room(request.whose, request.bytes) ||
+      !store_.fetch(std::move(request.wanted), request.until, std::move(done))) {
+    ++refused_;
+    return false;
+  }
+  auto& waiting = waiting_[id];
+  waiting.whose = request.whose;
+  waiting.bytes = request.bytes;
+  waiting.serve = std::move(serve);
+  if (request.until != Instant::max()) {
+    waiting.timer = timers_.start(request.until - clock_.now(), [this, id] {
+      waiting_.at(id).timer = {};
+      this->serve(id, false);
+    });
+  }
+  auto& held = held_.at(static_cast<std::size_t>(request.whose));
+  ++held.requests;
+  held.bytes += request.bytes;
+  bytes_ += request.bytes;
+  return true;
+}
+
+void ParkedFrames::serve(std::uint64_t id, bool is_in_time) {
+  auto found = waiting_.extract(id);
+  // The request may have timed out before its records were read from disk.
+  if (found.empty()) return;
+  Waiting& waiting = found.mapped();
+  if (waiting.timer.value != 0) timers_.cancel(waiting.timer);
+  auto& held = held_.at(static_cast<std::size_t>(waiting.whose));
+  --held.requests;
+  held.bytes -= waiting.bytes;
+  bytes_ -= waiting.bytes;
+  waiting.serve(is_in_time);
+}
+
+}  // namespace coterie

@@ -1,0 +1,134 @@
+#include "node/shard/coordinator_port.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/spare_buffers.h"
+
+namespace coterie {
+
+template <class Reply>
+bool CoordinatorPort::hand_over(NodeId from, const wire::FrameHeader& header, BytesView body) {
+  const coordinator::Tag tag{header.request_id};
+  if (const auto message = wire::decode<Reply>(body)) {
+    parts_.coordinator.on_reply(tag, from, *message, now());
+  } else {
+    ++undecodable_;
+    parts_.coordinator.on_error(tag, from, message.error(), now());
+  }
+  return true;
+}
+
+bool CoordinatorPort::on_frame(NodeId from, const wire::FrameHeader& header, BytesView body) {
+  const ClampedClock::Hold hold(parts_.clock);
+  switch (header.kind) {
+    case wire::Kind::replica_write_reply:
+      return hand_over<wire::ReplicaWriteReply>(from, header, body);
+    case wire::Kind::replica_read_reply:
+      return hand_over<wire::ReplicaReadReply>(from, header, body);
+    case wire::Kind::replica_scan_reply:
+      return hand_over<wire::ReplicaScanReply>(from, header, body);
+    case wire::Kind::register_prepare_reply:
+      return hand_over<wire::RegisterPrepareReply>(from, header, body);
+    case wire::Kind::error: {
+      const auto message = wire::decode<wire::ErrorReply>(body);
+      const Error error = message ? Error{.code = message->code,
+                                          .message = std::string(message->message),
+                                          .retry_after_ms = message->retry_after_ms,
+                                          .generation = message->generation,
+                                          .epoch = message->epoch}
+                                  : message.error();
+      if (error.code == ErrorCode::hints_full) parts_.placements.note_hints_full(from);
+      parts_.coordinator.on_error(coordinator::Tag{header.request_id}, from, error, now());
+      return true;
+    }
+    default:
+      return false;
+  }
+}
+
+/// Encodes the message once and sends it to all targets. Bit i of the result is set if targets[i]
+/// will not get the message.
+template <class Message>
+std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> targets,
+                                        const Message& message, Instant deadline) {
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - parts_.clock.now());
+  const auto deadline_ms =
+      static_cast<std::uint32_t>(std::clamp<std::int64_t>(left.count(), 1, std::int64_t{1} << 31));
+  Bytes frame = wire::encode(message, {.deadline_ms = deadline_ms});
+  // Do not send an oversized frame. The receiver would close the connection, and all other requests
+  // on that connection would fail.
+  if (frame.size() > limits::frame_bytes) return (1U << targets.size()) - 1;
+  std::uint32_t not_sent = 0;
+  for (std::size_t i = 0; i < targets.size(); ++i) {
+    wire::set_request_id(targets[i].tag.value, frame.data());
+    const auto to = parts_.links.shard_of(targets[i].node, message.scope.partition);
+    const bool is_last = i + 1 == targets.size();
+    const bool is_sent =
+        to && parts_.links.send(*to, is_last ? std::exchange(frame, {}) : spare_copy(frame));
+    if (!is_sent) not_sent |= 1U << i;
+  }
+  return not_sent;
+}
+
+std::uint32_t CoordinatorPort::send(std::span<const coordinator::Target> targets,
+                                    const wire::ReplicaWrite& message, Instant deadline) {
+  return send_all(targets, message, deadline);
+}
+std::uint32_t CoordinatorPort::send(std::span<const coordinator::Target> targets,
+                                    const wire::ReplicaRead& message, Instant deadline) {
+  return send_all(targets, message, deadline);
+}
+std::uint32_t CoordinatorPort::send(std::span<const coordinator::Target> targets,
+                                    const wire::ReplicaScan& message, Instant deadline) {
+  return send_all(targets, message, deadline);
+}
+std::uint32_t CoordinatorPort::send(std::span<const coordinator::Target> targets,
+                                    const wire::RegisterPrepare& message, Instant deadline) {
+  return send_all(targets, message, deadline);
+}
+
+void CoordinatorPort::reply(coordinator::ClientHandle client, const wire::ApplyReply& reply) {
+  parts_.service.answer(client, reply);
+}
+void CoordinatorPort::reply(coordinator::ClientHandle client, const wire::PutReply& reply) {
+  parts_.service.answer(client, reply);
+}
+void CoordinatorPort::reply(coordinator::ClientHandle client, const wire::GetReply& reply) {
+  parts_.service.answer(client, reply);
+}
+void CoordinatorPort::reply(coordinator::ClientHandle client, const wire::ScanReply& reply) {
+  parts_.service.answer(client, reply);
+}
+void CoordinatorPort::fail(coordinator::ClientHandle client, const Error& error) {
+  parts_.service.fail(client, error);
+}
+
+void CoordinatorPort::leave_hint(PartitionId partition, BytesView key, NodeId target) {
+  ++hints_left_;
+  parts_.leave_hint(partition, key, target);
+}
+
+void CoordinatorPort::seek_epoch(NodeId from, EpochNumber epoch) {
+  // If this shard has the epoch already, there is nothing to fetch.
+  if (epoch == EpochNumber{} || epoch > view_->epoch->number()) parts_.mesh.seek_epoch(from);
+}
+
+coordinator::Placement CoordinatorPort::placement(PartitionId partition, bool is_sloppy,
+                                                  bool is_put) {
+  return parts_.placements.of({.partition = partition, .is_sloppy = is_sloppy, .is_put = is_put});
+}
+
+transition::Quorums CoordinatorPort::quorums(BucketId bucket) const {
+  const auto* known = view_->epoch->bucket(bucket);
+  if (known == nullptr) return {};
+  return {known->r, known->w};
+}
+
+coordinator::Now CoordinatorPort::now() const {
+  return {.time = parts_.clock.now(), .wall = parts_.clock.wall_now()};
+}
+
+}  // namespace coterie

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <utility>
+
+#include "base/wire/codec.h"
+#include "node/common/clamped_clock.h"
+#include "node/common/ring_view.h"
+#include "node/coordinator/common/outbox.h"
+#include "node/coordinator/coordinator.h"
+#include "node/peers/peer_links.h"
+#include "node/service/mesh.h"
+#include "node/service/placements.h"
+#include "node/service/service.h"
+
+namespace coterie {
+
+/// Connects a shard's coordinator to the rest of the system. It sends the coordinator's requests to
+/// other nodes, brings back their answers, and hands the results to the Service. Used by one
+/// thread.
+class CoordinatorPort final : public coordinator::Outbox {
+ public:
+  struct Parts {
+    ClampedClock& clock;
+    Mesh& mesh;
+    PeerLinks& links;
+    service::Placements& placements;
+    service::Service& service;
+    /// Notes that `target` may lack the current record of `key`.
+    std::function<void(PartitionId, BytesView key, NodeId target)> leave_hint;
+    coordinator::Coordinator& coordinator;
+  };
+
+  explicit CoordinatorPort(Parts parts) : parts_(std::move(parts)) {}
+  void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
+
+  /// Handles a frame from another node. Returns false if the frame is not a reply to one of the
+  /// coordinator's requests.
+  bool on_frame(NodeId from, const wire::FrameHeader& header, BytesView body);
+  [[nodiscard]] std::uint64_t hints_left() const { return hints_left_; }
+  [[nodiscard]] std::uint64_t undecodable() const { return undecodable_; }
+
+  std::uint32_t send(std::span<const coordinator::Target> targets,
+                     const wire::ReplicaWrite& message, Instant deadline) override;
+  std::uint32_t send(std::span<const coordinator::Target> targets, const wire::ReplicaRead& message,
+                     Instant deadline) override;
+  std::uint32_t send(std::span<const coordinator::Target> targets, const wire::ReplicaScan& message,
+                     Instant deadline) override;
+  std::uint32_t send(std::span<const coordinator::Target> targets,
+                     const wire::RegisterPrepare& message, Instant deadline) override;
+  void reply(coordinator::ClientHandle client, const wire::ApplyReply& reply) override;
+  void reply(coordinator::ClientHandle client, const wire::PutReply& reply) override;
+  void reply(coordinator::ClientHandle client, const wire::GetReply& reply) override;
+  void reply(coordinator::ClientHandle client, const wire::ScanReply& reply) override;
+  void fail(coordinator::ClientHandle client, const Error& error) override;
+  void leave_hint(PartitionId partition, BytesView key, NodeId target) override;
+  void seek_epoch(NodeId from, EpochNumber epoch) override;
+  coordinator::Placement placement(PartitionId partition, bool is_sloppy, bool is_put) override;
+  transition::Quorums quorums(BucketId bucket) const override;
+
+ private:
+  template <class Message>
+  std::uint32_t send_all(std::span<const coordinator::Target> targets, const Message& message,
+                         Instant deadline);
+  template <class Reply>
+  bool hand_over(NodeId from, const wire::FrameHeader& header, BytesView body);
+  [[nodiscard]] coordinator::Now now() const;
+
+  Parts parts_;
+  std::shared_ptr<const RingView> view_;
+  std::uint64_t hints_left_ = 0;
+  std::uint64_t undecodable_ = 0;
+};
+
+}  // namespace coterie

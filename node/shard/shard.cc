@@ -1,0 +1,353 @@
+#include "node/shard/shard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/wire/feature_bits.h"
+#include "node/replica/copies/key_bucket.h"
+
+namespace coterie {
+
+Shard::Shard(const Environment& environment, Options options, Random random,
+             std::shared_ptr<const RingView> view)
+    : clock_(environment.clock),
+      env_{.clock = clock_,
+           .timers = environment.timers,
+           .turns = environment.turns,
+           .store = environment.store,
+           .mesh = environment.mesh,
+           .log = environment.log,
+           .on_evidence = environment.on_evidence},
+      options_(std::move(options)),
+      links_(env_.clock, random.fork(), [this](ShardIndex theirs) { return hello(theirs); }),
+      gate_(
+          env_.store,
+          [this](ConnectionId to, Bytes frame) { connections_.send(to, std::move(frame)); },
+          [this](coordinator::Tag tag) {
+            const ClampedClock::Hold hold(clock_);
+            coordinator_.on_local_durable(tag, now());
+          }),
+      replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
+      parked_(env_.store, env_.timers, env_.clock),
+      calls_(env_.timers, links_),
+      placements_(options_.node, env_.clock, links_, replicas_.hints()),
+      service_(service_parts(), {.shard = options_.shard,
+                                 .shards = options_.shards,
+                                 .value_bytes = options_.value_bytes,
+                                 .admission = options_.admission,
+                                 .slow = options_.slow}),
+      native_({.self = options_.node,
+               .turns = env_.turns,
+               .connections = connections_,
+               .service = service_}),
+      port_(port_parts()),
+      coordinator_(options_.node, replicas_, port_, coordinator_options()),
+      upkeep_(upkeep_parts(), options_.node, options_.shard, options_.shards, options_.upkeep,
+              random),
+      peer_requests_(peer_requests_parts()),
+      drain_({.clock = env_.clock,
+              .timers = env_.timers,
+              .is_idle =
+                  [this] {
+                    return !connections_.has_clients() && service_.in_progress() == 0 &&
+                           gate_.waiting() == 0 && parked_.size() == 0 &&
+                           std::ranges::all_of(servers_, &PortServer::is_drained);
+                  }}),
+      wakeup_(env_.clock, env_.timers, [this] {
+        coordinator_.on_time(now());
+        settle();
+      }) {
+  replicas_.registers().set_change_handler(
+      [this](BytesView key) { coordinator_.on_register_changed(key); });
+  copies().set_gain_handler(
+      [this](PartitionId partition) { upkeep_.on_gained(partition, *view_->epoch); });
+  set_view(std::move(view));
+  if (const auto in_doubt = copies().copies_in_doubt(); in_doubt > 0) {
+    env_.log.warn("repair", "shard " + std::to_string(options_.shard.value) +
+                                ": the machine restarted while this node ran, so the last writes "
+                                "to interval buckets may be lost. " +
+                                std::to_string(in_doubt) +
+                                " partition copies answer no reads of these buckets until they "
+                                "have been compared with the other owners");
+  }
+  env_.store.set_progress_handler([this] { on_store_progress(); });
+}
+
+Shard::~Shard() {
+  env_.store.set_progress_handler({});
+}
+
+service::Service::Parts Shard::service_parts() {
+  return {.clock = clock_,
+          .timers = env_.timers,
+          .store = env_.store,
+          .mesh = env_.mesh,
+          .links = links_,
+          .parked = parked_,
+          .placements = placements_,
+          .coordinator = coordinator_,
+          .log = env_.log,
+          .settle = [this] { settle(); }};
+}
+
+CoordinatorPort::Parts Shard::port_parts() {
+  return {.clock = clock_,
+          .mesh = env_.mesh,
+          .links = links_,
+          .placements = placements_,
+          .service = service_,
+          .leave_hint =
+              [this](PartitionId partition, BytesView key, NodeId target) {
+                if (is_of_deleted_bucket(*view_->epoch, key)) return;
+                upkeep_.handoff().leave(partition, key, target);
+              },
+          .coordinator = coordinator_};
+}
+
+Upkeep::Parts Shard::upkeep_parts() {
+  return {.clock = env_.clock,
+          .timers = env_.timers,
+          .store = env_.store,
+          .log = env_.log,
+          .replicas = replicas_,
+          .gate = gate_,
+          .links = links_,
+          .calls = calls_,
+          .parked = parked_,
+          .admission = service_.admission(),
+          .on_evidence = env_.on_evidence,
+          .settle = [this](PartitionId partition, BytesView key) {
+            coordinator_.repair(partition, key, now());
+          }};
+}
+
+coordinator::Options Shard::coordinator_options() const {
+  coordinator::Options out = options_.coordinator;
+  out.run = options_.run;
+  return out;
+}
+
+PeerRequests::Parts Shard::peer_requests_parts() {
+  return {.run = options_.run,
+          .clock = clock_,
+          .turns = env_.turns,
+          .store = env_.store,
+          .replicas = replicas_,
+          .comparisons = upkeep_.repair().answers(),
+          .streams = upkeep_.streams().source(),
+          .gate = gate_,
+          .parked = parked_,
+          .connections = connections_,
+          .mesh = env_.mesh,
+          .settle = [this] { settle(); }};
+}
+
+void Shard::attach(Transport& transport) {
+  is_attached_ = true;
+  connections_.attach(transport);
+  links_.attach(transport);
+  upkeep_.set_view_of_senders();
+}
+
+void Shard::set_view(std::shared_ptr<const RingView> view) {
+  const bool has_new_epoch = view_ == nullptr || view_->epoch != view->epoch;
+  view_ = std::move(view);
+  clock_.set_bounds(view_->clock);
+  links_.set_view(view_);
+  placements_.set_view(view_);
+  service_.set_view(view_);
+  native_.set_view(view_);
+  port_.set_view(view_);
+  peer_requests_.set_view(view_);
+  if (has_new_epoch) {
+    replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards);
+  }
+  upkeep_.set_view(view_);
+  if (is_attached_) {
+    // Handle lost links before the calls below send new requests. report_lost_links() fails every
+    // request that is pending on such a link, so calling it later would fail the new ones, too.
+    report_lost_links();
+    if (has_new_epoch) {
+      peer_requests_.on_epoch();
+      coordinator_.on_ring(now());
+    }
+    upkeep_.set_view_of_senders();
+  }
+  settle();
+}
+
+wire::Hello Shard::hello(ShardIndex theirs) const {
+  return {.role = wire::Role::peer,
+          .cluster = view_->epoch->cluster(),
+          .node = options_.node,
+          .run = options_.run,
+          .shard = theirs,
+          .shards = options_.shards,
+          .features = wire::own_features,
+          .build = options_.build};
+}
+
+void Shard::on_open(ConnectionId connection, const wire::Hello& theirs) {
+  if (!links_.target_of(connection)) return connections_.on_open(connection, theirs);
+  links_.on_open(connection, theirs);
+  // If the address belongs to a different node than expected, the call above has closed the link.
+  // Report the lost link to any requests that were waiting on it.
+  settle();
+}
+
+void Shard::on_closed(ConnectionId connection, const Error& /*why*/) {
+  connections_.on_closed(connection);
+  peer_requests_.on_closed(connection);
+  links_.on_closed(connection);
+  settle();
+}
+
+void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
+  if (connections_.holds_back(connection, header, body)) return;
+  if (NativeProtocol::takes(header.kind)) {
+    native_.on_frame(connection, header, body);
+  } else if (PeerRequests::takes(header.kind)) {
+    peer_requests_.on_frame(connection, header, body);
+  } else if (header.kind == wire::Kind::broadcast && on_broadcast_ &&
+             connections_.peer(connection) != nullptr) {
+    on_broadcast_(header.request_id, body, [this, connection](Bytes frame) {
+      connections_.send(connection, std::move(frame));
+    });
+  } else if (header.kind == wire::Kind::go_away) {
+    links_.on_go_away(connection);
+  } else if (header.kind == wire::Kind::apply_reply ||
+             header.kind == wire::Kind::replica_read_reply) {
+    // Handling an answer reads the time several times. `hold` caches the time, so that the system
+    // clock is read only once.
+    const ClampedClock::Hold hold(clock_);
+    on_answer(connection, header, body);
+  } else {
+    on_answer(connection, header, body);
+  }
+  settle();
+}
+
+void Shard::on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
+  const auto from = links_.on_heard(connection);
+  if (from && (service_.on_frame(header, body) || calls_.on_frame(header, body))) return;
+  if (!from || !port_.on_frame(*from, header, body)) ++frames_undecodable_;
+}
+
+void Shard::on_store_progress() {
+  const auto status = env_.store.status();
+  if (status.state != reported_state_) {
+    reported_state_ = status.state;
+    const std::string which = "shard " + std::to_string(options_.shard.value);
+    if (status.state == StoreState::healthy) {
+      env_.log.info("storage", which + " accepts writes again");
+    } else {
+      env_.log.error("storage", which + ": " + status.reason);
+    }
+  }
+  gate_.release();
+  if (status.state == StoreState::stopped) {
+    replicas_.stop_serving("the disk of this node has failed: " + status.reason);
+    gate_.drop_all();
+  }
+  settle();
+}
+
+void Shard::settle() {
+  if (links_.has_lost()) report_lost_links();
+  if (const auto next = coordinator_.next_wakeup()) wakeup_.set(*next);
+}
+
+void Shard::report_lost_links() {
+  // Handling a lost link may end another link, so this repeats until none is left.
+  for (auto lost = links_.take_lost(); !lost.empty(); lost = links_.take_lost()) {
+    for (const auto& target : lost) {
+      // Returns true if requests for the partition used the lost link. If the link's node has left
+      // the view, there is no way to tell, so every partition counts as affected.
+      const auto carried = [&](PartitionId partition) {
+        return links_.shard_of(target.node, partition).value_or(target) == target;
+      };
+      coordinator_.on_peer_lost(target.node, carried, now());
+      service_.on_peer_lost(target);
+      calls_.on_peer_lost(target);
+    }
+  }
+}
+
+coordinator::Now Shard::now() const {
+  return {.time = env_.clock.now(), .wall = env_.clock.wall_now()};
+}
+
+void Shard::drain(std::move_only_function<void()> done) {
+  connections_.say_goodbye();
+  for (const auto& server : servers_) server->drain();
+  drain_.start(std::move(done));
+}
+
+void Shard::inspect(BytesView key, InspectionsDone done) {
+  inspect_owners(key,
+                 {.self = options_.node,
+                  .epoch = *view_->epoch,
+                  .copies = replicas_.copies(),
+                  .calls = calls_},
+                 std::move(done));
+}
+
+std::vector<std::pair<PartitionId, std::uint64_t>> Shard::partition_records() const {
+  std::vector<std::pair<PartitionId, std::uint64_t>> out;
+  const auto partitions = view_->epoch->partitions();
+  for (std::uint32_t p = options_.shard.value; p < partitions; p += options_.shards) {
+    const auto* tree = env_.store.tree(PartitionId{p});
+    if (tree != nullptr && tree->root().records > 0) {
+      out.emplace_back(PartitionId{p}, tree->root().records);
+    }
+  }
+  return out;
+}
+
+ShardStatus Shard::status() const {
+  ShardStatus out;
+  out.shard = options_.shard;
+  out.store = env_.store.status();
+  out.copies = copies().copies();
+  out.unsure_copies = copies().unsure_copies();
+  out.copies_in_doubt = copies().copies_in_doubt();
+  out.copies_without_votes = copies().copies_without_votes();
+  out.connections = connections_.size();
+  out.operations = coordinator_.operations();
+  out.waiting_for_log = gate_.waiting();
+  const auto& served = service_.counters();
+  out.gets = served.gets;
+  out.puts = served.puts;
+  out.scans = served.scans;
+  out.failed = served.failed;
+  out.passed_between_shards = served.passed_between_shards;
+  out.get_latency = served.get_latency;
+  out.put_latency = served.put_latency;
+  out.requests = service_.meter().report(clock_.now(), clock_.wall_now());
+  out.owner_times = coordinator_.owner_times().owners();
+  out.traffic = thread_traffic();
+  out.expired = served.expired + peer_requests_.expired();
+  out.refused = service_.admission().refused();
+  out.forwarded = service_.forwarded();
+  out.hints_left = port_.hints_left();
+  out.parked = parked_.size();
+  out.parked_refused = parked_.refused();
+  out.frames_undecodable = frames_undecodable_ + port_.undecodable();
+  out.clients_cut_off = connections_.cut_off();
+  if (const auto* turns = env_.turns.lengths()) out.turns = *turns;
+  out.local = replicas_.copies().counters();
+  out.held = replicas_.held().counters();
+  out.purged = replicas_.purges().counters();
+  out.fallback = replicas_.fallbacks().counters();
+  out.handoff = upkeep_.handoff().status();
+  out.purge = upkeep_.purge().status();
+  out.anti_entropy = upkeep_.repair().anti_entropy().status();
+  out.scrub = upkeep_.repair().scrub().status();
+  out.streams = upkeep_.streams().status();
+  out.coordinator = coordinator_.counters();
+  out.clock_readings_clamped = clock_.readings_clamped();
+  out.wall = clock_.wall_now();
+  return out;
+}
+
+}  // namespace coterie

@@ -1,0 +1,186 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/env/clock.h"
+#include "base/env/timers.h"
+#include "base/env/transport.h"
+#include "base/env/turns.h"
+#include "base/log.h"
+#include "base/random.h"
+#include "node/common/alarm.h"
+#include "node/common/clamped_clock.h"
+#include "node/common/port.h"
+#include "node/common/ring_view.h"
+#include "node/coordinator/admission.h"
+#include "node/coordinator/coordinator.h"
+#include "node/native/native_protocol.h"
+#include "node/peers/connections.h"
+#include "node/peers/peer_calls.h"
+#include "node/peers/peer_links.h"
+#include "node/replica/copies/durable_gate.h"
+#include "node/replica/copies/local_replicas.h"
+#include "node/service/mesh.h"
+#include "node/service/parked_frames.h"
+#include "node/service/placements.h"
+#include "node/service/service.h"
+#include "node/shard/coordinator_port.h"
+#include "node/shard/drain.h"
+#include "node/shard/inspections.h"
+#include "node/shard/peer_requests.h"
+#include "node/shard/shard_status.h"
+#include "node/shard/upkeep/upkeep.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// One shard of a node. It wires together the components that serve clients and peers, hold the
+/// shard's copies, and run background work. Used by one thread.
+class Shard final : public TransportHandler {
+ public:
+  struct Environment {
+    const Clock& clock;
+    Timers& timers;
+    const Turns& turns;
+    Store& store;
+    Mesh& mesh;
+    Log& log;
+    /// Optional callback that reports the shard's progress in a change of owners, such as a durable
+    /// fence or a complete copy. It runs on the shard's thread, possibly already during the shard's
+    /// constructor.
+    ShardStreams::OnEvidence on_evidence = {};
+  };
+  struct Options {
+    NodeId node;
+    RunId run;
+    ShardIndex shard;
+    std::uint16_t shards = 1;
+    /// The id of the last power loss that may have destroyed writes, or 0 if there was none (see
+    /// CopyDoubt).
+    std::uint64_t doubt = 0;
+    std::string build;
+    std::uint64_t value_bytes = limits::value_bytes_default;
+    coordinator::Admission::Limits admission;
+    coordinator::Options coordinator;
+    Upkeep::Options upkeep;
+    Duration slow{0};  ///< requests slower than this are logged; 0 disables that logging
+  };
+
+  Shard(const Environment& environment, Options options, Random random,
+        std::shared_ptr<const RingView> view);
+  Shard(const Shard&) = delete;
+  Shard& operator=(const Shard&) = delete;
+  ~Shard() override;
+
+  /// Sets the transport. Call this once, before anything else.
+  void attach(Transport& transport);
+  void set_view(std::shared_ptr<const RingView> view);
+  [[nodiscard]] ShardStatus status() const;
+  /// Returns the record count of each non-empty partition, sorted by partition.
+  [[nodiscard]] std::vector<std::pair<PartitionId, std::uint64_t>> partition_records() const;
+  /// Returns the anti-entropy component, so that admin commands can start, cancel, pause or resume
+  /// it.
+  [[nodiscard]] transfer::AntiEntropy& anti_entropy() { return upkeep_.repair().anti_entropy(); }
+  [[nodiscard]] transfer::Scrub& scrub() { return upkeep_.repair().scrub(); }
+  /// Returns the hello that this shard sends at the beginning of a connection. For an outgoing
+  /// connection, `theirs` is the shard to reach. For an incoming one, it is this shard's own index.
+  [[nodiscard]] wire::Hello hello(ShardIndex theirs) const;
+
+  /// Asks each owner of `key` (in its on-disk form) for its version of the record. The answers are
+  /// in owner order. `done` is called once, on this thread and within a bounded time, unless the
+  /// shard is destroyed first.
+  void inspect(BytesView key, InspectionsDone done);
+
+  /// Returns the handoff component, so that admin commands can pause, resume or cancel it.
+  [[nodiscard]] transfer::Handoff& handoff() { return upkeep_.handoff(); }
+
+  /// Prepares the shard for shutdown: asks all connected clients and peers to switch to other
+  /// nodes, but keeps serving requests. Call this only once. `done` is called once: when nothing is
+  /// in progress and all clients have disconnected, or after limits::drain_most.
+  void drain(std::move_only_function<void()> done);
+
+  /// Returns the purge component, so that admin commands can start, pause or resume it.
+  [[nodiscard]] transfer::Purge& purge() { return upkeep_.purge(); }
+  [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
+  [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }
+  /// Returns this shard's incoming streams, so that their rate limit can be set.
+  [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
+
+  /// Adds a server for an additional client protocol, such as Redis. Such a server uses the shard
+  /// through service(), connections() and the other accessors that follow.
+  void add(std::unique_ptr<PortServer> server) { servers_.push_back(std::move(server)); }
+  [[nodiscard]] PortServer& server(std::size_t index) { return *servers_[index]; }
+  [[nodiscard]] service::Service& service() { return service_; }
+  [[nodiscard]] Connections& connections() { return connections_; }
+  [[nodiscard]] const RingView& view() const { return *view_; }
+  [[nodiscard]] const Clock& clock() const { return clock_; }
+  [[nodiscard]] const Options& options() const { return options_; }
+  [[nodiscard]] PeerCalls& calls() { return calls_; }
+  /// A callback that handles another node's request about Redis channels or scripts
+  /// (wire::Broadcast), and passes the reply frame to `answer`.
+  using BroadcastHandler = std::function<void(std::uint64_t request_id, BytesView body,
+                                              std::move_only_function<void(Bytes)> answer)>;
+  void set_broadcast_handler(BroadcastHandler handler) { on_broadcast_ = std::move(handler); }
+  /// Reports lost links to the shard's components, and sets the timer for the coordinator's next
+  /// wake-up. Call this after handling each event.
+  void settle();
+
+  // The next two functions receive requests and answers from other shards of this node (see Mesh).
+  void on_passed(const PassedRequest& request) { service_.on_passed(request); }
+  void on_passed_answer(coordinator::ClientHandle client, Bytes answer) {
+    service_.on_passed_answer(client, std::move(answer));
+  }
+
+  void on_open(ConnectionId connection, const wire::Hello& theirs) override;
+  void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) override;
+  void on_closed(ConnectionId connection, const Error& why) override;
+
+ private:
+  void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
+  void on_store_progress();
+  /// Reports each link lost since the last call to the components that are waiting for answers on
+  /// it.
+  void report_lost_links();
+  [[nodiscard]] coordinator::Now now() const;
+
+  // These functions build the constructor arguments for the shard's components.
+  [[nodiscard]] service::Service::Parts service_parts();
+  [[nodiscard]] CoordinatorPort::Parts port_parts();
+  [[nodiscard]] Upkeep::Parts upkeep_parts();
+  [[nodiscard]] PeerRequests::Parts peer_requests_parts();
+  [[nodiscard]] coordinator::Options coordinator_options() const;
+
+  ClampedClock clock_;
+  // The shard's Environment. Its clock is replaced by clock_, which keeps the wall time close to
+  // that of the other nodes.
+  Environment env_;
+  Options options_;
+  std::shared_ptr<const RingView> view_;
+  bool is_attached_ = false;
+  Connections connections_;
+  PeerLinks links_;
+  DurableGate gate_;
+  LocalReplicas replicas_;
+  ParkedFrames parked_;
+  PeerCalls calls_;
+  service::Placements placements_;
+  service::Service service_;
+  NativeProtocol native_;
+  CoordinatorPort port_;
+  coordinator::Coordinator coordinator_;
+  Upkeep upkeep_;
+  PeerRequests peer_requests_;
+  Drain drain_;
+  Alarm wakeup_;
+  StoreState reported_state_ = StoreState::healthy;
+  std::uint64_t frames_undecodable_ = 0;
+  BroadcastHandler on_broadcast_;
+  std::vector<std::unique_ptr<PortServer>> servers_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,83 @@
+#include "node/shard/shard_lifecycle.h"
+
+#include <utility>
+
+#include "node/shard/run_note.h"
+
+namespace coterie {
+
+Result<std::unique_ptr<ShardLifecycle>> ShardLifecycle::open(Parts parts, Options options,
+                                                             Random random) {
+  std::unique_ptr<ShardLifecycle> out(
+      new ShardLifecycle(std::move(parts), std::move(options), random));
+  if (auto opened = out->open_store(); !opened) return std::unexpected(opened.error());
+  return out;
+}
+
+Result<void> ShardLifecycle::open_store() {
+  const auto position = parts_.table.position();
+  if (!position) return std::unexpected(position.error());
+  const auto doubt = begin_run(
+      parts_.files, options_.run_note,
+      {.boot = options_.boot, .has_data = position->value > 0, .fresh_doubt = random_.next() | 1});
+  if (!doubt) return std::unexpected(doubt.error());
+  options_.shard.doubt = *doubt;
+  LogStoreOptions& store = options_.store;
+  store.partitions = options_.partitions;
+  store.shard = options_.shard.shard;
+  store.shards = options_.shard.shards;
+  store.new_log_id = random_.next() | 1;
+  store.has_lost_all = options_.has_lost_all;
+  auto opened = LogStore::open({.files = parts_.files,
+                                .table = parts_.table,
+                                .commit = parts_.commit,
+                                .checkpoint = parts_.checkpoint,
+                                .clock = parts_.clock,
+                                .timers = parts_.timers,
+                                .pages = parts_.pages},
+                               store);
+  if (!opened) return std::unexpected(opened.error());
+  store_ = *std::move(opened);
+  if (!store_->recovery_note().empty()) {
+    parts_.log.warn("storage", "shard " + std::to_string(options_.shard.shard.value) + ": " +
+                                   store_->recovery_note());
+  }
+  return {};
+}
+
+void ShardLifecycle::begin(std::shared_ptr<const RingView> view) {
+  if (is_closing_) return;
+  shard_ = std::make_unique<Shard>(Shard::Environment{.clock = parts_.clock,
+                                                      .timers = parts_.timers,
+                                                      .turns = parts_.turns,
+                                                      .store = *store_,
+                                                      .mesh = parts_.mesh,
+                                                      .log = parts_.log,
+                                                      .on_evidence = options_.on_evidence},
+                                   options_.shard, random_.fork(), std::move(view));
+  shard_->attach(parts_.connect(*shard_));
+}
+
+void ShardLifecycle::close(std::function<void()> done) {
+  is_closing_ = true;
+  store_->close([this, done = std::move(done)] {
+    note_end();
+    done();
+  });
+}
+
+/// Saves a note that the shard shut down with all writes synced. Without the note, the node might
+/// assume after a restart that writes were lost, and run anti-entropy unnecessarily.
+void ShardLifecycle::note_end() {
+  if (store_->synced() < store_->last()) return;
+  if (auto noted = end_run(parts_.files, options_.run_note); !noted) {
+    parts_.log.warn("shard", noted.error().message);
+  }
+}
+
+OwnLog ShardLifecycle::own_log() const {
+  return {
+      .log_id = store_->log_id(), .synced = store_->synced().value, .last = store_->last().value};
+}
+
+}  // namespace coterie

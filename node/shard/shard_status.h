@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "base/env/traffic.h"
+#include "base/histogram.h"
+#include "base/ids.h"
+#include "base/instant.h"
+#include "node/coordinator/common/parts.h"
+#include "node/replica/copies/local_replicas.h"
+#include "node/service/activity/report.h"
+#include "node/transfer/anti_entropy/anti_entropy.h"
+#include "node/transfer/hinted_handoff/handoff.h"
+#include "node/transfer/purge/purge.h"
+#include "node/transfer/scrub/scrub.h"
+#include "node/transfer/stream/stream_status.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// The state and the counters of a shard at one moment, for status and metrics.
+struct ShardStatus {
+  ShardIndex shard;
+  StoreStatus store;
+  std::size_t copies = 0;
+  std::size_t unsure_copies = 0;
+  // The number of copies that may have lost writes in a power failure. They refuse reads only for
+  // buckets with interval durability.
+  std::size_t copies_in_doubt = 0;
+  // The number of copies that were refilled after data loss and are not yet allowed to vote on
+  // registers.
+  std::size_t copies_without_votes = 0;
+  std::size_t connections = 0;
+  std::size_t operations = 0;
+  std::size_t waiting_for_log = 0;
+  std::uint64_t gets = 0;
+  std::uint64_t puts = 0;
+  std::uint64_t scans = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t refused = 0;  // requests that admission control refused
+  std::uint64_t forwarded = 0;
+  std::uint64_t passed_between_shards = 0;
+  std::uint64_t hints_left = 0;
+  std::uint64_t expired = 0;  // requests that were dropped because their deadline had passed
+  // The number of requests that are waiting for their records to be read from disk.
+  std::size_t parked = 0;
+  // The number of requests refused because too many others were waiting for the disk.
+  std::uint64_t parked_refused = 0;
+  std::uint64_t frames_undecodable = 0;
+  // Clients that were disconnected because they did not read their answers.
+  std::uint64_t clients_cut_off = 0;
+  std::uint64_t clock_readings_clamped = 0;
+  WallTime wall;  // the current time on the clock that the shard uses for timestamps
+  LocalCopies::Counters local;
+  HeldCopies::Counters held;
+  CopyPurges::Counters purged;
+  FallbackCopies::Counters fallback;
+  transfer::HandoffStatus handoff;
+  transfer::PurgeStatus purge;
+  transfer::AntiEntropyStatus anti_entropy;
+  transfer::ScrubStatus scrub;
+  transfer::StreamsStatus streams;
+  coordinator::Counters coordinator;
+  activity::Report requests;
+  std::vector<coordinator::OwnerTimes::Owner> owner_times;
+  Traffic traffic;
+  Histogram get_latency;
+  Histogram put_latency;
+  Histogram turns;  // how long each iteration of the shard's event loop took
+};
+
+}  // namespace coterie

@@ -1,0 +1,124 @@
+#include "node/shard/upkeep/bucket_sweep.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/codec.h"
+#include "node/replica/copies/key_bucket.h"
+#include "storage/records/record.h"
+
+namespace coterie {
+namespace {
+
+constexpr BytesView sweep_key = "b";
+constexpr std::uint8_t sweep_format = 1;
+constexpr auto sweep_yield_pause = std::chrono::milliseconds(50);
+
+/// Returns the number of deleted buckets. Bucket ids are assigned consecutively, so each id that is
+/// missing from the epoch belongs to a deleted bucket.
+std::uint64_t deleted_buckets(const Epoch& epoch) {
+  const BucketId highest = epoch.contents().highest_deleted_bucket;
+  const auto left = std::ranges::count_if(
+      epoch.buckets(), [highest](const Bucket& bucket) { return bucket.id <= highest; });
+  return highest.value - static_cast<std::uint64_t>(left);
+}
+
+Write erasure_of(BytesView key, BytesView record) {
+  const auto digest = peek_digest(key, record);
+  return {.key = Bytes(key),
+          .old_leaf_hash = leaf_hash(key, digest.value_or(0)),
+          .replaces_damaged = !digest};
+}
+
+}  // namespace
+
+BucketSweep::BucketSweep(const Parts& parts, ShardIndex shard, std::function<bool()> should_yield)
+    : parts_(parts),
+      shard_(shard),
+      should_yield_(std::move(should_yield)),
+      alarm_(parts_.clock, parts_.timers, [this] { run(); }) {}
+
+void BucketSweep::set_epoch(std::shared_ptr<const Epoch> epoch) {
+  epoch_ = std::move(epoch);
+  const std::uint64_t deleted = deleted_buckets(*epoch_);
+  if (deleted == progress_.deleted) return;
+  progress_ = stored_progress();
+  if (progress_.deleted != deleted) progress_ = {.deleted = deleted};
+  wake_after(limits::copy_tend_pause);
+}
+
+BucketSweep::Progress BucketSweep::stored_progress() const {
+  const auto stored = parts_.store.get(Space::meta, sweep_key);
+  if (!stored || !*stored) return {};
+  ByteReader reader(**stored);
+  if (reader.u8() != sweep_format) return {};
+  const Progress out{
+      .deleted = reader.u64(), .phase = Phase{reader.u8()}, .next_key = Bytes(reader.sized())};
+  return reader.finished() && out.phase <= Phase::done ? out : Progress{};
+}
+
+Space BucketSweep::space() const {
+  return progress_.phase == Phase::hints ? Space::hints : Space::records;
+}
+
+void BucketSweep::wake_after(Duration pause) {
+  if (progress_.phase != Phase::done) alarm_.set(parts_.clock.now() + pause);
+}
+
+void BucketSweep::run() {
+  parts_.parked.when_at_hand(
+      {.space = space(), .key = progress_.next_key, .records = limits::batch_writes}, [this] {
+        if (progress_.phase == Phase::done) return;
+        if (!erase_batch()) return wake_after(limits::full_retry);
+        wake_after(should_yield_() ? sweep_yield_pause : limits::copy_tend_pause);
+      });
+}
+
+/// Erases the next batch of keys of deleted buckets. Returns false if the batch must be retried
+/// later.
+bool BucketSweep::erase_batch() {
+  if (parts_.store.backlog() >= Backlog::clients_wait) return false;
+  Progress next{.deleted = progress_.deleted, .phase = progress_.phase};
+  std::vector<Write> writes;
+  std::vector<Bytes> hints;
+  std::size_t keys = 0;
+  std::size_t bytes = 0;
+  const auto visit = [&](BytesView key, BytesView value) {
+    if (++keys > limits::batch_writes || bytes > limits::range_scan_bytes) {
+      next.next_key = key;
+      return false;
+    }
+    bytes += value.size();
+    if (next.phase == Phase::records) {
+      if (is_of_deleted_bucket(*epoch_, key)) writes.push_back(erasure_of(key, value));
+    } else if (const auto hint = transfer::decode_hint_key(key)) {
+      if (is_of_deleted_bucket(*epoch_, hint->key)) hints.emplace_back(key);
+    }
+    return true;
+  };
+  if (!parts_.store.scan(space(), progress_.next_key, {}, visit)) return false;
+  for (const Bytes& hint : hints) {
+    if (!parts_.handoff.discard(hint)) return false;
+  }
+  if (next.next_key.empty()) next.phase = next.phase == Phase::hints ? Phase::records : Phase::done;
+
+  Bytes state;
+  ByteWriter writer(state);
+  writer.u8(sweep_format);
+  writer.u64(next.deleted);
+  writer.u8(std::to_underlying(next.phase));
+  writer.sized(next.next_key);
+  writes.push_back(
+      {.space = Space::meta, .key = Bytes(sweep_key), .value = state, .frees_room = true});
+  if (!parts_.store.append(writes)) return false;
+  progress_ = std::move(next);
+  if (progress_.phase == Phase::done) {
+    parts_.log.info("storage", "shard " + std::to_string(shard_.value) +
+                                   " has erased the data of all deleted buckets");
+  }
+  return true;
+}
+
+}  // namespace coterie

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "base/log.h"
+#include "node/common/alarm.h"
+#include "node/service/parked_frames.h"
+#include "node/transfer/hinted_handoff/handoff.h"
+#include "ring/epoch.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// Erases the hints, records and pages of deleted buckets from one shard. It reads all keys of the
+/// shard once, in batches, and resumes after a restart. One pass is enough, because the shard
+/// stores nothing for a bucket once it knows of the deletion. Used by one thread.
+class BucketSweep {
+ public:
+  struct Parts {
+    const Clock& clock;
+    Timers& timers;
+    Store& store;
+    Log& log;
+    ParkedFrames& parked;
+    transfer::Handoff& handoff;
+  };
+
+  BucketSweep(const Parts& parts, ShardIndex shard, std::function<bool()> should_yield);
+  void set_epoch(std::shared_ptr<const Epoch> epoch);
+
+ private:
+  /// The phase of a sweep. The numeric values are stored on disk, so they must not change.
+  enum class Phase : std::uint8_t { hints = 0, records = 1, done = 2 };
+  struct Progress {
+    // How many deleted buckets there were when this sweep began.
+    std::uint64_t deleted = 0;
+    Phase phase = Phase::hints;
+    Bytes next_key;
+  };
+
+  [[nodiscard]] Progress stored_progress() const;
+  [[nodiscard]] Space space() const;
+  void wake_after(Duration pause);
+  void run();
+  [[nodiscard]] bool erase_batch();
+
+  Parts parts_;
+  ShardIndex shard_;
+  std::function<bool()> should_yield_;
+  std::shared_ptr<const Epoch> epoch_;
+  Progress progress_;
+  Alarm alarm_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,119 @@
+#include "node/shard/upkeep/upkeep.h"
+
+#include <utility>
+
+namespace coterie {
+namespace {
+
+transfer::Handoff::Options handoff_of(NodeId self, transfer::Handoff::Options options) {
+  options.self = self;
+  return options;
+}
+
+BucketSweep::Parts sweep_parts(const Upkeep::Parts& parts, transfer::Handoff& handoff) {
+  return {.clock = parts.clock,
+          .timers = parts.timers,
+          .store = parts.store,
+          .log = parts.log,
+          .parked = parts.parked,
+          .handoff = handoff};
+}
+
+}  // namespace
+
+Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,
+               const Options& options, Random random)
+    : self_(self),
+      store_(parts.store),
+      admission_(parts.admission),
+      handoff_performer_({.copies = parts.replicas.copies(),
+                          .links = parts.links,
+                          .calls = parts.calls,
+                          .admission = parts.admission}),
+      handoff_({.clock = parts.clock,
+                .timers = parts.timers,
+                .store = parts.store,
+                .records = parts.replicas.hints(),
+                .port = handoff_performer_,
+                .log = parts.log,
+                .on_marks = [this] { repair_.anti_entropy().look_at_marks(); }},
+               handoff_of(self, options.handoff), random.fork()),
+      purge_performer_({.self = self,
+                        .clock = parts.clock,
+                        .purges = parts.replicas.purges(),
+                        .gate = parts.gate,
+                        .calls = parts.calls,
+                        .parked = parts.parked,
+                        .settle = parts.settle}),
+      purge_(parts.timers, purge_performer_,
+             {.self = self,
+              .shard = shard,
+              .shards = shards,
+              .is_enabled = options.purge.is_enabled,
+              .interval = options.purge.interval}),
+      repair_({.clock = parts.clock,
+               .timers = parts.timers,
+               .store = parts.store,
+               .held = parts.replicas.held(),
+               .copies = parts.replicas.copies(),
+               .calls = parts.calls,
+               .log = parts.log,
+               .should_yield = [this] { return should_yield(); },
+               .marks = [this] { return handoff_.needs_repair(); },
+               .repaired = [this](const transfer::NeedsRepair& mark) { handoff_.repaired(mark); },
+               .may_lack = [this](PartitionId copy, NodeId owner) { handoff_.mark(copy, owner); },
+               .settle = parts.settle},
+              {.self = self,
+               .shard = shard,
+               .anti_entropy = options.anti_entropy,
+               .scrub = options.scrub},
+              random.fork()),
+      streams_({.clock = parts.clock,
+                .timers = parts.timers,
+                .store = parts.store,
+                .held = parts.replicas.held(),
+                .copies = parts.replicas.copies(),
+                .gate = parts.gate,
+                .links = parts.links,
+                .calls = parts.calls,
+                .log = parts.log,
+                .hints = parts.replicas.hints(),
+                .should_yield = [this] { return should_yield(); },
+                .on_evidence = parts.on_evidence,
+                .settle = parts.settle},
+               {.self = self,
+                .shard = shard,
+                .shards = shards,
+                .bytes_a_second = options.stream_bytes_a_second},
+               random.fork()),
+      tender_(parts.timers, parts.replicas.held(), [this] { return should_yield(); }),
+      sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }) {}
+
+void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {
+  const bool has_new_epoch = view_ == nullptr || view_->epoch != view->epoch;
+  view_ = view;
+  handoff_performer_.set_view(view);
+  handoff_.on_view(view->epoch);
+  purge_performer_.set_view(view);
+  if (has_new_epoch) purge_.set_epoch(view->epoch);
+  if (has_new_epoch) sweep_.set_epoch(view->epoch);
+}
+
+void Upkeep::set_view_of_senders() {
+  repair_.set_view(view_);
+  streams_.set_view(view_);
+}
+
+bool Upkeep::should_yield() const {
+  return admission_.is_under_pressure() || store_.backlog() != Backlog::none;
+}
+
+/// Marks the new copy for a comparison with all other owners, because one of them may lack writes.
+/// This node has just become an owner, so it has no hints that say which owner missed what.
+void Upkeep::on_gained(PartitionId partition, const Epoch& epoch) {
+  for (const auto owner : epoch.owners(partition)) {
+    if (owner != self_) handoff_.mark(partition, owner);
+  }
+}
+
+}  // namespace coterie

@@ -1,0 +1,479 @@
+#include "node/transfer/anti_entropy/anti_entropy.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.h"
+#include "node/transfer/yielding.h"
+#include "ring/transition/entries.h"
+
+namespace coterie::transfer {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t steps_a_turn = 16;
+constexpr Duration started_within = 2s;
+constexpr Duration returned_within = 1s;
+constexpr Duration failed_retry = 30s;
+constexpr Duration window_pause = 1min;
+constexpr Duration refill_pause = 1s;
+constexpr Duration marks_pause = 2s;
+constexpr std::uint64_t cpu_burst_ns = 5'000'000;
+constexpr std::uint64_t ns_a_percent = 10'000'000;  // one percent of a second, in nanoseconds
+/// The number of times that a copy which may be missing data is compared with each owner.
+/// Comparisons use shortened record hashes, so a collision could hide a difference. The second
+/// comparison shortens the hashes differently to catch that. It is skipped if the first one finds
+/// the Merkle trees equal.
+constexpr unsigned passes_of_a_refill = 2;
+
+}  // namespace
+
+AntiEntropy::AntiEntropy(const Environment& environment, const Options& options, Random random)
+    : env_(environment),
+      options_(options),
+      random_(random),
+      bytes_(std::max<std::uint64_t>(1, options.schedule.bytes_a_second),
+             std::max<std::uint64_t>(1, options.schedule.bytes_a_second / burst_part)),
+      cpu_(std::max<std::uint64_t>(1, options.schedule.cpu_percent * ns_a_percent), cpu_burst_ns),
+      damaged_({.copies = env_.copies,
+                .others = env_.others,
+                .owners = [this](PartitionId partition) { return other_owners(partition); },
+                .quorum = [this](PartitionId partition) { return quorum(partition); }}),
+      verified_(env_.store) {
+  // Load the times at which each partition's copies were last known to be equal. An error can be
+  // ignored, because the next comparisons set these times again.
+  (void)verified_.load();
+}
+
+AntiEntropy::~AntiEntropy() {
+  env_.timers.cancel(timer_);
+}
+
+void AntiEntropy::on_view(std::shared_ptr<const Epoch> epoch, const std::vector<NodeId>& alive) {
+  const Instant now = env_.clock.now();
+  if (epoch_ != epoch) {
+    epoch_ = std::move(epoch);
+    for (auto& [node, peer] : peers_) peer.shared.clear();
+    for (const auto partition : epoch_->partitions_held_by(options_.self)) {
+      if (env_.copies.copy(partition) == nullptr) continue;
+      for (const auto other : other_owners(partition)) {
+        auto& peer = peers_[other];
+        if (options_.self < other) peer.shared.push_back(partition);
+      }
+    }
+    std::erase_if(refills_, [this](const auto& refill) {
+      return !epoch_->holds(options_.self, refill.first) ||
+             epoch_->readers(refill.first).size() == 1;
+    });
+    find_unsure(now);
+    forget_verified();
+  }
+  look_at_marks();
+  for (auto& [node, peer] : peers_) {
+    const bool was_alive =
+        std::exchange(peer.is_alive, std::ranges::find(alive, node) != alive.end());
+    if (was_alive || !peer.is_alive) continue;
+    peer.marks_rest = {};
+    const bool is_start = peer.reason == RepairReason::started;
+    if (!is_start) peer.reason = RepairReason::returned;
+    const Duration within = is_start ? started_within : returned_within;
+    peer.due = now + Duration{static_cast<std::int64_t>(
+                         random_.below(static_cast<std::uint64_t>(within.count())))};
+  }
+  pump();
+}
+
+/// Erases the entries of verified_ that this node is no longer responsible for. An entry says when
+/// all copies of a partition were last known to be equal. Only the owner with the lowest node id
+/// keeps it.
+void AntiEntropy::forget_verified() {
+  std::vector<PartitionId> stale;
+  for (const auto& [partition, through] : verified_.all()) {
+    const auto others = other_owners(partition);
+    const bool is_lowest =
+        std::ranges::all_of(others, [this](NodeId other) { return options_.self < other; });
+    if (others.empty() || !is_lowest) stale.push_back(partition);
+  }
+  for (const auto partition : stale) verified_.forget(partition);
+}
+
+void AntiEntropy::find_unsure(Instant now) {
+  for (const auto partition : epoch_->partitions_held_by(options_.self)) {
+    const auto* copy = env_.copies.copy(partition);
+    if (copy == nullptr || other_owners(partition).empty()) continue;
+    if (copy->state() != replica::CopyState::unsure && !copy->is_in_doubt()) continue;
+    if (refills_.try_emplace(partition).second) refill_due_ = now;
+  }
+}
+
+/// Returns the partition's other owners that answer reads (Epoch::readers()). Returns an empty list
+/// if this node itself does not answer reads, for example because it is still filling.
+std::vector<NodeId> AntiEntropy::other_owners(PartitionId partition) const {
+  const auto owners = epoch_->readers(partition);
+  if (std::ranges::count(owners, options_.self) == 0) return {};
+  std::vector<NodeId> out(owners.begin(), owners.end());
+  std::erase(out, options_.self);
+  return out;
+}
+
+RefillQuorum AntiEntropy::quorum(PartitionId partition) const {
+  const auto smallest = transition::smallest_quorums(*epoch_);
+  const auto w = epoch_->stage(partition) == Stage::cut_over ? smallest.new_w : smallest.w;
+  return {.others = other_owners(partition).size(),
+          .needed = epoch_->readers(partition).size() - w + 1};
+}
+
+void AntiEntropy::on_damaged(PartitionId partition, BytesView key) {
+  const Instant now = env_.clock.now();
+  if (key.empty()) {
+    if (epoch_ != nullptr) find_unsure(now);
+  } else {
+    damaged_.add(partition, key);
+  }
+  wake_at(now + yield_pause, now);
+}
+
+void AntiEntropy::look_at_marks() {
+  if (!options_.schedule.enabled || !env_.marks) return;
+  const Instant now = env_.clock.now();
+  const bool were_read = marks_read_at_ != Instant::min();
+  marks_due_ = were_read ? std::max(now, marks_read_at_ + marks_pause) : now;
+  if (!is_paused_) wake_at(std::max(marks_due_, now + yield_pause), now);
+}
+
+void AntiEntropy::resume() {
+  is_paused_ = false;
+  pump();
+}
+
+void AntiEntropy::on_answer(Instant began) {
+  const Instant now = env_.clock.now();
+  cpu_.take(now, static_cast<std::uint64_t>((now - began).count()));
+  pump();
+}
+
+void AntiEntropy::pump() {
+  if (is_pumping_ || epoch_ == nullptr) return;
+  is_pumping_ = true;
+  const Instant now = env_.clock.now();
+  count_bytes(now);
+  auto held = held_until(now);
+  bool goes_on = !held;
+  for (std::size_t steps = 0; goes_on && steps < steps_a_turn; ++steps) {
+    goes_on = step(now);
+    count_bytes(now);
+    if (const Instant ready = bytes_.ready(now); goes_on && ready > now) {
+      held = ready;
+      break;
+    }
+  }
+  const Instant end = env_.clock.now();
+  cpu_.take(end, static_cast<std::uint64_t>((end - now).count()));
+  is_pumping_ = false;
+  if (held) {
+    wake_at(*held, end);
+  } else if (goes_on) {
+    wake_at(end, end);
+  } else if (const Instant due = next_due(); due > now) {
+    wake_at(due, end);
+  }
+}
+
+void AntiEntropy::count_bytes(Instant now) {
+  const auto bytes = env_.others.bytes();
+  const auto fresh = bytes - std::exchange(bytes_seen_, bytes);
+  if (fresh == 0) return;
+  bytes_.take(now, fresh);
+  counts_.bytes += fresh;
+  if (running_ && is_command(running_->job)) command_->bytes += fresh;
+}
+
+std::optional<Instant> AntiEntropy::held_until(Instant now) {
+  if (env_.should_yield && env_.should_yield()) {
+    if (!yielding_since_) yielding_since_ = now;
+    if (now - *yielding_since_ < yields_most) return now + yield_pause;
+  }
+  yielding_since_.reset();
+  const Instant ready = std::max(bytes_.ready(now), cpu_.ready(now));
+  return ready > now ? std::optional(ready) : std::nullopt;
+}
+
+bool AntiEntropy::step(Instant now) {
+  if (damaged_.step(now)) return true;
+  if (!running_) return begin_job(now);
+  if (running_->round->step(now)) return true;
+  if (!running_->round->is_done()) return false;
+  finish_job(now);
+  return true;
+}
+
+/// Returns the time at which anti-entropy next has work to do. Work that is waiting for another
+/// node's answer does not count.
+Instant AntiEntropy::next_due() const {
+  Instant due = Instant::max();
+  if (damaged_.size() > 0) due = std::min(due, damaged_.due());
+  if (running_) return std::min(due, running_->round->due());
+  if (!refills_.empty()) due = std::min(due, refill_due_);
+  if (!options_.schedule.enabled || is_paused_) return due;
+  due = std::min(due, marks_due_);
+  for (const auto& [node, peer] : peers_) {
+    if (peer.is_alive && !peer.shared.empty()) due = std::min(due, peer.due);
+  }
+  return due;
+}
+
+void AntiEntropy::wake_at(Instant when, Instant now) {
+  if (when == Instant::max() || (wake_at_ && *wake_at_ <= when)) return;
+  env_.timers.cancel(timer_);
+  wake_at_ = when;
+  timer_ = env_.timers.start(std::max(Duration::zero(), when - now), [this] {
+    wake_at_.reset();
+    pump();
+  });
+}
+
+// The functions below choose which copies to compare next.
+
+bool AntiEntropy::begin_job(Instant now) {
+  add_refills(now);
+  add_marked(now);
+  // Alternate between comparisons of marked copies and regular comparisons. Otherwise a mark that
+  // cannot be cleared, for example because a disk is full, would starve the regular ones.
+  const bool is_turn =
+      jobs_.empty() || (was_marked_ && jobs_.front().reason == RepairReason::marked);
+  auto job = is_turn ? scheduled_job(now) : std::nullopt;
+  if (!job) {
+    if (jobs_.empty()) return false;
+    job = std::move(jobs_.front());
+    jobs_.pop_front();
+  }
+  was_marked_ = job->reason == RepairReason::marked;
+  start_round(*std::move(job), now);
+  return true;
+}
+
+/// For the local copies that may be missing data, queues a comparison with each live owner. These
+/// go ahead of all other comparisons.
+void AntiEntropy::add_refills(Instant now) {
+  if (refills_.empty() || refill_due_ > now) return;
+  refill_due_ = now + refill_pause;
+  for (const auto& [node, peer] : peers_) {
+    if (!peer.is_alive) continue;
+    Job job{.reason = RepairReason::refilling, .other = node, .bucket = {}};
+    for (const auto& [partition, refill] : refills_) {
+      const auto owners = other_owners(partition);
+      const auto passes = refill.passes.find(node);
+      const bool is_done = passes != refill.passes.end() && passes->second >= passes_of_a_refill;
+      if (!is_done && std::ranges::find(owners, node) != owners.end()) {
+        job.partitions.push_back(partition);
+      }
+    }
+    if (!job.partitions.empty()) jobs_.push_front(std::move(job));
+  }
+}
+
+/// Queues a comparison with each live owner whose copy is marked as missing writes. If there are
+/// any, the marks are checked again after a pause.
+void AntiEntropy::add_marked(Instant now) {
+  const bool is_at_it =
+      std::ranges::any_of(jobs_, [](const Job& job) { return job.reason == RepairReason::marked; });
+  if (marks_due_ > now || is_paused_ || is_at_it) return;
+  marks_read_at_ = now;
+  marks_due_ = Instant::max();
+  std::map<NodeId, std::vector<PartitionId>> lacking;
+  for (const auto& mark : env_.marks(now)) {
+    const auto peer = peers_.find(mark.target);
+    // Skip an owner that is away. The marks are read again when that owner comes back.
+    if (peer == peers_.end() || !peer->second.is_alive) continue;
+    const auto owners = other_owners(mark.partition);
+    if (std::ranges::find(owners, mark.target) == owners.end()) continue;
+    if (const Instant rest = peer->second.marks_rest; rest > now) {
+      marks_due_ = std::min(marks_due_, rest);
+      continue;
+    }
+    lacking[mark.target].push_back(mark.partition);
+    marks_due_ = std::min(marks_due_, now + marks_pause);
+  }
+  for (auto& [other, partitions] : lacking) {
+    jobs_.push_back({.reason = RepairReason::marked,
+                     .other = other,
+                     .partitions = std::move(partitions),
+                     .bucket = {}});
+  }
+}
+
+std::optional<AntiEntropy::Job> AntiEntropy::scheduled_job(Instant now) {
+  if (!options_.schedule.enabled || is_paused_) return std::nullopt;
+  for (auto& [node, peer] : peers_) {
+    if (!peer.is_alive || peer.shared.empty() || peer.due > now) continue;
+    if (peer.reason == RepairReason::scheduled && !is_in_window()) {
+      peer.due = now + jittered(window_pause);
+      continue;
+    }
+    peer.due = Instant::max();
+    return Job{.reason = std::exchange(peer.reason, RepairReason::scheduled),
+               .other = node,
+               .partitions = peer.shared,
+               .bucket = {}};
+  }
+  return std::nullopt;
+}
+
+bool AntiEntropy::is_in_window() const {
+  const auto& schedule = options_.schedule;
+  if (schedule.from_hour == schedule.to_hour) return true;
+  const auto since = std::chrono::floor<std::chrono::hours>(env_.clock.wall_now());
+  const auto hour = static_cast<std::uint32_t>(since.time_since_epoch().count() % 24);
+  if (schedule.from_hour < schedule.to_hour) {
+    return hour >= schedule.from_hour && hour < schedule.to_hour;
+  }
+  return hour >= schedule.from_hour || hour < schedule.to_hour;
+}
+
+/// Returns the interval with up to 10 percent of random jitter. Without jitter, nodes that started
+/// together would always run their comparisons at the same time.
+Duration AntiEntropy::jittered(Duration interval) {
+  const double factor = 0.9 + 0.2 * random_.unit();
+  return Duration{static_cast<std::int64_t>(static_cast<double>(interval.count()) * factor)};
+}
+
+void AntiEntropy::start_round(Job job, Instant now) {
+  const bool is_refill = job.reason == RepairReason::refilling;
+  const RepairRound::Options options{
+      .repair = {.changes = job.action == RepairAction::repair,
+                 .pushes = !is_refill,
+                 // Pause before rechecking a key that differs, so that writes in flight can arrive.
+                 // Refilling a copy that may be missing data needs no pause: it only fetches
+                 // records, and an unnecessary fetch is harmless.
+                 .pause = is_refill ? Duration::zero() : options_.schedule.pause},
+      .bucket = job.bucket,
+      .salt = random_.next()};
+  running_.emplace(
+      Running{.job = std::move(job), .began = now, .began_wall = env_.clock.wall_now()});
+  running_->round = std::make_unique<RepairRound>(
+      Comparison::Environment{.store = env_.store, .copies = env_.copies, .others = env_.others},
+      running_->job.other, running_->job.partitions, options,
+      RepairRound::Events{.partition = [this](const RoundResult& result) { on_partition(result); },
+                          .key = [this](const RepairedKey& key) { on_key(key); }});
+}
+
+void AntiEntropy::finish_job(Instant now) {
+  ++counts_.rounds;
+  if (running_->has_failed) ++counts_.rounds_failed;
+  const auto peer = peers_.find(running_->job.other);
+  const bool was_scheduled = peer != peers_.end() && peer->second.due == Instant::max();
+  if (was_scheduled) {
+    const auto interval = options_.schedule.interval;
+    peer->second.due =
+        now + jittered(running_->has_failed ? std::min(failed_retry, interval) : interval);
+  }
+  if (peer != peers_.end() && running_->job.reason == RepairReason::marked) {
+    peer->second.marks_rest = now + std::clamp(now - running_->began, marks_pause, failed_retry);
+  }
+  const bool was_command = is_command(running_->job);
+  running_.reset();
+  if (was_command) end_command_if_done();
+}
+
+void AntiEntropy::on_partition(const RoundResult& result) {
+  auto& running = *running_;
+  ++running.done;
+  ++counts_.partitions_compared;
+  if (result.is_equal) ++counts_.partitions_equal;
+  if (!result.outcome) running.has_failed = true;
+  const auto& job = running.job;
+  if (is_command(job)) count_for_command(result);
+  if (job.reason == RepairReason::refilling) return on_refilled_from(result);
+  const auto* copy = env_.copies.copy(result.partition);
+  const bool is_made_equal = result.outcome && job.action == RepairAction::repair && !job.bucket &&
+                             !result.is_unsure && copy != nullptr && !copy->may_lack_data();
+  if (!is_made_equal) return;
+  if (env_.made_equal) env_.made_equal(result.partition, job.other, running.began);
+  if (job.reason == RepairReason::marked && result.pulled > 0) spread(result);
+  const auto* tree = env_.store.tree(result.partition);
+  verified_.note({.partition = result.partition,
+                  .other = job.other,
+                  .began = running.began_wall,
+                  .is_equal = result.is_equal,
+                  .root = tree == nullptr ? 0 : tree->root().hash},
+                 other_owners(result.partition), env_.clock.wall_now());
+}
+
+/// Call this when a comparison with one owner has brought this node new writes. Marks the copies of
+/// the remaining owners for another comparison, because they may lack these writes, too.
+void AntiEntropy::spread(const RoundResult& result) {
+  if (!env_.may_lack) return;
+  for (const auto owner : other_owners(result.partition)) {
+    if (owner != running_->job.other) env_.may_lack(result.partition, owner);
+  }
+}
+
+void AntiEntropy::on_refilled_from(const RoundResult& result) {
+  const auto refill = refills_.find(result.partition);
+  if (refill == refills_.end() || !result.outcome) return;
+  auto& [partition, state] = *refill;
+  const auto other = running_->job.other;
+  state.passes[other] += result.is_equal ? passes_of_a_refill : 1;
+  if (result.is_unsure) {
+    state.unsure.insert(other);
+  } else {
+    state.unsure.erase(other);
+  }
+  std::size_t full = 0;
+  std::size_t definite = 0;
+  const auto owners = other_owners(partition);
+  for (const auto& [node, passes] : state.passes) {
+    // Count only current owners with which this copy has completed the required number of
+    // comparisons.
+    if (passes < passes_of_a_refill || std::ranges::count(owners, node) == 0) continue;
+    ++definite;
+    if (!state.unsure.contains(node)) ++full;
+  }
+  if (!quorum(partition).is_reached(full, definite)) return;
+  // If the store cannot record that the copy is complete again, repeat the comparisons.
+  if (!env_.copies.refilled(partition)) {
+    state.passes.clear();
+    return;
+  }
+  ++counts_.copies_refilled;
+  refills_.erase(refill);
+}
+
+void AntiEntropy::on_key(const RepairedKey& key) {
+  ++counts_.keys_looked_at;
+  if (key.outcome == RepairedKey::Outcome::repaired) ++counts_.keys_differing;
+  if (key.outcome == RepairedKey::Outcome::failed) ++counts_.keys_failed;
+  if (key.is_pulled) ++counts_.records_pulled;
+  if (key.is_pushed) ++counts_.records_pushed;
+  if (is_command(running_->job)) count_for_command(key);
+}
+
+AntiEntropyStatus AntiEntropy::status() const {
+  AntiEntropyStatus out = counts_;
+  out.is_enabled = options_.schedule.enabled;
+  out.is_paused = is_paused_;
+  if (running_) {
+    out.running = {.reason = running_->job.reason,
+                   .other = running_->job.other,
+                   .partitions = running_->job.partitions.size(),
+                   .partitions_done = running_->done};
+  }
+  out.command = command_;
+  if (out.command && !out.command->ended && out.command->partitions_done > 0) {
+    const auto passed = env_.clock.now() - command_began_;
+    const auto undone = out.command->partitions - out.command->partitions_done;
+    out.command->left = std::chrono::duration_cast<std::chrono::seconds>(
+        passed * static_cast<std::int64_t>(undone) /
+        static_cast<std::int64_t>(out.command->partitions_done));
+  }
+  out.waiting_rounds = jobs_.size();
+  out.verified = verified_.all();
+  for (const auto& [partition, refill] : refills_) out.refilling.push_back(partition);
+  out.damaged_waiting = damaged_.size();
+  out.damaged_refilled = damaged_.refilled();
+  return out;
+}
+
+}  // namespace coterie::transfer

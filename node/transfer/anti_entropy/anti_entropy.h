@@ -1,0 +1,203 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/env/clock.h"
+#include "base/env/timers.h"
+#include "base/random.h"
+#include "node/transfer/anti_entropy/anti_entropy_port.h"
+#include "node/transfer/anti_entropy/anti_entropy_status.h"
+#include "node/transfer/anti_entropy/damaged_records.h"
+#include "node/transfer/anti_entropy/repair_round.h"
+#include "node/transfer/anti_entropy/verified.h"
+#include "node/transfer/hinted_handoff/repair_marks.h"
+#include "node/transfer/throttle.h"
+#include "ring/epoch.h"
+#include "storage/store.h"
+
+namespace coterie::transfer {
+
+/// Runs anti-entropy for one shard (docs/architecture.md, Anti-entropy): it compares this node's
+/// copies with those of the other owners and repairs any differences.
+///
+/// In each pair of owners, the one with the lower node id starts the comparison. It does so
+/// periodically, and also soon after it has started or the other owner has come back. Copies that
+/// may lack data, and records with a bad checksum, are repaired from the other owners even if
+/// periodic comparisons are disabled.
+///
+/// A comparison with one other owner is called a round. One round runs at a time, with only a few
+/// requests in flight. Its network traffic and CPU time are throttled, and it pauses while client
+/// requests are waiting. Used only on the shard's event loop.
+class AntiEntropy {
+ public:
+  struct Environment {
+    const Clock& clock;
+    Timers& timers;
+    Store& store;
+    RepairedCopies& copies;
+    OtherOwners& others;
+    /// Returns true if clients are waiting. Anti-entropy then pauses.
+    std::function<bool()> should_yield;
+    /// Called when two copies have been compared and made equal. The comparison began at `began`.
+    std::function<void(PartitionId, NodeId other, Instant began)> made_equal;
+    /// Returns the owners that are known to lack writes at the time `now`. May be left unset, which
+    /// is the same as returning an empty list.
+    std::function<std::vector<NeedsRepair>(Instant now)> marks;
+    /// Marks the copy of the owner `other` to be compared soon, because it may lack writes. For
+    /// example, if repairing owner A's marked copy brings this node new writes, owner B may lack
+    /// them too, so this is called for B.
+    std::function<void(PartitionId, NodeId other)> may_lack;
+  };
+  struct Options {
+    NodeId self;
+    AntiEntropyOptions schedule;
+  };
+
+  AntiEntropy(const Environment& environment, const Options& options, Random random);
+  AntiEntropy(const AntiEntropy&) = delete;
+  AntiEntropy& operator=(const AntiEntropy&) = delete;
+  ~AntiEntropy();
+
+  /// Updates the peers with which this shard compares its copies. Call this when the ring has
+  /// changed, or when nodes have died or come back. `alive` lists the live nodes. The shard's
+  /// copies must already have been given the new epoch.
+  void on_view(std::shared_ptr<const Epoch> epoch, const std::vector<NodeId>& alive);
+  /// Call this after handling a reply from another owner, to continue the comparison. `began` is
+  /// when that handling started; the time since then counts against the CPU limit.
+  void on_answer(Instant began);
+  /// Schedules the repair of a record with a bad checksum. An empty `key` means that the whole copy
+  /// may lack data.
+  void on_damaged(PartitionId partition, BytesView key);
+  /// Schedules a check for copies that are marked for repair. Call this when there may be new
+  /// marks. Each marked copy is compared soon, and repeatedly until no differences remain.
+  void look_at_marks();
+
+  /// Starts an operator's command, which repairs copies or only reports differences. Returns how
+  /// many pairs of copies it will compare. Errors: not_found (this shard shares no partition of the
+  /// scope with another owner), refused (another command is running), unknown_bucket, unavailable
+  /// (the node is starting).
+  Result<std::size_t> start(const RepairScope& scope, RepairAction action);
+  /// Cancels the repair that an operator has requested. Returns false if no such repair is running.
+  bool cancel();
+  /// Accepts the loss of data in one partition or in all of them. Copies that may lack data count
+  /// as complete from now on, and records with a bad checksum are deleted. Only an operator may
+  /// decide this. Returns the number of copies affected. Errors: unavailable, those of the store.
+  Result<std::size_t> accept_loss(std::optional<PartitionId> only);
+  /// Suspends the periodic comparisons until resume() is called. Repairs that an operator requests
+  /// still run, and copies that may lack data are still repaired.
+  void pause() { is_paused_ = true; }
+  void resume();
+
+  /// Returns the number of records with a bad checksum that are not repaired yet.
+  [[nodiscard]] std::size_t damaged_waiting() const { return damaged_.size(); }
+  [[nodiscard]] AntiEntropyStatus status() const;
+
+ private:
+  struct Job {
+    RepairReason reason = RepairReason::scheduled;
+    NodeId other;
+    std::vector<PartitionId> partitions;
+    RepairAction action = RepairAction::repair;
+    std::optional<BucketId> bucket;
+  };
+  struct Running {
+    Job job;
+    Instant began;
+    WallTime began_wall;
+    std::size_t done = 0;
+    bool has_failed = false;
+    std::unique_ptr<RepairRound> round;
+  };
+  struct Peer {
+    // Partitions for which this node compares its copy with the peer's.
+    std::vector<PartitionId> shared;
+    bool is_alive = false;
+    Instant due;
+    RepairReason reason = RepairReason::started;
+    /// Copies that are marked for repair are not compared with this peer again before this time.
+    /// The pause is as long as the last such comparison took, but between 2 and 30 seconds.
+    Instant marks_rest;
+  };
+  struct Refill {
+    // How many comparisons with each other owner have completed. Refilling from an owner takes two,
+    // because a hash collision could hide a difference in the first. A comparison that finds the
+    // copies equal counts as two.
+    std::map<NodeId, unsigned> passes;
+    std::set<NodeId> unsure;
+  };
+
+  void pump();
+  void count_bytes(Instant now);
+  /// Does one small piece of work, such as sending a request. Returns false if there was nothing to
+  /// do.
+  bool step(Instant now);
+  [[nodiscard]] std::optional<Instant> held_until(Instant now);
+  [[nodiscard]] Instant next_due() const;
+  void wake_at(Instant when, Instant now);
+
+  bool begin_job(Instant now);
+  void add_refills(Instant now);
+  void add_marked(Instant now);
+  std::optional<Job> scheduled_job(Instant now);
+  void start_round(Job job, Instant now);
+  void finish_job(Instant now);
+  void on_partition(const RoundResult& result);
+  void on_key(const RepairedKey& key);
+  void on_refilled_from(const RoundResult& result);
+  void spread(const RoundResult& result);
+
+  // The functions from here to end_command_if_done() are defined in anti_entropy_command.cc.
+  [[nodiscard]] bool is_in(const RepairScope& scope, PartitionId partition) const;
+  [[nodiscard]] static bool is_command(const Job& job) {
+    return job.reason == RepairReason::command;
+  }
+  void count_for_command(const RoundResult& result);
+  void count_for_command(const RepairedKey& key);
+  void end_command_if_done();
+
+  void find_unsure(Instant now);
+  void forget_verified();
+  [[nodiscard]] std::vector<NodeId> other_owners(PartitionId partition) const;
+  [[nodiscard]] RefillQuorum quorum(PartitionId partition) const;
+  [[nodiscard]] bool is_in_window() const;
+  [[nodiscard]] Duration jittered(Duration interval);
+
+  Environment env_;
+  Options options_;
+  Random random_;
+  Throttle bytes_;
+  // Limits the CPU time of anti-entropy. This throttle counts nanoseconds of work instead of bytes.
+  Throttle cpu_;
+  std::uint64_t bytes_seen_ = 0;
+  std::optional<Instant> yielding_since_;
+  std::shared_ptr<const Epoch> epoch_;
+  std::map<NodeId, Peer> peers_;
+  std::map<PartitionId, Refill> refills_;
+  Instant refill_due_;
+  Instant marks_due_ = Instant::max();
+  Instant marks_read_at_ = Instant::min();
+  std::deque<Job> jobs_;  // queued comparisons, not including the periodic ones
+  std::optional<Running> running_;
+  DamagedRecords damaged_;
+  VerifiedThrough verified_;
+  std::optional<RepairCommand> command_;
+  Instant command_began_;
+  bool is_paused_ = false;
+  bool is_pumping_ = false;
+  // True if the last comparison was of a marked copy. A periodic comparison that is due then runs
+  // before the next marked copy, so that marks cannot delay it forever.
+  bool was_marked_ = false;
+  AntiEntropyStatus counts_;
+  TimerId timer_;
+  std::optional<Instant> wake_at_;
+};
+
+}  // namespace coterie::transfer

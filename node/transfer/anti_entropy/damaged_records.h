@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/instant.h"
+#include "node/transfer/anti_entropy/anti_entropy_port.h"
+
+namespace coterie::transfer {
+
+/// Decides whether enough other owners have answered for this node to replace its damaged data.
+/// N-W+1 complete copies are enough, because every acknowledged write is in at least one of them.
+/// It is also enough if all other owners have answered, because there is no one left to ask.
+struct RefillQuorum {
+  std::size_t others = 0;
+  /// The number of complete copies that must answer before damaged data is replaced: N - W + 1,
+  /// with the smallest W of all buckets.
+  std::size_t needed = 0;
+
+  /// Returns true if enough owners have answered to replace the damaged data. `definite` is the
+  /// number of owners that have answered, and `full` is how many of them have complete copies.
+  [[nodiscard]] bool is_reached(std::size_t full, std::size_t definite) const {
+    return others > 0 && (full >= needed || definite >= others);
+  }
+};
+
+/// Repairs records of this node that have a bad checksum. Each is replaced by the merged records of
+/// the other owners. This happens only when enough of them have answered (RefillQuorum), because
+/// fewer answers may miss an acknowledged write. One key is repaired at a time. Used by one thread.
+class DamagedRecords {
+ public:
+  struct Environment {
+    RepairedCopies& copies;
+    OtherOwners& others;
+    /// Returns the owners of the partition except this node.
+    std::function<std::vector<NodeId>(PartitionId)> owners;
+    std::function<RefillQuorum(PartitionId)> quorum;
+  };
+
+  explicit DamagedRecords(Environment environment) : env_(std::move(environment)) {}
+  DamagedRecords(const DamagedRecords&) = delete;
+  DamagedRecords& operator=(const DamagedRecords&) = delete;
+
+  /// Queues a key for repair. If limits::damaged_keys_a_shard keys are already queued, the key is
+  /// ignored; anti-entropy will find it again later.
+  void add(PartitionId partition, BytesView key);
+  /// Starts repairing the next key. Returns false if no key is queued, if a repair is in progress,
+  /// or if all queued keys are waiting for a retry.
+  bool step(Instant now);
+  /// Deletes a partition's damaged records instead of repairing them, and returns how many there
+  /// were. Errors: those of the store.
+  Result<std::size_t> give_up(PartitionId partition);
+  /// Returns the time at which failed repairs will be retried. Meaningful only if size() is not 0.
+  [[nodiscard]] Instant due() const { return retry_at_; }
+  [[nodiscard]] std::size_t size() const { return keys_.size(); }
+  [[nodiscard]] std::uint64_t refilled() const { return refilled_; }
+
+ private:
+  using Key = std::pair<PartitionId, Bytes>;
+  struct Gathered {
+    Key key;
+    RefillQuorum quorum{};  // decides whether enough of the asked owners have answered
+    std::size_t unanswered = 0;
+    std::size_t full = 0;
+    std::size_t definite = 0;
+    Generation generation;
+    std::vector<Bytes> records;
+  };
+
+  void take(const wire::ReplicaRecordsReply& reply);
+  void conclude(Instant now);
+  [[nodiscard]] bool replace();
+
+  Environment env_;
+  std::set<Key> keys_;
+  /// The key of the most recent repair attempt. Keys are repaired in ascending order.
+  Key last_;
+  Instant retry_at_;
+  Instant now_;
+  std::uint64_t refilled_ = 0;
+  std::unique_ptr<Gathered> gathered_;
+  /// Lets callbacks detect that this object has been destroyed, so that they ignore late replies.
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace coterie::transfer

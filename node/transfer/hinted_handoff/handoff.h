@@ -1,0 +1,201 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/env/clock.h"
+#include "base/env/timers.h"
+#include "base/limits.h"
+#include "base/log.h"
+#include "base/random.h"
+#include "node/transfer/hinted_handoff/handoff_port.h"
+#include "node/transfer/hinted_handoff/handoff_stream.h"
+#include "node/transfer/hinted_handoff/hint_book.h"
+#include "node/transfer/hinted_handoff/record_hints.h"
+#include "node/transfer/throttle.h"
+#include "ring/epoch.h"
+#include "storage/store.h"
+
+namespace coterie::transfer {
+
+/// A snapshot of a shard's handoff state, including what blocks it. Used for status and metrics.
+struct HandoffStatus {
+  enum class State {
+    counting,  ///< the node has just restarted and is still counting its stored hints
+    replaying,
+    away,         ///< the node that missed the writes is not alive
+    unreachable,  ///< the node that missed the writes is alive, but cannot be reached
+    refused,      ///< the receiver refused a record, or this node could not read its own copy
+    paused,       ///< an operator has paused the handoff
+  };
+  struct Target {
+    NodeId target;
+    HintKind kind = HintKind::strict;
+    std::uint64_t hints = 0;
+    std::uint64_t bytes = 0;
+    WallTime oldest;  ///< when the oldest hint was written
+    State state = State::replaying;
+    std::string why;  ///< what blocks the handoff to this target; empty if nothing does
+    std::uint64_t hints_a_second = 0;
+    std::uint64_t bytes_a_second = 0;
+  };
+  /// The nodes for which there are hints, sorted by node id. A node may have two entries: first one
+  /// for hints that only name a key, then one for hints that hold records.
+  std::vector<Target> targets;
+  bool is_paused = false;
+  HintBook::Counters book;
+  RecordHints::Counters records;
+  std::uint64_t replayed = 0;
+  std::uint64_t replayed_bytes = 0;
+  /// The number of sent records that were refused or never acknowledged.
+  std::uint64_t failures = 0;
+  /// Number of hints that were dropped because there was no record to send, or because the
+  /// partition's owners had changed.
+  std::uint64_t forgotten = 0;
+  /// The number of marks. A mark asks anti-entropy to repair one owner's copy of a partition,
+  /// because no hints cover the writes that the owner missed.
+  std::size_t needs_repair = 0;
+  /// The number of partitions that are marked for anti-entropy because an owner lacks writes.
+  std::size_t marked_partitions = 0;
+  /// When the oldest of the marks for anti-entropy was created.
+  WallTime marked_since = WallTime::max();
+
+  /// Returns the number of hints for all targets together.
+  [[nodiscard]] std::uint64_t hints() const;
+  [[nodiscard]] std::uint64_t hints(HintKind kind) const;
+};
+
+/// The hinted handoff of one shard (docs/architecture.md, Hinted handoff). A strict hint holds only
+/// a key, and notes that an owner (the target) missed a write. When the target is back and still
+/// owns the partition, this class sends it the current record. The hint is dropped only after the
+/// target has confirmed that the record is durable.
+///
+/// The number of records in flight to each target is limited. All targets share one rate limit,
+/// which is lower while clients are waiting. Use this class only on the shard's thread.
+///
+/// This class also delivers the records that this node keeps as a fallback (RecordHints). Each
+/// record goes first to its target, then to other owners, until as many owners hold it as its hint
+/// requires. Only then is the hint dropped. While the target is down, the record goes to the other
+/// owners, if enough of them are reachable.
+class Handoff {
+ public:
+  struct Environment {
+    const Clock& clock;
+    Timers& timers;
+    Store& store;
+    RecordHints& records;
+    HandoffPort& port;
+    Log& log;
+    /// Called each time a copy is marked for anti-entropy, even if it already had a mark. A copy is
+    /// marked when it has missed writes for which there are no hints.
+    std::function<void()> on_marks = {};
+  };
+  struct Options {
+    NodeId self;
+    std::uint64_t bytes_a_second = limits::handoff_rate_bytes;
+    std::size_t window = limits::handoff_window;
+    HintBook::Limits book = {};
+  };
+
+  Handoff(const Environment& environment, const Options& options, Random random);
+  Handoff(const Handoff&) = delete;
+  Handoff& operator=(const Handoff&) = delete;
+  ~Handoff();
+
+  /// Drops the key-only hints that a change of owners has made obsolete, and checks again which
+  /// hints can be delivered. Call this when the ring has changed, or when nodes have died or come
+  /// back.
+  void on_view(std::shared_ptr<const Epoch> epoch);
+  /// Stores a hint: `target` may lack the current record of this key.
+  void leave(PartitionId partition, BytesView key, NodeId target);
+  /// Erases a hint, with or without a record, because its bucket was deleted. Returns false if that
+  /// is not possible yet.
+  [[nodiscard]] bool discard(const Bytes& hint);
+  /// Stores a mark, which says that `target` has missed writes to unknown keys of the partition.
+  /// Only comparing the copies can find those keys.
+  void mark(PartitionId partition, NodeId target);
+
+  /// Stops delivering hints until resume() is called, even across restarts. New hints are still
+  /// stored.
+  void pause();
+  void resume();
+  /// Drops the key-only hints for `target` and marks their partitions for anti-entropy. Returns the
+  /// number of dropped hints. Hints that hold records are kept, because they were counted towards
+  /// W.
+  std::uint64_t cancel(NodeId target);
+  /// Returns how many of the hints for `target` hold a record.
+  [[nodiscard]] std::uint64_t counted_hints(NodeId target) const {
+    return env_.records.counts().of(target).hints;
+  }
+
+  /// Returns the marks. Each names a partition and an owner whose missed writes are no longer
+  /// covered by hints. Anti-entropy compares the copies and then calls repaired().
+  [[nodiscard]] std::vector<NeedsRepair> needs_repair() const { return book_.marks().list(); }
+  /// Removes a mark after anti-entropy has repaired the copy. The mark stays if the copy has missed
+  /// more writes since needs_repair() returned the mark.
+  void repaired(const NeedsRepair& mark) { book_.marks().clear(mark); }
+
+  [[nodiscard]] HandoffStatus status() const;
+
+ private:
+  using Stream = HandoffStream;
+
+  /// Persists the time at which handoff was paused, so that the pause survives a restart. Passing
+  /// nullopt erases the stored time.
+  void keep_pause(std::optional<Bytes> since);
+  void run();
+  [[nodiscard]] bool has_hints(NodeId target) const;
+  [[nodiscard]] HandoffStatus::Target status_of(NodeId target, HintKind kind, Instant now) const;
+  void wake_at(Instant when);
+  /// Charges sent bytes against the rate limit, which may delay later records.
+  void charge(Instant now, std::size_t bytes);
+  void forget_moved(const Epoch* before);
+  [[nodiscard]] bool are_owners(NodeId target, PartitionId partition) const;
+  [[nodiscard]] std::optional<NodeId> successor(PartitionId partition, const Epoch* before) const;
+  void tell_of_marks();
+
+  // The functions from here to erase() are defined in handoff_replay.cc.
+  void replay(NodeId target, Stream& stream, Instant now);
+  [[nodiscard]] bool is_blocked(NodeId target, Stream& stream, Instant now);
+  static void begin_pass(Stream& stream);
+  [[nodiscard]] bool fill(NodeId target, Stream& stream);
+  void end_pass(NodeId target, Stream& stream, Instant now);
+  void send_next(NodeId target, Stream& stream, Instant now);
+  void on_answer(NodeId target, const Bytes& hint, const Result<void>& answer);
+  void back_off(Stream& stream, Instant now);
+  void erase(const Bytes& hint);
+  // The next functions are defined in handoff_records.cc.
+  void send_record(NodeId target, Stream& stream, const Bytes& hint);
+  [[nodiscard]] bool send_to(NodeId owner, NodeId target, const Bytes& hint,
+                             HandoffStream::InFlight& sent);
+  [[nodiscard]] std::vector<NodeId> owners_ready(NodeId target, PartitionId partition) const;
+  [[nodiscard]] std::size_t lacking(const Bytes& hint, std::uint32_t w,
+                                    const std::vector<NodeId>& held_by) const;
+  [[nodiscard]] bool send_on(NodeId target, const Bytes& hint, HandoffStream::InFlight& sent);
+  void on_record_answer(NodeId target, const Bytes& hint, NodeId owner, const Result<void>& answer);
+  void settle_record(Stream& stream, const Bytes& hint, bool is_held);
+  void drop_damaged(const Bytes& hint);
+
+  Environment env_;
+  Options options_;
+  Random random_;
+  Throttle throttle_;
+  HintBook book_;
+  std::shared_ptr<const Epoch> epoch_;
+  std::map<NodeId, Stream> streams_;
+  bool is_paused_ = false;
+  HandoffStatus counts_;
+  TimerId timer_;
+  std::optional<Instant> wake_at_;
+  Instant age_checked_at_;
+  std::size_t marks_told_ = 0;
+  std::uint64_t last_mark_told_ = 0;
+};
+
+}  // namespace coterie::transfer

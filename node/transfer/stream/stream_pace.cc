@@ -1,0 +1,43 @@
+#include "node/transfer/stream/stream_pace.h"
+
+#include <chrono>
+
+#include "node/transfer/yielding.h"
+
+namespace coterie::transfer {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration of_late = 2min;
+/// The longest pause that still counts as streaming time when the rate is measured. A stream never
+/// waits this long for client requests, so a longer pause means that no source was available.
+constexpr Duration pause_most = yields_most + 1s;
+
+}  // namespace
+
+void StreamPace::wait(Instant now) {
+  if (!since_ || now - *since_ > pause_most) since_ = now;
+}
+
+void StreamPace::count(Instant now, std::uint64_t bytes) {
+  if (!since_) return;
+  took_ += now - *since_;
+  since_ = now;
+  bytes_ += bytes;
+  if (took_ < of_late) return;
+  took_ /= 2;
+  bytes_ /= 2;
+}
+
+void StreamPace::rest() {
+  since_.reset();
+}
+
+std::uint64_t StreamPace::bytes_a_second() const {
+  const std::chrono::duration<double> took = took_;
+  if (took.count() == 0) return 0;
+  return static_cast<std::uint64_t>(static_cast<double>(bytes_) / took.count());
+}
+
+}  // namespace coterie::transfer

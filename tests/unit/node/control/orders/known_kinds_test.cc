@@ -1,0 +1,98 @@
+// Tests that no cluster has both a linearizable bucket and a node that does not know the kind.
+
+#include "node/control/orders/known_kinds.h"
+
+#include <doctest/doctest.h>
+
+#include "tests/unit/node/control/ring_world.h"
+
+namespace coterie::known_kinds_test {
+
+namespace {
+
+topology::CreateBucket create(std::string name, BucketKind kind) {
+  return {.bucket = {.id = {}, .name = std::move(name), .kind = kind}};
+}
+
+/// Makes the node run another version from now on.
+void install(RingWorld& ring, RingWorld::Node& node, bool is_old) {
+  node.crash();
+  node.is_old = is_old;
+  node.start();
+  ring.run_for(std::chrono::seconds(2));
+}
+
+bool has(const std::string& text, const std::string& part) {
+  return text.find(part) != std::string::npos;
+}
+
+}  // namespace
+
+TEST_CASE("a linearizable bucket is created only when all members know the kind") {
+  RingWorld ring;
+  const auto locks = create("locks", BucketKind::linearizable);
+  install(ring, ring.at(2), true);
+  auto refused = ring.order(ring.at(1), locks);
+  REQUIRE(!refused);
+  CHECK(refused.error().code == ErrorCode::refused);
+  CHECK(has(refused.error().message,
+            "install a newer version on these nodes first: " + to_hex(node_id(2)) + " at "));
+  CHECK(!has(refused.error().message, to_hex(node_id(3))));
+  CHECK(ring.order(ring.at(1), create("plain", BucketKind::eventual)));
+
+  ring.at(2).crash();
+  refused = ring.order(ring.at(1), locks);
+  REQUIRE(!refused);
+  CHECK(has(refused.error().message, "these nodes do not answer"));
+  CHECK(has(refused.error().message, to_hex(node_id(2))));
+
+  ring.at(2).is_old = false;
+  ring.at(2).start();
+  ring.run_for(std::chrono::seconds(2));
+  const auto done = ring.order(ring.at(1), locks);
+  REQUIRE_MESSAGE(done, (done ? "" : done.error().message));
+  CHECK(done->epoch->bucket("locks")->is_linearizable());
+}
+
+TEST_CASE("a node that does not know linearizable buckets cannot join a cluster with one") {
+  RingWorld ring;
+  auto& fresh = ring.add(4);
+  fresh.is_old = true;
+  fresh.start();
+  ring.run_for(std::chrono::seconds(1));
+  const topology::JoinAt join{.gossip = ring.door_of(fresh)};
+  const auto staged = ring.stage(ring.at(1), join);
+  REQUIRE(staged);
+  REQUIRE(staged->plan);
+  REQUIRE(ring.order(ring.at(2), create("locks", BucketKind::linearizable)));
+  ring.run_for(std::chrono::seconds(1));
+  const auto now = ring.order(ring.at(1), topology::Look{});
+  REQUIRE(now->plan);
+  CHECK(has(now->report.why_never, "install a newer version there"));
+  const auto forced =
+      ring.order(ring.at(1), topology::Commit{.hash = now->plan->hash, .is_forced = true});
+  REQUIRE(!forced);
+  CHECK(has(forced.error().message, "which does not know them"));
+  const auto again = ring.stage(ring.at(3), join);
+  REQUIRE(!again);
+  CHECK(again.error().code == ErrorCode::refused);
+
+  install(ring, fresh, false);
+  CHECK(ring.commit(ring.at(3), join)->member(fresh.identity.node) != nullptr);
+}
+
+TEST_CASE("not even force begins a resize while a member runs an older version") {
+  RingWorld ring;
+  install(ring, ring.at(2), true);
+  const auto staged =
+      ring.order(ring.at(1), topology::Stage{plan::StagedChange{plan::Replicas{2}}});
+  REQUIRE(staged);
+  const topology::Commit commit{.hash = staged->plan->hash, .is_forced = true};
+  const auto refused = ring.order(ring.at(1), commit);
+  REQUIRE(!refused);
+  CHECK(has(refused.error().message, "on these nodes first: " + to_hex(node_id(2))));
+  install(ring, ring.at(2), false);
+  CHECK(ring.order(ring.at(1), commit));
+}
+
+}  // namespace coterie::known_kinds_test

@@ -1,0 +1,64 @@
+// Tests of which epoch a client gets.
+
+#include "node/native/native_protocol.h"
+
+#include <doctest/doctest.h>
+
+#include "base/wire/feature_bits.h"
+#include "ring/epoch_codec.h"
+#include "ring/plan/plan.h"
+#include "tests/unit/node/shard/shard_world.h"
+
+namespace coterie::native_protocol_test {
+
+namespace {
+
+constexpr ConnectionId newer_client{11};
+
+/// Returns the epoch that the shard sends over this connection.
+Bytes epoch_sent_to(ShardWorld& world, ConnectionId client) {
+  world.hear(client, wire::RingRequest{});
+  const auto answers = world.take(client);
+  REQUIRE(answers.size() == 1);
+  const Bytes body = answers[0].substr(wire::header_bytes);
+  const auto reply = wire::decode<wire::RingReply>(body);
+  REQUIRE(reply);
+  CHECK(reply->number == world.epoch->number());
+  return Bytes(reply->epoch);
+}
+
+}  // namespace
+
+TEST_CASE("clients that do not know linearizable buckets get the epoch without them") {
+  ShardWorld world;
+  world.shard.on_open(newer_client, wire::Hello{.features = wire::own_features});
+  const Bytes plain = encode_epoch(*world.epoch);
+  CHECK(epoch_sent_to(world, ShardWorld::client) == plain);
+  CHECK(epoch_sent_to(world, newer_client) == plain);
+
+  EpochContents contents = world.epoch->contents();
+  const auto before = contents.buckets;
+  contents.number.number += 1;
+  contents.buckets.push_back(
+      {.id = BucketId{3}, .name = "locks", .kind = BucketKind::linearizable});
+  world.epoch = std::make_shared<const Epoch>(*Epoch::make(contents));
+  world.shard.set_view(world.view());
+  CHECK(epoch_sent_to(world, newer_client) == encode_epoch(*world.epoch));
+  const auto theirs = decode_epoch(epoch_sent_to(world, ShardWorld::client));
+  REQUIRE(theirs);
+  contents.buckets = before;
+  CHECK(theirs->contents() == contents);
+}
+
+TEST_CASE("during a resize, clients get the old owners in the first format of epochs") {
+  ShardWorld world;
+  const auto before = world.epoch;
+  const plan::StagedChange fewer = plan::Replicas{2};
+  world.epoch = std::make_shared<const Epoch>(plan::make_plan(*before, {&fewer, 1}, {})->next);
+  world.shard.set_view(world.view());
+  const Bytes sent = epoch_sent_to(world, ShardWorld::client);
+  CHECK(sent[0] == 1);
+  CHECK(decode_epoch(sent)->contents().owners == before->contents().owners);
+}
+
+}  // namespace coterie::native_protocol_test

@@ -1,0 +1,111 @@
+#include "node/shard/shard_lifecycle.h"
+
+#include <doctest/doctest.h>
+
+#include "storage/fakes/memory_table.h"
+#include "tests/sim/env/clocks.h"
+#include "tests/sim/env/file.h"
+#include "tests/sim/env/worker.h"
+#include "tests/unit/node/noting_transport.h"
+#include "tests/unit/node/shard/shard_world.h"
+
+namespace coterie::shard_lifecycle_test {
+
+namespace {
+
+class NotingLog final : public Log {
+ public:
+  void write(LogLevel /*level*/, std::string_view /*component*/, std::string_view line) override {
+    lines.emplace_back(line);
+  }
+  std::vector<std::string> lines;
+};
+
+/// The disk of one shard, on which it can be started again and again.
+struct Disk {
+  sim::SimWorld world{1};
+  sim::NodeIndex node = world.add_node();
+  sim::SimFileSystem files{world, node};
+  MemoryTable table;
+  NotingLog log;
+};
+
+/// One run of the shard.
+struct Run {
+  explicit Run(Disk& disk)
+      : clock(disk.world, disk.node),
+        timers(disk.world, disk.node),
+        turns(clock),
+        commit(disk.world, disk.node, disk.files),
+        checkpoint(disk.world, disk.node, disk.files) {
+    ShardLifecycle::Options options;
+    options.shard.node = node_id(1);
+    options.partitions = 16;
+    options.boot = "boot 1";
+    auto opened = ShardLifecycle::open({.clock = clock,
+                                        .timers = timers,
+                                        .turns = turns,
+                                        .files = disk.files,
+                                        .table = disk.table,
+                                        .commit = commit,
+                                        .checkpoint = checkpoint,
+                                        .mesh = mesh,
+                                        .log = disk.log,
+                                        .connect = [this](Shard&) -> Transport& {
+                                          ++connected;
+                                          return transport;
+                                        }},
+                                       options, Random(7));
+    REQUIRE(opened);
+    life = *std::move(opened);
+  }
+
+  sim::SimClock clock;
+  sim::SimTimers timers;
+  sim::SimTurns turns;
+  sim::SimWorker commit;
+  sim::SimWorker checkpoint;
+  NoMesh mesh;
+  NotingTransport transport;
+  int connected = 0;
+  std::unique_ptr<ShardLifecycle> life;
+};
+
+void store_synced(Disk& disk, Store& store, const std::string& key) {
+  Write write{.space = Space::meta, .key = key, .value = Bytes(2000, 'x')};
+  const auto at = store.append(std::span(&write, 1));
+  REQUIRE(at);
+  store.request_sync();
+  REQUIRE(disk.world.run_until([&] { return store.synced() >= *at; }, std::chrono::seconds(5)));
+}
+
+}  // namespace
+
+TEST_CASE("a shard logs which damage it found in its log") {
+  Disk disk;
+  {
+    Run run(disk);
+    for (const char* key : {"one", "two", "three"}) store_synced(disk, run.life->store(), key);
+    disk.world.crash(disk.node, sim::Crash::process);
+  }
+  for (const auto& [path, size] : disk.files.files()) {
+    if (path.starts_with("log/")) REQUIRE(disk.files.flip_bit(path, 3000, 1));
+  }
+  CHECK(disk.log.lines.empty());
+  const Run run(disk);
+  REQUIRE(disk.log.lines.size() == 1);
+  CHECK(disk.log.lines.front().find("partitions must be copied again") != std::string::npos);
+}
+
+TEST_CASE("a shard that is told to end before it has begun never serves") {
+  Disk disk;
+  Run run(disk);
+  bool is_closed = false;
+  run.life->close([&] { is_closed = true; });
+  run.life->begin(ShardWorld().view());
+  CHECK(run.life->shard() == nullptr);
+  CHECK(run.connected == 0);
+  CHECK(disk.world.run_until([&] { return is_closed; }, std::chrono::seconds(5)));
+}
+
+}  // namespace coterie::shard_lifecycle_test

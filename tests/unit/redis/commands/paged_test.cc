@@ -1,0 +1,126 @@
+#include <doctest/doctest.h>
+
+#include <map>
+#include <set>
+#include <sstream>
+
+#include "node/redis/commands/command.h"
+#include "node/redis/commands/run.h"
+#include "node/redis/formats/request.h"
+
+namespace coterie::redis::paged_test {
+namespace {
+
+// These commands touch a few elements, however large the collection is.
+constexpr BytesView cheap =
+    "del z,unlink l,exists h,touch s,type z,expire z 9,pexpire l 9,expireat h 9,pexpireat s 0,ttl "
+    "z,"
+    "pttl z,expiretime z,pexpiretime z,persist z,rename z l,renamenx z new,object encoding z,"
+    "memory usage z,get t,set z 1,setnx new 1,setex t 9 1,psetex t 9 1,getset t 1,getdel t,"
+    "getex t ex 9,mget t z,mset t 1 l 2,msetnx new 1,incr t,incrby t 2,decr t,decrby t 2,"
+    "incrbyfloat t 1,append t 1,strlen t,setrange t 1 1,getrange t 0 1,substr t 0 1,lcs t t,"
+    "getbit t 1,setbit t 1 1,bitcount t,bitpos t 1,bitop not l t,bitfield t set u8 0 1,"
+    "bitfield_ro t get u8 0,hset h a 1,hmset h a 1,hsetnx h a 1,hget h 5,hmget h 5 6,hdel h 5,"
+    "hlen h,hexists h 5,hstrlen h 5,hincrby h 5 1,hincrbyfloat h 5 1,hrandfield h -2 withvalues,"
+    "hscan h 0,lpush l a,rpush l a,lpushx l a,rpushx l a,lpop l,rpop l 3,lmpop 1 l left,"
+    "lmove l l left right,rpoplpush l new,blpop l 0,brpop l 0,blmpop 0 1 l right,"
+    "blmove l new left left 0,brpoplpush l l 0,llen l,lindex l -9,lset l -9 a,lrange l -9 -5,"
+    "ltrim l 5 9,linsert l after 5 a,lrem l 1 5,lpos l 5,sadd s a,srem s 5,scard s,sismember s 5,"
+    "smismember s 5 6,spop s 2,srandmember s 2,smove s new 5,sscan s 0,sinter s few,sdiff few s,"
+    "sinterstore s s few,sdiffstore s few s,sintercard 2 s s limit 2,zadd z 1 a,zincrby z 9 5,"
+    "zrem z 5,zcard z,zscore z 5,zmscore z 5 6,zrank z 5,zrevrank z 5,zcount z 3 inf,"
+    "zlexcount z [1 +,zrange z -9 -5,zrangestore z z 3 5,zrevrange z 3 5,"
+    "zrangebyscore z 0 inf limit 1500 2,zrevrangebyscore z 9 5,zrangebylex z - [1,"
+    "zrevrangebylex z [1 -,zremrangebyrank z 0 -1,zremrangebyscore z 5 6,zremrangebylex z - [0,"
+    "zpopmin z,zpopmax z 2,zmpop 1 z min,bzpopmin z 0,bzpopmax z 0,bzmpop 0 1 z max,"
+    "zrandmember z 2 withscores,zscan z 0,zinter 2 z few,zdiff 2 few z,zinterstore z 2 z few,"
+    "zdiffstore z 2 few z,zintercard 2 z s limit 2";
+// These commands read a whole collection.
+constexpr BytesView costly =
+    "copy z new,sort l store l,sort_ro z,hgetall h,hkeys h,hvals h,smembers s,sunion s few,"
+    "sunionstore s s few,zunion 2 z s,zunionstore z 2 z s";
+
+std::vector<Bytes> parts_of(BytesView text, char separator) {
+  std::istringstream stream{Bytes(text)};
+  std::vector<Bytes> parts;
+  for (Bytes part; std::getline(stream, part, separator);) parts.push_back(part);
+  return parts;
+}
+
+Bytes answer_to(registers::Draft& draft, BytesView line) {
+  const auto words = parts_of(line, ' ');
+  Request request;
+  request.commands.emplace_back(words.begin(), words.end());
+  const auto result = run(draft, encode(request));
+  return result ? Bytes(decode_answer(*result)->reply) : "-";
+}
+
+/// A register with a key of each type. Its pages are stored apart.
+class Filled {
+ public:
+  Filled(int elements, std::size_t page_bytes) : page_bytes_(page_bytes) {
+    registers::Draft draft({}, {.page_bytes = page_bytes, .key = "key"});
+    Bytes singles, pairs;
+    for (int i = 0; i < elements; ++i) {
+      const Bytes word = ' ' + std::to_string(i);
+      singles += word;
+      pairs.append(word).append(word);
+    }
+    for (const Bytes& line : {"rpush l" + singles, "sadd s" + singles, "hset h" + pairs,
+                              "zadd z" + pairs, Bytes("set t 12"), Bytes("sadd few 5 a")}) {
+      answer_to(draft, line);
+    }
+    draft.finish();
+    Register contents = draft.close({.counter = 1});
+    for (const HeldPage& held : contents.held) pages[held.page.number] = held.record;
+    contents.held.clear();
+    root_ = encode_register("key", contents);
+  }
+
+  /// Returns false if the command needs more pages than this. Its changes are not kept.
+  bool is_enough(BytesView line, int page_count) {
+    const auto source = [&](const PageName& page) -> Result<Bytes> {
+      return page_count-- > 0 ? pages.at(page.number) : Bytes();
+    };
+    registers::Draft draft(*decode_register("key", root_),
+                           {.page_bytes = page_bytes_, .key = "key", .source = source});
+    const Bytes answer = answer_to(draft, line);
+    if (!draft.is_stuck()) CHECK_FALSE(answer.starts_with('-'));
+    return !draft.is_stuck();
+  }
+
+  std::map<std::uint64_t, Bytes> pages;
+
+ private:
+  std::size_t page_bytes_;
+  Bytes root_;
+};
+
+}  // namespace
+
+TEST_CASE("a command reads only the pages that it needs") {
+  Filled filled(2000, 400);
+  REQUIRE(filled.pages.size() > 500);
+  for (const Bytes& line : parts_of(cheap, ',')) CHECK_MESSAGE(filled.is_enough(line, 30), line);
+  for (const Bytes& line : parts_of(costly, ',')) CHECK_MESSAGE(!filled.is_enough(line, 30), line);
+}
+
+TEST_CASE("every command on data ends, whichever page is missing") {
+  Filled filled(20, 100);
+  std::set<Bytes> tried;
+  for (const Bytes& line : parts_of(Bytes(cheap) + ',' + Bytes(costly), ',')) {
+    CAPTURE(line);
+    std::size_t pages = 0;
+    while (!filled.is_enough(line, static_cast<int>(pages)))
+      REQUIRE(++pages <= filled.pages.size());
+    CHECK(pages > 0);
+    tried.insert(parts_of(line, ' ')[0]);
+  }
+  for (const Group& group : {key_commands(), string_commands(), bit_commands(), hash_commands(),
+                             list_commands(), set_commands(), sorted_set_commands()}) {
+    for (const Command& each : group.commands)
+      CHECK_MESSAGE(tried.contains(Bytes(each.name)), Bytes(each.name));
+  }
+}
+
+}  // namespace coterie::redis::paged_test

@@ -1,0 +1,107 @@
+#include <doctest/doctest.h>
+
+#include <array>
+
+#include "base/redis_limits.h"
+#include "node/redis/lua/pattern_steps.h"
+#include "tests/unit/redis/commands/session.h"
+
+namespace coterie::redis::test {
+namespace {
+
+Bytes evaluated(const Bytes& script, Version version = Version::resp2) {
+  return Session(version).run({"eval", script, "1", "{a}key", "word"});
+}
+
+TEST_CASE("the values of a script become answers") {
+  CHECK(evaluated("return {KEYS[1], ARGV[1], 3.9, true, false, nil, 1}") ==
+        "*5\r\n$6\r\n{a}key\r\n$4\r\nword\r\n:3\r\n:1\r\n$-1\r\n");
+  CHECK(evaluated("return redis.status_reply('a\\r\\nb')") == "+a  b\r\n");
+  CHECK(evaluated("return redis.error_reply('MY fault')") == "-MY fault\r\n");
+  CHECK(evaluated("redis.setresp(3) return {map={a=true}}", Version::resp3) ==
+        "%1\r\n$1\r\na\r\n#t\r\n");
+  CHECK(evaluated("return redis.call('time')") == "*2\r\n$4\r\n1000\r\n$1\r\n0\r\n");
+  CHECK(evaluated("return redis.sha1hex('abc')")
+            .contains("a9993e364706816aba3e25717850c26c9cd0d89d"));
+  CHECK(evaluated("return bit.tohex(255, -2^31)") == "$8\r\n000000FF\r\n");
+}
+
+TEST_CASE("a script reaches only the keys with its hash tag") {
+  CHECK(evaluated("return redis.call('set', '{a}other', 1)") == "+OK\r\n");
+  CHECK(evaluated("return redis.call('set', '{b}key', 1)").contains("non local key"));
+  CHECK(evaluated("return redis.call('flushdb')").contains("needs an atomic database"));
+  CHECK(evaluated("return redis.call('eval', 'return 1', 0)").contains("not allowed"));
+  CHECK(evaluated("#!lua flags=no-writes\nredis.call('del', KEYS[1])").contains("read-only"));
+  CHECK(Session().run({"eval", "return redis.call('get', 'a')", "0"}).contains("non local key"));
+}
+
+TEST_CASE("a script reaches nothing outside its interpreter") {
+  for (const char* name : {"io", "os", "debug", "require", "package", "dofile", "loadfile", "load",
+                           "loadstring", "newproxy", "coroutine", "print"}) {
+    CHECK(evaluated(Bytes("return ") + name).contains("nonexistent global variable"));
+  }
+  CHECK(evaluated("\033Lua").contains("bytecode"));
+  CHECK(evaluated("string.kept = 1 return string.kept") == ":1\r\n");
+  CHECK(evaluated("return string.kept") == "$-1\r\n");
+}
+
+TEST_CASE("a script that exceeds a limit fails as a whole") {
+  for (const Bytes script : {
+           "while true do end",
+           "while true do pcall(function() while true do end end) end",
+           "local function f() while true do end end xpcall(f, f)",
+           "while true do pcall(error) end",
+           "while true do redis.call('exists', KEYS[1]) end",
+           "local s = 'x' while true do pcall(function() s = s .. s end) end",
+           "local s = ('x'):rep(1e5) while true do s:upper() end",
+           "string.rep('', 2^31 - 1)",
+           "table.insert({}, -2^31 + 1, 1)",
+           "unpack({}, -2^31, 2^31 - 1)",
+           "string.find(('a'):rep(60), ('a*'):rep(30) .. 'b')",
+           "string.gsub(('a'):rep(1e5), ('a?'):rep(1e5), '')",
+           "string.find(('a'):rep(2e6), ('a'):rep(1e6) .. 'b', 1, true)",
+           "local t = {} for i = 1, 60 do t = {t, t} end cjson.encode(t)",
+           "local t = {('x'):rep(1e3)} for i = 1, 60 do t = {t, t} end return t",
+           "local t = {} t[1] = t return t",
+       }) {
+    CAPTURE(script);
+    CHECK(evaluated(script).ends_with("nothing was changed"));
+  }
+  CHECK(evaluated("local function f() return 1 + f() end f()").starts_with("-ERR"));
+  CHECK(evaluated(Bytes(limits::redis_script_bytes, ' ')) == "$-1\r\n");
+  CHECK(evaluated(Bytes(limits::redis_script_bytes + 1, ' ')).starts_with("-ERR Error compiling"));
+}
+
+TEST_CASE("the records that a script's commands search count as its steps") {
+  CHECK(evaluated("for i = 1, 1000 do redis.call('rpush', KEYS[1], i) end "
+                  "for i = 1, 10000 do redis.call('lpos', KEYS[1], 'absent') end")
+            .ends_with("nothing was changed"));
+}
+
+TEST_CASE("ordinary work fits into the limits of a script") {
+  CHECK(evaluated("local n = 0 for i = 1, 1e6 do n = n + 1 end return n") == ":1000000\r\n");
+  CHECK(evaluated("local t = {} for w in ('word,'):rep(1e4):gmatch('[^,]+') do table.insert(t, w) "
+                  "end table.sort(t) return #cjson.decode(cjson.encode(t))") == ":10000\r\n");
+}
+
+TEST_CASE("the steps of a pattern count only the parts that Lua reaches") {
+  const auto reaches_rest = [](const Bytes& text, const Bytes& pattern) {
+    return lua::pattern_steps(
+               {.text = text + Bytes(50, '~'), .pattern = "^" + pattern + "~*~*~*~*!"}, 10'000) >
+           10'000;
+  };
+  for (const auto& [pattern, good, bad] :
+       std::initializer_list<std::array<Bytes, 3>>{{"%d+%S", "12x", "12 "},
+                                                   {"[]a-c%.-]+", "]b.-", "d"},
+                                                   {"[^%a]", "1", "a"},
+                                                   {"%b()", "(())", "(()"},
+                                                   {"((a)b)%2%1", "abaab", "ababa"},
+                                                   {".%f[%d].", "a1", "11"},
+                                                   {"a-b?()$", "aa$", "bb$"}}) {
+    CHECK(reaches_rest(good, pattern));
+    CHECK_FALSE(reaches_rest(bad, pattern));
+  }
+}
+
+}  // namespace
+}  // namespace coterie::redis::test

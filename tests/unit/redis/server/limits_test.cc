@@ -1,0 +1,111 @@
+#include <doctest/doctest.h>
+
+#include "base/redis_limits.h"
+#include "tests/unit/redis/server/rig.h"
+
+using namespace coterie;
+using namespace std::chrono_literals;
+using coterie::redis::test::repeated;
+using coterie::redis::test::Rig;
+
+namespace {
+
+Bytes echo_of(std::size_t bytes) {
+  return "*2\r\n$4\r\nECHO\r\n$" + std::to_string(bytes) + "\r\n" + Bytes(bytes, 'x') + "\r\n";
+}
+
+}  // namespace
+
+TEST_CASE("commands may arrive byte by byte, as arrays or as lines") {
+  Rig rig;
+  const Bytes sent =
+      "\r\n*0\r\n*-1\r\n" + echo_of(2) + " ECHO  \"a \\x41\\t\\\"\"\r\nECHO 'b\\'\\n'\nECHO ''\n";
+  for (const char& each : sent) rig.write({&each, 1});
+  CHECK(rig("") == "$2 xx $5 a A\t\" $4 b'\\n $0  ");
+  CHECK(rig.server->held_bytes() == 0);
+}
+
+TEST_CASE("a malformed command gets an error after the earlier answers, and ends the connection") {
+  for (const Bytes& bad : std::vector<Bytes>{
+           "*x\r\n", "*\n", "*1048577\r\n", "*" + Bytes(30, '1'), "*1\r\n*1\r\n", "*1\r\n$-1\r\n",
+           "*1\r\n$9223372036854775807\r\n", "*1\r\n$1\r\nab\r\n", "ECHO \"a\n", "ECHO 'a'b\n",
+           "ECHO \"a\nPING\n", Bytes(limits::redis_inline_bytes + 1, 'x')}) {
+    CAPTURE(bad.substr(0, 40));
+    Rig rig;
+    CHECK(rig("INCR a\n" + bad).starts_with(":1 -ERR Protocol error: "));
+    CHECK(rig.clients[1].is_closed);
+  }
+}
+
+TEST_CASE("an HTTP request executes nothing") {
+  for (const char* head : {"POST / HTTP/1.1\r\n", "GET / HTTP/1.1\r\nHost: a\r\n"}) {
+    Rig rig;
+    (void)rig(Bytes(head) + "\r\nSET a 1\r\n");
+    CHECK(rig.clients[1].is_closed);
+    CHECK(rig.requests->sent == 0);
+  }
+}
+
+TEST_CASE("half a command takes no more memory than its bytes, and not for ever") {
+  Rig rig;
+  CHECK(rig("PING\n", 2) == "+PONG ");
+  CHECK(rig("*1048576\r\n$16000000\r\nab").empty());
+  CHECK(rig.server->held_bytes() < 100);
+  rig.timers.advance(limits::redis_silence_time - 1s);
+  CHECK(rig("c").empty());
+  rig.timers.advance(limits::redis_silence_time - 1s);
+  CHECK_FALSE(rig.clients[1].is_closed);
+  rig.timers.advance(1s);
+  CHECK(rig.read().contains("did not arrive in time"));
+  CHECK(rig.clients[1].is_closed);
+  CHECK_FALSE(rig.clients[2].is_closed);
+}
+
+TEST_CASE("commands and transactions have a greatest size") {
+  Rig rig;
+  const Bytes largest = echo_of(limits::redis_command_bytes - 27);
+  REQUIRE(largest.size() == limits::redis_command_bytes);
+  rig.write(largest);
+  CHECK(rig.read().starts_with("$"));
+  CHECK(rig("MULTI\nPING\n" + largest + "EXEC\n").contains("bytes -EXECABORT"));
+  CHECK(rig(echo_of(limits::redis_command_bytes - 26)).contains("a command may have"));
+}
+
+TEST_CASE("commands on several tags have a greatest number of keys") {
+  Rig rig;
+  CHECK(
+      rig("BLPOP b" + repeated(" a", limits::redis_blocking_keys) + " 0\n").contains("1024 keys"));
+  CHECK(
+      rig("*100002\r\n$3\r\nDEL\r\n$1\r\nb\r\n" + repeated("$1\r\na\r\n", limits::redis_split_keys))
+          .contains("100000 keys"));
+  CHECK(rig.requests->sent == 0);
+}
+
+TEST_CASE("the server stops reading while it is far behind") {
+  Rig rig;
+  rig.write("GET a\n" + echo_of(limits::redis_window_bytes));
+  CHECK_FALSE(rig.clients[1].is_heard);
+  CHECK(rig.read().ends_with("x\r\n"));
+  CHECK(rig.clients[1].is_heard);
+}
+
+TEST_CASE("commands wait while the client does not read") {
+  Rig rig;
+  rig.write("");
+  rig.clients[1].unread = limits::redis_window_bytes + 1;
+  CHECK(rig("INCR a\n").empty());
+  CHECK(rig.clients[1].is_heard);
+  rig.clients[1].unread = 0;
+  rig.server->on_sent(ConnectionId{1});
+  CHECK(rig.read() == ":1\r\n");
+}
+
+TEST_CASE("a shard without memory closes the connection that holds most") {
+  Rig rig;
+  for (const unsigned client : {1U, 2U, 3U}) {
+    rig.write("", client);
+    rig.clients[client].unread = limits::redis_shard_bytes / 3 + (client == 2 ? 100 : 0);
+    rig.write("", client);
+  }
+  for (const unsigned client : {1U, 2U, 3U}) CHECK(rig.clients[client].is_closed == (client == 2));
+}

@@ -1,0 +1,174 @@
+#include <doctest/doctest.h>
+
+#include "tests/unit/redis/server/rig.h"
+
+using namespace coterie;
+using namespace std::chrono_literals;
+using coterie::redis::test::repeated;
+using coterie::redis::test::Rig;
+
+TEST_CASE("a pipeline takes one request for each tag, and is answered in its order") {
+  Rig rig;
+  rig.requests->is_reversed = true;
+  CHECK(
+      rig("INCR a\nSET b 7\nINCR a\nINCR {b}c\nRENAME a z\nMGET b a\n").ends_with("*2 $1 7 $1 2 "));
+  CHECK(rig.requests->sent == 2);
+  CHECK(rig("INCR a\nINCR b\nEXISTS a b a z\nMSET a 1 z 2\nDEL a z a\n") == ":3 :8 :3 +OK :2 ");
+}
+
+TEST_CASE("a command without keys waits for all earlier commands, and holds back later ones") {
+  Rig rig;
+  rig.write("SET a 1\nPING\nSET b 1\n");
+  CHECK(rig.requests->sent == 1);
+  CHECK(rig("") == "+OK +PONG +OK ");
+}
+
+TEST_CASE("commands that are too large together are sent apart") {
+  Rig rig;
+  rig.write("INCR a\nINCR a\nINCR a\n");
+  rig.requests->fail_one(ErrorCode::too_large);
+  rig.requests->fail_one(ErrorCode::too_large);
+  CHECK(rig("") == "-ERR why :1 :2 ");
+}
+
+TEST_CASE("a pipeline with large answers runs each command once") {
+  Rig rig;
+  CHECK(rig("SETRANGE a 200000 x\n" + repeated("GET a\nINCR {a}n\n", 6)).ends_with("x :6 "));
+  CHECK(rig.requests->sent > 2);
+}
+
+TEST_CASE("an error invites a retry only if the command had no effect") {
+  for (const auto& [command, code, begins] :
+       {std::tuple{"INCR a\n", ErrorCode::unavailable, "-CLUSTERDOWN"},
+        std::tuple{"INCR a\n", ErrorCode::unknown_outcome, "-ERR the command may"},
+        std::tuple{"DEL a b\n", ErrorCode::unavailable, "-ERR the command failed for some"}}) {
+    Rig rig;
+    rig.write(command);
+    rig.requests->fail_one(code);
+    CHECK(rig("").starts_with(begins));
+  }
+}
+
+TEST_CASE("a long pipeline does not wait for absent owners again and again") {
+  Rig rig;
+  Bytes pipeline;
+  for (int i = 0; i < 500; ++i) pipeline += "INCR " + std::to_string(i) + "\n";
+  rig.write(pipeline);
+  const std::size_t first = rig.requests->sent;
+  while (!rig.requests->waiting.empty()) rig.requests->fail_one(ErrorCode::unavailable);
+  CHECK(rig.requests->sent == first);
+  CHECK(std::ranges::count(rig.read(), '\n') == 500);
+  CHECK(rig("INCR 499\n") == ":1 ");
+}
+
+TEST_CASE("a transaction answers each command in its place") {
+  Rig rig;
+  CHECK(rig("MULTI\nINCR a\nPING\nBLPOP {a}b 0\nUNWATCH\nINCR a\nEXEC\n")
+            .ends_with("+QUEUED *5 :1 +PONG *-1 +OK :2 "));
+  CHECK(rig.requests->sent == 1);
+  CHECK(rig("MULTI\nMULTI\nEXEC\nEXEC\n") ==
+        "+OK -ERR MULTI calls can not be nested *0 -ERR EXEC without MULTI ");
+}
+
+TEST_CASE("a transaction that is refused or discarded changes nothing") {
+  Rig rig;
+  CHECK(rig("MULTI\nINCR a\nGET\nEXEC\n").contains("-EXECABORT"));
+  CHECK(rig("MULTI\nINCR a\nSELECT 1\nEXEC\n").contains("-EXECABORT"));
+  CHECK(rig("MULTI\nINCR a\nINCR b\nEXEC\n").contains("-CROSSSLOT"));
+  CHECK(rig("WATCH b\nMULTI\nINCR a\nEXEC\n").contains("-CROSSSLOT"));
+  CHECK(rig("WATCH a\nSELECT 1\nMULTI\nINCR a\nEXEC\nSELECT 0\n").contains("same database"));
+  CHECK(rig("MULTI\nINCR a\nDISCARD\nMULTI\nINCR a\nRESET\nEXISTS a\n").ends_with(":0 "));
+}
+
+TEST_CASE("EXEC fails only if a watched key has changed") {
+  Rig rig;
+  CHECK(rig("SET a 1\nWATCH {a}b a\nSET {a}c 1\nMULTI\nINCR a\nEXEC\n").ends_with("*1 :2 "));
+  CHECK(rig("WATCH a\nSET a 2\nWATCH a\nMULTI\nEXEC\n").ends_with("*-1 "));
+  CHECK(rig("WATCH a\nSET a 2\nUNWATCH\nMULTI\nEXEC\n").ends_with("*0 "));
+}
+
+TEST_CASE("blocked clients share one waiting request, and are served in their order") {
+  Rig rig;
+  for (const unsigned client : {2U, 3U}) CHECK(rig("BLPOP a b 0\nPING\n", client).empty());
+  CHECK(rig.requests->waiting.size() == 2);
+  CHECK(rig("RPUSH b x\n") == ":1 ");
+  CHECK(rig("", 2) == "*2 $1 b $1 x +PONG ");
+  CHECK(rig("", 3).empty());
+  CHECK(rig("RPUSH a y\n") == ":1 ");
+  CHECK(rig("", 3) == "*2 $1 a $1 y +PONG ");
+}
+
+TEST_CASE("a blocking command takes its first key with data, or ends at its timeout") {
+  Rig rig;
+  CHECK(rig("RPUSH b x\nRPUSH c y\nBLMPOP 0 3 a b c LEFT COUNT 2\n") == ":1 :1 *2 $1 b *1 $1 x ");
+  CHECK(rig("BLMOVE c a LEFT LEFT 0\n").starts_with("-CROSSSLOT"));
+  CHECK(rig("BLPOP a b -1\n") == "-ERR timeout is negative ");
+  CHECK(rig("BLPOP a b 1.5\n").empty());
+  rig.timers.advance(1499ms);
+  CHECK(rig("").empty());
+  rig.timers.advance(1ms);
+  CHECK(rig("") == "*-1 ");
+}
+
+TEST_CASE("an element that is being popped is not lost") {
+  Rig rig;
+  CHECK(rig("RPUSH a x y\n") == ":2 ");
+  rig.write("BRPOP a 1\n", 2);
+  SUBCASE("when the client leaves") {
+    rig.server->on_closed(ConnectionId{2});
+    CHECK(rig.read(2).empty());
+    CHECK(rig("LRANGE a 0 -1\n") == "*2 $1 x $1 y ");
+  }
+  SUBCASE("when the timeout passes") {
+    rig.timers.advance(2s);
+    CHECK(rig("", 2) == "*2 $1 a $1 y ");
+  }
+  SUBCASE("when the node stops") {
+    rig.server->drain();
+    rig.timers.advance({});
+    CHECK_FALSE(rig.server->is_drained());
+    CHECK(rig("PING\n", 2) == "*2 $1 a $1 y ");
+    CHECK(rig.server->is_drained());
+  }
+}
+
+TEST_CASE("a connection has its own version, name and database until RESET") {
+  Rig rig;
+  CHECK(rig("HELLO 4\n").starts_with("-NOPROTO"));
+  CHECK(rig("HELLO 3 AUTH other x\n").starts_with("-WRONGPASS"));
+  CHECK(rig("HELLO 3 AUTH default x SETNAME me\n").starts_with("%7 "));
+  CHECK(rig("SELECT 1\nGET a\nSET a 1\nCOPY a b DB 1\nCLIENT GETNAME\n") == "+OK _ +OK :1 $2 me ");
+  CHECK(rig("CLIENT SETNAME 'a b'\n").contains("cannot contain spaces"));
+  CHECK(rig("SELECT -1\n").starts_with("-ERR DB index is out of range"));
+  CHECK(rig("SELECT 2\n").contains("keeps siblings"));
+  CHECK(rig("RESET\nGET a\nCLIENT GETNAME\nQUIT\nPING\n") == "+RESET $-1 $-1 +OK ");
+  CHECK(rig.clients[1].is_closed);
+}
+
+TEST_CASE("random commands of clients that come and go leave nothing behind") {
+  const std::vector<Bytes> pieces = {"MULTI\n",         "EXEC\n",       "EXEC\n",
+                                     "DISCARD\n",       "WATCH a\n",    "RESET\n",
+                                     "SELECT 1\n",      "HELLO 3\n",    "BLPOP a b {a}c 1\n",
+                                     "BLMPOP 1 2 a b ", "RPUSH a 1\n",  "RPUSH b ",
+                                     "DEL a b\n",       "MSET a ",      "LEFT\n",
+                                     "PING\n",          "COPY a b DB ", "0\n",
+                                     "*1\r\n"};
+  Random random(7);
+  for (int round = 0; round < 100; ++round) {
+    Rig rig;
+    for (std::uint64_t step = 0; step < 200; ++step) {
+      const ConnectionId client{1 + step / 20 + random.below(3)};
+      rig.write(pieces[random.below(pieces.size())], client.value);
+      if (random.chance(0.02)) rig.server->on_input_end(client);
+      if (random.chance(0.02)) rig.server->on_closed(client);
+      if (random.chance(0.05) && !rig.requests->waiting.empty())
+        rig.requests->fail_one(ErrorCode::unavailable);
+      rig.requests->is_reversed = random.chance(0.5);
+      if (random.chance(0.6)) rig.requests->answer_one();
+      if (random.chance(0.5)) rig.timers.advance(100ms);
+    }
+    rig.server->drain();
+    (void)rig.read();
+    REQUIRE(rig.server->is_drained());
+  }
+}
