@@ -15,8 +15,8 @@
 #include "bench/arguments_more.h"
 #include "bench/exit_codes.h"
 #include "bench/protocol.h"
-#include "client/tool/command_line.h"
-#include "client/tool/seed_list.h"
+#include "client/cli/command_line.h"
+#include "client/cli/seed_list.h"
 
 namespace coterie::bench {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "base/env/posix/system.h"
 #include "base/env/uv/uv_transport.h"
-#include "client/log_in.h"
+#include "client/core/log_in.h"
 
 namespace coterie::bench {
 namespace {

@@ -6,7 +6,7 @@
 #include "base/address.h"
 #include "bench/key_space.h"
 #include "bench/session.h"
-#include "client/client_tls.h"
+#include "client/core/client_tls.h"
 #include "client/options.h"
 
 namespace coterie::bench {

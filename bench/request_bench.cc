@@ -17,7 +17,7 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "bench/wire_between.h"
-#include "client/core.h"
+#include "client/core/core.h"
 #include "node/shard/shard.h"
 #include "ring/birth.h"
 #include "storage/fakes/memory_store.h"

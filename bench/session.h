@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/instant.h"
 #include "bench/workload.h"
-#include "client/core.h"
+#include "client/core/core.h"
 
 namespace coterie::bench {
 

@@ -10,8 +10,8 @@
 #include "base/address.h"
 #include "bench/arrivals.h"
 #include "bench/workload.h"
+#include "client/cli/access.h"
 #include "client/options.h"
-#include "client/tool/access.h"
 
 namespace coterie::bench {
 

@@ -11,10 +11,10 @@
 #include "base/env/uv/uv_loop.h"
 #include "base/env/uv/uv_transport.h"
 #include "base/limits.h"
-#include "client/client_tls.h"
-#include "client/core.h"
-#include "client/log_in.h"
-#include "client/many_calls.h"
+#include "client/core/client_tls.h"
+#include "client/core/core.h"
+#include "client/core/log_in.h"
+#include "client/core/many_calls.h"
 
 namespace coterie::client {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/env/posix/system.h"
 #include "base/limits.h"
-#include "client/lock_rules.h"
+#include "client/core/lock_rules.h"
 
 namespace coterie::client {
 namespace {

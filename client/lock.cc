@@ -11,7 +11,7 @@
 
 #include "base/env/posix/system.h"
 #include "client/client.h"
-#include "client/lock_rules.h"
+#include "client/core/lock_rules.h"
 
 namespace coterie::client {
 namespace {

@@ -1,7 +1,7 @@
 client_lib = static_library('coterie_client',
-  'client.cc', 'core.cc', 'core_tries.cc', 'election.cc', 'exchange.cc', 'links.cc', 'lock.cc',
-  'lock_rules.cc', 'options.cc', 'results.cc',
-  'retry_rules.cc', 'ring.cc', 'ring_source.cc', 'standing.cc', 'window.cc', 'log_in.cc', 'client_tls.cc',
+  'client.cc', 'core/core.cc', 'core/core_tries.cc', 'election.cc', 'core/exchange.cc', 'core/links.cc', 'lock.cc',
+  'core/lock_rules.cc', 'options.cc', 'results.cc',
+  'core/retry_rules.cc', 'core/ring.cc', 'core/ring_source.cc', 'core/standing.cc', 'core/window.cc', 'core/log_in.cc', 'core/client_tls.cc',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [base, wire, env, ring, threads])
 client = declare_dependency(link_with: client_lib, include_directories: root,
@@ -19,9 +19,9 @@ meson.override_dependency('coterie', coterie_dep)
 
 if not meson.is_subproject()
   # The example of the SDK, built as users build it. tests/process runs it against real nodes.
-  client_example = executable('coterie-example', 'example.cc',
+  client_example = executable('coterie-example', 'examples/example.cc',
     implicit_include_directories: false, dependencies: coterie_dep)
   # The example of docs/coordination.md.
-  coordination_example = executable('coterie-coordination-example', 'coordination_example.cc',
+  coordination_example = executable('coterie-coordination-example', 'examples/coordination_example.cc',
     implicit_include_directories: false, dependencies: coterie_dep)
 endif

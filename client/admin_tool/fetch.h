@@ -7,7 +7,7 @@
 #include "base/address.h"
 #include "base/error.h"
 #include "base/instant.h"
-#include "client/tool/access.h"
+#include "client/cli/access.h"
 
 namespace coterie::admin_tool {
 

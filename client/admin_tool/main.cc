@@ -10,7 +10,7 @@
 #include "base/env/posix/descriptors.h"
 #include "base/utf8.h"
 #include "client/admin_tool/commands.h"
-#include "client/tool/command_line.h"
+#include "client/cli/command_line.h"
 
 namespace {
 

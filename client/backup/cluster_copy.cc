@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "client/backup/register_copy.h"
-#include "client/backup_request.h"
+#include "client/core/backup_request.h"
 #include "ring/token.h"
 
 namespace coterie::backup {

@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "base/backup_limits.h"
-#include "client/lock_rules.h"
+#include "client/core/lock_rules.h"
 
 namespace coterie::backup {
 

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "client/backup_request.h"
+#include "client/core/backup_request.h"
 
 namespace coterie::backup {
 namespace {

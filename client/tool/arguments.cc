@@ -12,10 +12,10 @@
 #include <CLI/CLI.hpp>
 
 #include "base/base64.h"
-#include "client/tool/command_line.h"
+#include "client/cli/command_line.h"
+#include "client/cli/seed_list.h"
 #include "client/tool/exit_codes.h"
 #include "client/tool/file_options.h"
-#include "client/tool/seed_list.h"
 
 namespace coterie::tool {
 namespace {

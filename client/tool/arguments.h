@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "client/cli/access.h"
 #include "client/options.h"
-#include "client/tool/access.h"
 #include "client/tool/coordination.h"
 #include "client/tool/files/choice.h"
 #include "client/tool/progress.h"

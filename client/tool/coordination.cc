@@ -4,8 +4,8 @@
 
 #include <CLI/CLI.hpp>
 
-#include "client/lock_rules.h"
-#include "client/tool/command_line.h"
+#include "client/cli/command_line.h"
+#include "client/core/lock_rules.h"
 
 namespace coterie::tool {
 

@@ -3,8 +3,8 @@ zlib = dependency('zlib', include_type: 'system')
 # Debian's libcsv has no pkg-config file.
 csv_library = cpp.find_library('csv', has_headers: 'csv.h')
 # The part of the command line that `coterie` and `cluster-admin` share.
-command_line_lib = static_library('coterie_command_line', 'command_line.cc', 'error_json.cc',
-  'time_text.cc', 'access.cc',
+command_line_lib = static_library('coterie_command_line', '../cli/command_line.cc', '../cli/error_json.cc',
+  '../cli/time_text.cc', '../cli/access.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   dependencies: [client, cli11, json_library])
 command_line = declare_dependency(link_with: command_line_lib, include_directories: root)
@@ -14,8 +14,8 @@ tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'c
   dependencies: [client, command_line, cli11])
 # Millions of records pass through this library, so it is compiled with the optimization of the build.
 tool_lib = static_library('coterie_tool',
-  'bulk.cc', 'export.cc', 'import.cc', 'interruption.cc', 'json.cc', 'one_key.cc', 'output.cc', 'progress.cc', 'record_flow.cc',
-  'guarded_program.cc', 'run_changes.cc', 'run_export.cc', 'run_lock.cc', 'summary.cc', 'tsv.cc',
+  'bulk/bulk.cc', 'bulk/export.cc', 'bulk/import.cc', 'interruption.cc', 'files/json.cc', 'one_key.cc', 'output.cc', 'progress.cc', 'bulk/record_flow.cc',
+  'guarded_program.cc', 'run_changes.cc', 'bulk/run_export.cc', 'run_lock.cc', 'bulk/summary.cc', 'files/tsv.cc',
   'files/byte_source.cc', 'files/columns.cc', 'files/csv_rows.cc', 'files/csv_shape.cc', 'files/json_objects.cc',
   'files/json_record.cc', 'files/lines.cc', 'files/record_file.cc', 'files/text.cc',
   'files/tsv_reading.cc', 'files/tsv_rows.cc',

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "client/tool/commands.h"
-#include "client/tool/json.h"
+#include "client/tool/files/json.h"
 
 namespace coterie::tool {
 namespace {

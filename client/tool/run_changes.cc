@@ -5,9 +5,9 @@
 #include <thread>
 #include <utility>
 
-#include "client/lock_rules.h"
+#include "client/core/lock_rules.h"
 #include "client/tool/commands.h"
-#include "client/tool/json.h"
+#include "client/tool/files/json.h"
 #include "client/tool/utf8.h"
 
 namespace coterie::tool {

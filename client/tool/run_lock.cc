@@ -15,8 +15,8 @@
 #include <utility>
 
 #include "base/env/posix/system.h"
+#include "client/core/lock_rules.h"
 #include "client/lock.h"
-#include "client/lock_rules.h"
 #include "client/tool/commands.h"
 #include "client/tool/guarded_program.h"
 

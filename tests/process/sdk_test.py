@@ -128,7 +128,7 @@ class Sdk(unittest.TestCase):
         with open(os.path.join(SOURCE, "docs/sdk.md"), encoding="utf-8") as page:
             programs = re.findall(r"^```cpp\n(.*?)^```", page.read(), re.M | re.S)
         self.assertEqual(len(programs), 1)
-        with open(os.path.join(SOURCE, "client/example.cc"), encoding="utf-8") as example:
+        with open(os.path.join(SOURCE, "client/examples/example.cc"), encoding="utf-8") as example:
             programs.append(example.read())
         for program in programs:
             root = self.directory({"program.cc": program})

@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/core.h"
+#include "client/core/core.h"
 #include "tests/sim/cluster.h"
 #include "tests/sim/oracles.h"
 #include "tests/sim/register_model.h"

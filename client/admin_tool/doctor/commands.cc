@@ -15,11 +15,11 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/status_command.h"
 #include "client/admin_tool/doctor/bundle.h"
 #include "client/admin_tool/doctor/report.h"
-#include "client/admin_tool/status_command.h"
-#include "client/admin_tool/table.h"
-#include "client/tool/command_line.h"
+#include "client/admin_tool/views/table.h"
+#include "client/cli/command_line.h"
 
 namespace coterie::admin_tool {
 namespace {

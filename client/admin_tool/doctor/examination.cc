@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/limits.h"
-#include "client/admin_tool/fields.h"
+#include "client/admin_tool/views/fields.h"
 
 namespace coterie::admin_tool::doctor {
 namespace {

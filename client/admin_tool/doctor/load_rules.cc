@@ -9,7 +9,7 @@
 
 #include "base/limits.h"
 #include "client/admin_tool/doctor/figures.h"
-#include "client/admin_tool/table.h"
+#include "client/admin_tool/views/table.h"
 
 namespace coterie::admin_tool::doctor {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/table.h"
+#include "client/admin_tool/views/table.h"
 
 namespace coterie::admin_tool::doctor {
 namespace {

@@ -10,7 +10,7 @@
 #include "base/limits.h"
 #include "client/admin_tool/doctor/figures.h"
 #include "client/admin_tool/doctor/load_rules.h"
-#include "client/admin_tool/table.h"
+#include "client/admin_tool/views/table.h"
 
 namespace coterie::admin_tool::doctor {
 namespace {

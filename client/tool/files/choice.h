@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "client/tool/file_record.h"
+#include "client/tool/files/file_record.h"
 
 namespace coterie::tool {
 

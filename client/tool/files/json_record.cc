@@ -3,8 +3,8 @@
 #include <nlohmann/json.hpp>
 
 #include "client/tool/files/excerpt.h"
+#include "client/tool/files/json.h"
 #include "client/tool/files/json_objects.h"
-#include "client/tool/json.h"
 #include "client/tool/utf8.h"
 
 namespace coterie::tool {

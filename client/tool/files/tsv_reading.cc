@@ -7,7 +7,7 @@
 
 #include "client/tool/files/excerpt.h"
 #include "client/tool/files/lines.h"
-#include "client/tool/tsv.h"
+#include "client/tool/files/tsv.h"
 #include "client/tool/utf8.h"
 
 namespace coterie::tool {

@@ -3,7 +3,7 @@
 #include <string_view>
 #include <utility>
 
-#include "client/tool/tsv.h"
+#include "client/tool/files/tsv.h"
 
 namespace coterie::tool {
 

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/transfer_views.h"
+#include "client/admin_tool/views/transfer_views.h"
 #include "node/admin/api/handoff_admin.h"
 #include "tests/unit/admin/samples.h"
 

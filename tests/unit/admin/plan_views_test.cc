@@ -1,4 +1,4 @@
-#include "client/admin_tool/plan_views.h"
+#include "client/admin_tool/views/plan_views.h"
 
 #include <doctest/doctest.h>
 
@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/removal.h"
+#include "client/admin_tool/commands/removal.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/documents.h"
 #include "ring/transition/entries.h"

@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/repair_views.h"
-#include "client/admin_tool/transfer_views.h"
+#include "client/admin_tool/views/repair_views.h"
+#include "client/admin_tool/views/transfer_views.h"
 #include "node/admin/api/repair_admin.h"
 #include "storage/records/key.h"
 #include "tests/unit/admin/samples.h"

@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/scrub_command.h"
-#include "client/admin_tool/transfer_views.h"
+#include "client/admin_tool/commands/scrub_command.h"
+#include "client/admin_tool/views/transfer_views.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/metrics/metrics.h"

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/status_merge.h"
+#include "client/admin_tool/views/status_merge.h"
 #include "node/admin/api/documents.h"
 #include "tests/unit/admin/samples.h"
 

@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/stream_views.h"
-#include "client/admin_tool/transfer_views.h"
+#include "client/admin_tool/views/stream_views.h"
+#include "client/admin_tool/views/transfer_views.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/metrics/metrics.h"
 #include "tests/unit/admin/samples.h"

@@ -6,10 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "client/admin_tool/bucket_command.h"
-#include "client/admin_tool/status_merge.h"
-#include "client/admin_tool/talk.h"
-#include "client/admin_tool/views.h"
+#include "client/admin_tool/commands/bucket_command.h"
+#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/views/status_merge.h"
+#include "client/admin_tool/views/views.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/api/explain.h"
 #include "storage/records/record.h"

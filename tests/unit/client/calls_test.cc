@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "client/many_calls.h"
+#include "client/core/many_calls.h"
 #include "tests/unit/client/fake_cluster.h"
 
 using namespace coterie;

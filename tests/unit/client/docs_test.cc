@@ -23,5 +23,5 @@ TEST_CASE("the parts of docs/coordination.md are the program that is compiled an
     parts += page.substr(at, page.find("```\n", at) - at);
   }
   REQUIRE(parts.size() > 1000);
-  CHECK(parts == content("client/coordination_example.cc"));
+  CHECK(parts == content("client/examples/coordination_example.cc"));
 }

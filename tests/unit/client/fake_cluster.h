@@ -11,7 +11,7 @@
 
 #include "base/env/transport.h"
 #include "base/wire/codec.h"
-#include "client/core.h"
+#include "client/core/core.h"
 #include "tests/unit/client/fake_time.h"
 
 namespace coterie::client_tests {

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <optional>
 
-#include "client/lock_rules.h"
+#include "client/core/lock_rules.h"
 
 using namespace coterie;
 using namespace coterie::client;

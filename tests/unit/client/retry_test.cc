@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "client/retry_budget.h"
-#include "client/retry_rules.h"
+#include "client/core/retry_budget.h"
+#include "client/core/retry_rules.h"
 #include "tests/unit/client/fake_cluster.h"
 
 using namespace coterie;

@@ -5,9 +5,9 @@
 #include <variant>
 #include <vector>
 
+#include "client/cli/seed_list.h"
 #include "client/tool/arguments.h"
 #include "client/tool/exit_codes.h"
-#include "client/tool/seed_list.h"
 
 using namespace coterie;
 using namespace coterie::tool;

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "client/tool/export.h"
-#include "client/tool/import.h"
+#include "client/tool/bulk/export.h"
+#include "client/tool/bulk/import.h"
+#include "client/tool/bulk/summary.h"
 #include "client/tool/interruption.h"
 #include "client/tool/progress.h"
-#include "client/tool/summary.h"
 #include "tests/unit/client/fake_time.h"
 
 using namespace coterie;

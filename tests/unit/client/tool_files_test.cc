@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "base/random.h"
+#include "client/tool/files/json.h"
 #include "client/tool/files/record_file.h"
 #include "client/tool/files/text.h"
-#include "client/tool/json.h"
-#include "client/tool/tsv.h"
+#include "client/tool/files/tsv.h"
 
 using namespace coterie;
 using namespace coterie::tool;

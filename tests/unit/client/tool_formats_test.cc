@@ -3,8 +3,8 @@
 #include <string>
 
 #include "base/random.h"
-#include "client/tool/json.h"
-#include "client/tool/tsv.h"
+#include "client/tool/files/json.h"
+#include "client/tool/files/tsv.h"
 #include "client/tool/utf8.h"
 
 using namespace coterie;

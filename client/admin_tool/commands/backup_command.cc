@@ -1,0 +1,261 @@
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <map>
+#include <thread>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "base/env/posix/posix_file.h"
+#include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/backup_parts.h"
+#include "client/admin_tool/views/table.h"
+#include "client/backup/cluster_copy.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+struct BackupOptions {
+  std::string directory;
+  bool is_full = false;
+  int rate = 32;
+};
+
+/// Lists the live members that may still hold an undelivered write which they accepted as a
+/// fallback before `began_ms`. Returns an empty string if there are none.
+std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
+  const std::int64_t age_s = (wall_clock_ms() - began_ms) / 1000;
+  const auto is_older = [age_s](const Json& target) {
+    return target.at("kind") == "record" && target.at("oldest_s") >= age_s;
+  };
+  // For each node id: whether the node may still hold undelivered writes. Use the id in the answer,
+  // not the id of the member that was asked. If that member advertises a loopback address, another
+  // node may have answered.
+  std::map<std::string, bool> holds_writes;
+  for (const auto& answer : fetch_all(members.access, members.doors, "/v1/handoff")) {
+    if (!answer || answer->status != 200) continue;
+    const Json handoff = Json::parse(answer->body);
+    const Json& targets = handoff.at("targets");
+    holds_writes[handoff.at("node").get<std::string>()] =
+        std::any_of(targets.begin(), targets.end(), is_older);
+  }
+  std::string out;
+  const Json status = Json::parse(members.status);
+  for (const auto& node : status.at("nodes")) {
+    const bool is_living = node.at("state") == "alive" || node.at("state") == "suspect";
+    if (node.at("member") != true || !is_living) continue;
+    const auto id = node.at("id").get<std::string>();
+    if (!holds_writes.contains(id)) {
+      out += "; the admin door of node " + id.substr(0, 8) + " does not answer";
+    } else if (holds_writes.at(id)) {
+      out += "; node " + id.substr(0, 8) + " has not delivered some writes to their owners";
+    }
+  }
+  return out;
+}
+
+/// Waits until fallbacks have handed off the acknowledged writes of sloppy buckets, because a
+/// backup reads only from owners. Returns a warning on timeout, and otherwise an empty string.
+std::expected<std::string, int> wait_for_fallbacks(const Options& options,
+                                                   const Json& description) {
+  const auto is_sloppy = [](const Json& bucket) { return bucket.at("sloppy") == true; };
+  const Json& buckets = description.at("buckets");
+  if (std::none_of(buckets.begin(), buckets.end(), is_sloppy)) return {};
+  const auto until = std::chrono::steady_clock::now() + limits::backup_hint_patience;
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+    const auto members = members_of(options);
+    if (!members) return std::unexpected(members.error());
+    const std::string reasons = undelivered_writes(*members, description.at("began_ms"));
+    if (reasons.empty()) return {};
+    if (std::chrono::steady_clock::now() > until) {
+      return "the backup may lack writes to sloppy buckets" + reasons;
+    }
+  }
+}
+
+/// Returns a JSON array with one encoded string for each account. Returns JSON null if the user may
+/// not read the accounts.
+Result<Json> export_accounts(const Members& members) {
+  const auto answer =
+      post_patiently(members.access, members.doors.front(), "/v1/users", R"({"action":"export"})");
+  if (!answer) return std::unexpected(answer.error());
+  if (answer->status == 200) return Json::parse(answer->body).at("parts");
+  if (answer->status == 401 || answer->status == 403) return Json();
+  if (answer->status < 500) return Json::array();  // The cluster uses no accounts.
+  return fail(ErrorCode::unavailable, "the accounts cannot be read: " + answer->body);
+}
+
+/// Returns everything that a backup stores besides the records, such as the start time, the bucket
+/// settings and the accounts.
+std::expected<Json, int> describe_cluster(const Options& options) {
+  Json out = {{"began_ms", wall_clock_ms()}, {"buckets", Json::array()}};
+  const auto asked = ask(options, buckets_path);
+  if (!asked) return std::unexpected(asked.error());
+  const Json ring = Json::parse(asked->body);
+  out["cluster"] = ring.at("cluster");
+  for (const auto& bucket : ring.at("buckets")) {
+    if (!bucket.at("name").get<std::string>().starts_with(staging_prefix)) {
+      out["buckets"].push_back(bucket);
+    }
+  }
+  const auto members = members_of(options);
+  if (!members) return std::unexpected(members.error());
+  const auto accounts = backup::patiently([&] { return export_accounts(*members); });
+  if (!accounts) return std::unexpected(backup_error(options, accounts.error()));
+  out["accounts"] = accounts->is_null() ? Json::array() : *accounts;
+  out["warnings"] = Json::array();
+  if (accounts->is_null()) {
+    out["warnings"].push_back(
+        "the backup has no accounts, because only an administrator may read them");
+  }
+  const auto warning = wait_for_fallbacks(options, out);
+  if (!warning) return std::unexpected(warning.error());
+  if (!warning->empty()) out["warnings"].push_back(*warning);
+  return out;
+}
+
+std::vector<Bucket> buckets_to_copy(const Json& description) {
+  std::vector<Bucket> out;
+  for (const auto& bucket : description.at("buckets")) {
+    out.push_back(
+        {.id = BucketId{bucket.at("id").get<std::uint32_t>()},
+         .name = bucket.at("name").get<std::string>(),
+         .resolver = bucket.at("resolver") == "lww" ? Resolver::lww : Resolver::siblings});
+  }
+  return out;
+}
+
+bool is_same_lineage(const Json& cluster, const Json& other) {
+  return cluster.at("id") == other.at("id") &&
+         cluster.at("epoch").at("lineage") == other.at("epoch").at("lineage");
+}
+
+/// Checks that no bucket was deleted during the backup, and that the lineage is the same. Otherwise
+/// some records could be missing.
+Result<void> check_buckets_remain(const Options& options, const Json& description) {
+  const auto asked = backup::patiently(
+      [&] { return fetch(options.access, *Address::parse(options.node), buckets_path); });
+  if (!asked) return std::unexpected(asked.error());
+  if (asked->status != 200) return fail(ErrorCode::unavailable, asked->body);
+  const Json ring = Json::parse(asked->body);
+  if (!is_same_lineage(ring.at("cluster"), description.at("cluster"))) {
+    return fail(ErrorCode::refused, "the cluster began a new lineage during the backup");
+  }
+  const auto left = buckets_to_copy(ring);
+  for (const Bucket& bucket : buckets_to_copy(description)) {
+    if (std::ranges::count(left, bucket.id, &Bucket::id) != 0) continue;
+    return fail(ErrorCode::unknown_bucket,
+                "bucket " + bucket.name + " was deleted during the backup");
+  }
+  return {};
+}
+
+/// Returns the backup to build on, or an empty chain if the next backup must be a full one.
+Result<backup::Chain> base_for(const backup::Directory& directory, const Json& cluster) {
+  const auto numbers = directory.numbers();
+  if (!numbers) return std::unexpected(numbers.error());
+  if (numbers->empty()) return {};
+  auto newest = directory.open(numbers->back());
+  if (!newest) return newest;
+  const Json before = Json::parse(newest->summary.description).at("cluster");
+  if (!is_same_lineage(before, cluster) || newest->patches.size() == limits::backup_chain)
+    return {};
+  if (auto fine = verify_files(*newest); !fine) return std::unexpected(fine.error());
+  return newest;
+}
+
+int show_backup(const Options& options, const backup::Summary& made, std::uint64_t moved_bytes) {
+  const Json description = Json::parse(made.description);
+  const Json document = {{"format", 1},
+                         {"number", made.number},
+                         {"full", made.builds_on == 0},
+                         {"buckets", description.at("buckets").size()},
+                         {"accounts", description.at("accounts").size()},
+                         {"records", made.tally.records},
+                         {"moved_bytes", moved_bytes},
+                         {"stored_bytes", made.file_bytes},
+                         {"warnings", description.at("warnings")}};
+  const std::string words = "backup " + std::to_string(made.number) +
+                            (made.builds_on == 0 ? " (full)" : " (incremental)") + " has " +
+                            with_commas(made.tally.records) + " records; " +
+                            bytes_text(moved_bytes) + " moved, " + bytes_text(made.file_bytes) +
+                            " stored in " + backup::file_name(made.number);
+  std::printf("%s\n", options.json ? document.dump().c_str() : words.c_str());
+  for (const auto& text : document.at("warnings")) {
+    complain(options, exit_well, text.get<std::string>());
+  }
+  return document.at("warnings").empty() ? exit_well : exit_degraded;
+}
+
+int run_backup(const Options& options, const BackupOptions& own) {
+  const auto pace = pace_of(options, own.rate);
+  if (!pace) return pace.error();
+  auto description = describe_cluster(options);
+  if (!description) return description.error();
+  auto cluster = connect_client(options);
+  if (!cluster) return cluster.error();
+
+  umask(S_IRWXG | S_IRWXO);
+  // Ignore SIGXFSZ, so that a write beyond the file size limit fails and does not kill the process.
+  (void)std::signal(SIGXFSZ, SIG_IGN);
+  const auto files = PosixFileSystem::open(own.directory);
+  if (!files) return backup_error(options, files.error());
+  const auto lock = DirectoryLock::take(own.directory);
+  if (!lock) return backup_error(options, lock.error());
+  backup::Directory directory(**files);
+  const auto base = own.is_full ? backup::Chain{} : base_for(directory, description->at("cluster"));
+  if (!base) {
+    return backup_error(options, base.error(),
+                        "To make a backup that needs no earlier one, add --full.");
+  }
+
+  std::uint64_t moved_bytes = 0;
+  const auto source = [&](backup::Items& known, const backup::Blocks& scratch,
+                          const backup::ItemSink& sink) -> Result<std::string> {
+    const auto copied = backup::copy_cluster({.client = *cluster,
+                                              .buckets = buckets_to_copy(*description),
+                                              .known = known,
+                                              .scratch = scratch,
+                                              .pace = *pace,
+                                              .progress = progress_of("backing up")},
+                                             sink);
+    if (!copied) return std::unexpected(copied.error());
+    if (auto fine = check_buckets_remain(options, *description); !fine) {
+      return std::unexpected(fine.error());
+    }
+    moved_bytes = copied->moved_bytes;
+    (*description)["generation"] = copied->generation;
+    return description->dump();
+  };
+  const auto made = directory.write(*base, source);
+  if (made) return show_backup(options, *made, moved_bytes);
+  return backup_error(options, made.error(), "No backup was made. Earlier ones are unchanged.");
+}
+
+}  // namespace
+
+Command backup_command() {
+  return command_with<BackupOptions>(
+      {.name = "backup",
+       .summary = "Copy all buckets and accounts into a directory, while writes go on",
+       .details =
+           "The backup has every change that was acknowledged before it began. Later backups "
+           "into the same directory move and store only what has changed.",
+       .examples = R"(
+  cluster-admin backup /var/backups/coterie   incremental after the first time)"},
+      [](OptionList& list, BackupOptions& own) {
+        list.add("DIRECTORY", own.directory, "a directory on this machine; it is made if necessary",
+                 {.is_required = true});
+        list.add_flag("--full", own.is_full, "make a backup that needs no earlier one");
+        add_rate_option(list, own.rate);
+      },
+      run_backup);
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,97 @@
+#include "client/admin_tool/commands/backup_parts.h"
+
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <ctime>
+#include <filesystem>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "base/env/posix/posix_file.h"
+
+namespace coterie::admin_tool {
+
+int backup_error(const Options& options, Error error, const std::string& more) {
+  if (!more.empty()) error.message += "\n" + more;
+  return complain(options, error.code == ErrorCode::unavailable ? exit_unreachable : exit_degraded,
+                  error);
+}
+
+backup::Progress progress_of(std::string work) {
+  using Steady = std::chrono::steady_clock;
+  return [work = std::move(work), last = Steady::now()](double share) mutable {
+    if (Steady::now() - last < std::chrono::seconds(2)) return;
+    last = Steady::now();
+    std::fprintf(stderr, "%s: %.1f %%\n", work.c_str(), 100 * share);
+  };
+}
+
+void add_rate_option(OptionList& list, int& megabytes) {
+  list.add("--rate", megabytes,
+           "the most megabytes of records a second, or 0 for no limit; the default is " +
+               std::to_string(megabytes));
+}
+
+std::expected<backup::Pace, int> pace_of(const Options& options, int megabytes) {
+  if (megabytes < 0) return std::unexpected(usage_error(options, "--rate cannot be negative"));
+  return backup::Pace(static_cast<std::uint64_t>(megabytes) * 1'000'000);
+}
+
+std::expected<client::Client, int> connect_client(const Options& options) {
+  const auto asked = ask(options, "/v1/members");
+  if (!asked) return std::unexpected(asked.error());
+  client::Options wanted{.seeds = {},
+                         .deadline = limits::backup_patience,
+                         .retry = {.read_attempt = std::chrono::seconds(5)},
+                         .tls = options.access.tls,
+                         .account = options.access.account};
+  const auto members = nlohmann::ordered_json::parse(asked->body);
+  for (const auto& node : members.at("nodes")) {
+    if (node.at("member") != true || node.at("state") != "alive") continue;
+    if (wanted.seeds.size() == limits::client_seeds) break;
+    wanted.seeds.push_back(node.at("addresses").at("client").get<std::string>());
+  }
+  auto connected = client::Client::connect(wanted);
+  if (!connected) return std::unexpected(backup_error(options, connected.error()));
+  return *std::move(connected);
+}
+
+std::expected<Backups, int> find_backups(const Options& options, const std::string& directory) {
+  const Error none{.code = ErrorCode::not_found, .message = "there is no backup in " + directory};
+  // Check first that the directory exists, because PosixFileSystem::open() would create it.
+  if (std::error_code error; !std::filesystem::exists(directory, error) && !error) {
+    return std::unexpected(backup_error(options, none));
+  }
+  auto files = PosixFileSystem::open(directory);
+  if (!files) return std::unexpected(backup_error(options, files.error()));
+  auto numbers = backup::Directory(**files).numbers();
+  if (!numbers) return std::unexpected(backup_error(options, numbers.error()));
+  if (numbers->empty()) return std::unexpected(backup_error(options, none));
+  return Backups{.files = *std::move(files), .numbers = *std::move(numbers)};
+}
+
+Result<void> verify_files(const backup::Chain& chain) {
+  for (const backup::Blocks& patch : chain.patches) {
+    if (auto fine = backup::verify_blocks(patch, progress_of("reading " + patch.name)); !fine) {
+      return fine;
+    }
+  }
+  return {};
+}
+
+std::int64_t wall_clock_ms() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+std::string utc_text(std::int64_t wall_ms) {
+  const std::time_t seconds = wall_ms / 1000;
+  std::tm parts{};
+  gmtime_r(&seconds, &parts);
+  std::array<char, 40> text{};
+  return {text.data(), std::strftime(text.data(), text.size(), "%F %T UTC", &parts)};
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,241 @@
+#include "client/admin_tool/commands/bucket_command.h"
+
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <iostream>
+#include <thread>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/changes.h"
+#include "client/admin_tool/views/fields.h"
+#include "client/admin_tool/views/table.h"
+#include "client/cli/command_line.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr auto others_patience = std::chrono::seconds(5);
+constexpr auto others_look_again = std::chrono::milliseconds(50);
+
+std::string plain(const Json& value) {
+  return value.is_string() ? value.get<std::string>() : value.dump();
+}
+
+std::pair<std::uint64_t, std::uint64_t> epoch_in(const Json& object) {
+  const auto& epoch = object.at("epoch");
+  return {number(epoch, "lineage"), number(epoch, "number")};
+}
+
+}  // namespace
+
+void wait_for_others(const Options& options) {
+  const auto until = std::chrono::steady_clock::now() + others_patience;
+  const auto door = Address::parse(options.node);
+  while (door) {
+    const auto asked = fetch(options.access, *door, "/v1/members");
+    const auto behind = asked ? nodes_behind(asked->body) : Result<std::string>();
+    if (!behind || behind->empty()) return;
+    if (std::chrono::steady_clock::now() >= until) {
+      complain(
+          options, exit_well,
+          "these nodes do not know the change yet; they will fetch it by themselves: " + *behind);
+      return;
+    }
+    std::this_thread::sleep_for(others_look_again);
+  }
+}
+
+Result<std::string> nodes_behind(const std::string& document) {
+  try {
+    const Json members = Json::parse(document);
+    const auto ours = epoch_in(members.at("cluster"));
+    std::string out;
+    for (const auto& node : members.at("nodes")) {
+      const bool counts = node.at("member").get<bool>() && node.at("state") == "alive";
+      if (!counts || node.at("epoch").is_null() || epoch_in(node) >= ours) continue;
+      out += (out.empty() ? "" : ", ") + node.at("name").get<std::string>();
+    }
+    return out;
+  } catch (const Json::exception& error) {
+    return fail(ErrorCode::corrupt, error.what());
+  }
+}
+
+Result<Rendered> buckets_view(const std::string& document, bool use_color) {
+  try {
+    const Json ring = Json::parse(document);
+    Table table({{"bucket"},
+                 {"r", true},
+                 {"w", true},
+                 {"kind"},
+                 {"sloppy"},
+                 {"durability"},
+                 {"resolver"},
+                 {"expires after", true}});
+    for (const auto& bucket : ring.at("buckets")) {
+      const auto seconds = bucket.at("time_to_live_s").get<std::uint64_t>();
+      table.add({{plain(bucket.at("name"))},
+                 {plain(bucket.at("r"))},
+                 {plain(bucket.at("w"))},
+                 // Nodes of earlier versions do not send the kind. Their buckets are "eventual".
+                 {bucket.value("kind", "eventual")},
+                 {bucket.at("sloppy").get<bool>() ? "yes" : "no"},
+                 {plain(bucket.at("durability"))},
+                 {plain(bucket.at("resolver"))},
+                 {seconds == 0 ? "never" : seconds_text(seconds)}});
+    }
+    return Rendered{.text = table.text(use_color)};
+  } catch (const Json::exception& error) {
+    return fail(ErrorCode::corrupt, error.what());
+  }
+}
+
+namespace {
+
+struct BucketOptions {
+  std::string action;
+  std::string name;
+  std::string r;
+  std::string w;
+  std::string time_to_live;
+  std::string kind;
+  std::string durability;
+  std::string resolver;
+  bool is_sloppy = false;
+  bool is_sure = false;
+};
+
+/// Sends an order to the node that --node names, and prints the result.
+int tell_buckets(const Options& options, const Json& order, const std::string& done) {
+  const auto answer = tell_changes(options, order.dump());
+  if (!answer) return answer.error();
+  std::printf("%s\n", options.json ? answer->c_str() : done.c_str());
+  return exit_well;
+}
+
+/// Creates a bucket or changes its settings.
+int write_bucket(const Options& options, const BucketOptions& own) {
+  Json order = {{"action", own.action + "_bucket"}, {"name", own.name}};
+  const auto add = [&order](const char* name, const std::string& value) {
+    if (!value.empty()) order[name] = value;
+  };
+  add("r", own.r);
+  add("w", own.w);
+  add("kind", own.kind);
+  add("durability", own.durability);
+  add("resolver", own.resolver);
+  add("time_to_live_s", own.time_to_live);
+  if (own.is_sloppy) order["sloppy"] = true;
+  const std::string what = own.action == "create" ? "is created" : "is changed";
+  const int code = tell_buckets(
+      options, order,
+      "bucket " + own.name + " " + what + ". To see all buckets: cluster-admin bucket list");
+  if (code == exit_well) wait_for_others(options);
+  return code;
+}
+
+int confirm_deletion(const Options& options, const std::string& name) {
+  const std::string warning = "this erases all data of bucket " + name +
+                              " on all nodes. Only a backup can bring it back.\n";
+  if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) {
+    return complain(options, exit_usage, warning + "To delete the bucket, add --yes");
+  }
+  std::fprintf(stderr, "Warning: %sTo delete the bucket, type its name: ", warning.c_str());
+  std::string typed;
+  std::getline(std::cin, typed);
+  if (typed == name) return exit_well;
+  return complain(options, exit_degraded,
+                  "this is not the name of the bucket; nothing was changed");
+}
+
+int delete_bucket(const Options& options, const BucketOptions& own) {
+  int code = own.is_sure ? exit_well : confirm_deletion(options, own.name);
+  if (code != exit_well) return code;
+  code = tell_buckets(
+      options, {{"action", "delete_bucket"}, {"name", own.name}, {"confirmed", true}},
+      "bucket " + own.name + " is deleted. The nodes erase its data in the background.");
+  if (code == exit_well) wait_for_others(options);
+  return code;
+}
+
+int run_bucket(const Options& options, const BucketOptions& own) {
+  const bool is_list = own.action.empty() || own.action == "list";
+  const bool is_fence = own.action == "fence";
+  if ((is_list || is_fence) != own.name.empty()) {
+    return usage_error(
+        options,
+        is_list || is_fence
+            ? std::string("bucket ") + (is_list ? "list" : "fence") + " takes no NAME"
+            : "the name of the bucket is missing: cluster-admin bucket " + own.action + " NAME");
+  }
+  if (is_fence) {
+    return tell_buckets(options, {{"action", "fence_buckets"}},
+                        "a change has begun that moves no data. When it has ended, an earlier, "
+                        "lower R no longer counts, and refilled copies vote in linearizable "
+                        "buckets. To see the progress: cluster-admin transfers --watch" +
+                            again(options));
+  }
+  if (own.action == "delete") return delete_bucket(options, own);
+  if (!is_list) return write_bucket(options, own);
+  // `partition=0` keeps the answer short: it describes only one partition, but still lists all
+  // buckets.
+  const auto asked = ask(options, "/v1/ring?partition=0");
+  return asked ? show(options, asked->body, buckets_view) : asked.error();
+}
+
+void declare_bucket(OptionList& list, BucketOptions& own) {
+  list.add("ACTION", own.action,
+           "list: show all buckets; create: make one; set: change R, W or the time to live of one; "
+           "delete: erase one with all its data; "
+           "fence: forget that buckets had a lower R, and let refilled copies vote",
+           {.choices = {"list", "create", "set", "delete", "fence"}});
+  list.add("NAME", own.name, "name of the bucket to create, set or delete");
+  list.add("--r", own.r, "number of owners that must answer a read");
+  list.add("--w", own.w, "number of owners that must hold a write before it is acknowledged");
+  tool::take_time(list.add("--time-to-live", own.time_to_live,
+                           "time after which values expire that have no time to live of their own: "
+                           "5s, 10m, 1h, 7d; 0 means never"),
+                  {.unit = std::chrono::seconds(1)});
+  list.add(
+      "--kind", own.kind,
+      "for create: eventual (owners take writes while others are away) or linearizable (changes "
+      "happen one after the other, and may have conditions)",
+      {.choices = {"eventual", "linearizable"}});
+  list.add("--durability", own.durability,
+           "for create: when a write is acknowledged: commit (after its sync) or interval (a sync "
+           "follows "
+           "within 100 ms)",
+           {.choices = {"commit", "interval"}});
+  list.add("--resolver", own.resolver,
+           "for create: what happens to concurrent values: siblings (all stay) or lww (the last "
+           "write wins)",
+           {.choices = {"siblings", "lww"}});
+  list.add_flag("--sloppy", own.is_sloppy,
+                "for create: accept writes at other nodes when owners are away");
+  list.add_flag("--yes", own.is_sure, "for delete: do not ask for a confirmation");
+}
+
+}  // namespace
+
+Command bucket_command() {
+  return command_with<BucketOptions>(
+      {.name = "bucket",
+       .summary = "List the buckets, or create, change or delete one",
+       .examples = R"(
+  cluster-admin bucket create pages --time-to-live 1h
+                                              its values expire after an hour
+  cluster-admin bucket create locks --kind linearizable
+                                              for locks, counters and conditional writes
+  cluster-admin bucket delete pages           asks before it erases the data)"},
+      declare_bucket, run_bucket);
+}
+
+}  // namespace coterie::admin_tool

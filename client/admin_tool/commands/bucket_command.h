@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+
+#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/views/views.h"
+
+/// Functions that read a node's JSON documents for the command `bucket`.
+namespace coterie::admin_tool {
+
+/// Formats the list of buckets in a /v1/ring document. Fails with `corrupt` if `document` is
+/// malformed.
+[[nodiscard]] Result<Rendered> buckets_view(const std::string& document, bool use_color);
+
+/// Returns a comma-separated list of the live members whose epoch is older than that of the node
+/// that sent `document`. Fails with `corrupt` if `document` is not a /v1/members document.
+[[nodiscard]] Result<std::string> nodes_behind(const std::string& document);
+
+/// Waits until all live nodes have the new epoch. Otherwise the user's next request may reach a
+/// node that does not know the bucket yet.
+void wait_for_others(const Options& options);
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,384 @@
+#include <algorithm>
+#include <cstdio>
+#include <ranges>
+#include <set>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "base/env/posix/system.h"
+#include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/backup_parts.h"
+#include "client/admin_tool/commands/bucket_command.h"
+#include "client/admin_tool/commands/changes.h"
+#include "client/admin_tool/views/table.h"
+#include "client/backup/restore.h"
+#include "ring/transition/resize.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+struct RestoreOptions {
+  std::string directory;
+  int number = 0;
+  std::vector<std::string> buckets;
+  bool replaces = false;
+  bool skips_accounts = false;
+  int rate = 32;
+};
+
+constexpr const char* restore_again = "No bucket was replaced. You can run the command again.";
+
+/// Returns a revision higher than any that the backed-up cluster has given to clients. That cluster
+/// may have kept running after the backup, and each purge there makes revisions jump. To be safe,
+/// this assumes one purge per second, from the start of the backup until an hour from now.
+std::uint64_t revisions_used(const Json& description) {
+  const std::int64_t age_ms = wall_clock_ms() - description.at("began_ms").get<std::int64_t>();
+  const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(age_ms, 0) / 1000 + 3600);
+  std::uint64_t base = 0;
+  for (const auto& bucket : description.at("buckets")) {
+    base = std::max(base, bucket.at("revision_base").get<std::uint64_t>());
+  }
+  return base + (description.at("generation").get<std::uint64_t>() + since) *
+                    limits::revisions_a_generation;
+}
+
+/// Returns a revision higher than any that the backed-up cluster has given to clients, as estimated
+/// from the newest readable backup. Returns 0 if no backup can be read.
+std::uint64_t newest_revisions_used(const Backups& backups) {
+  for (const std::uint64_t number : std::views::reverse(backups.numbers)) {
+    const auto chain = backup::Directory(*backups.files).open(number);
+    if (chain) return revisions_used(Json::parse(chain->summary.description));
+  }
+  return 0;
+}
+
+/// Prints which backup is about to be restored, so that the user can cancel if it is the wrong one.
+void announce_restore(const Options& options, const Backups& backups,
+                      const backup::Summary& chosen) {
+  const Json description = Json::parse(chosen.description);
+  std::string words = "restoring backup " + std::to_string(chosen.number) + " of " +
+                      utc_text(description.at("began_ms")) + ", which has " +
+                      with_commas(chosen.tally.records) + " records";
+  const auto before = backup::Directory(*backups.files).open(chosen.number - 1);
+  if (before && Json::parse(before->summary.description).at("cluster").at("id") !=
+                    description.at("cluster").at("id")) {
+    words += "\nNote that backup " + std::to_string(before->summary.number) +
+             " is of another cluster, and has " + with_commas(before->summary.tally.records) +
+             " records. --number chooses a backup.";
+  }
+  complain(options, exit_well, words);
+}
+
+/// Deletes the staging buckets whose names start with `staging_prefix` followed by `run`. Returns
+/// the exit code.
+int delete_staging_buckets(const Options& options, const std::string& run) {
+  const auto asked = ask(options, buckets_path);
+  if (!asked) return asked.error();
+  const Json ring = Json::parse(asked->body);
+  for (const auto& bucket : ring.at("buckets")) {
+    const auto name = bucket.at("name").get<std::string>();
+    if (!name.starts_with(std::string(staging_prefix) + run)) continue;
+    const Json order = {{"action", "delete_bucket"}, {"name", name}, {"confirmed", true}};
+    if (const auto answer = tell_changes(options, order.dump()); !answer) return answer.error();
+  }
+  return exit_well;
+}
+
+/// Returns the names of the cluster's users, or an exit code on failure.
+std::expected<std::set<std::string>, int> present_users(const Options& options) {
+  const auto asked = ask(options, "/v1/users");
+  if (!asked) return std::unexpected(asked.error());
+  const Json document = Json::parse(asked->body);
+  std::set<std::string> out;
+  for (const auto& user : document.at("users")) out.insert(user.at("name").get<std::string>());
+  return out;
+}
+
+/// The steps of one restore. Each returns an exit code, and prints the reason if it fails.
+class RestoreSteps {
+ public:
+  RestoreSteps(const Options& options, const RestoreOptions& own, backup::Chain chain,
+               backup::Pace pace, std::uint64_t least_revision)
+      : options_(options),
+        own_(own),
+        chain_(std::move(chain)),
+        pace_(pace),
+        description_(Json::parse(chain_.summary.description)),
+        revision_base_(std::max(least_revision, revisions_used(description_))),
+        adds_accounts_(!own.skips_accounts && own.buckets.empty() &&
+                       !description_.at("accounts").empty()) {}
+
+  int run() {
+    using Self = RestoreSteps;
+    for (const auto step :
+         {&Self::choose_buckets, &Self::check_accounts, &Self::verify, &Self::check_empty}) {
+      if (const int code = (this->*step)(); code != exit_well) return code;
+    }
+    // Check once more that the buckets to be replaced are empty. Clients may have written to them
+    // while the staging buckets were being filled.
+    for (const auto step : {&Self::stage, &Self::warn_of_high_revisions, &Self::fill,
+                            &Self::check_empty, &Self::add_accounts, &Self::finish}) {
+      if (const int code = (this->*step)(); code != exit_well) {
+        clean_up();
+        return code;
+      }
+    }
+    return exit_well;
+  }
+
+ private:
+  void clean_up() const {
+    Options plain = options_;
+    // The failed step has already printed a JSON document, so do not print a second one.
+    plain.json = false;
+    if (delete_staging_buckets(plain, run_) == exit_well) return;
+    complain(plain, exit_well,
+             "staging buckets may be left. The next restore deletes them, and so does "
+             "`cluster-admin bucket delete`");
+  }
+
+  int give_order(const Json& order) {
+    const auto answer = tell_changes(options_, order.dump());
+    return answer ? exit_well : answer.error();
+  }
+
+  int choose_buckets() {
+    std::string all;
+    for (const auto& bucket : description_.at("buckets")) {
+      const auto name = bucket.at("name").get<std::string>();
+      all += " " + name;
+      if (!own_.buckets.empty() && std::ranges::count(own_.buckets, name) == 0) continue;
+      buckets_.push_back(bucket);
+      names_.push_back(name);
+    }
+    for (const std::string& name : own_.buckets) {
+      if (std::ranges::count(names_, name) != 0) continue;
+      return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
+    }
+    return exit_well;
+  }
+
+  /// Checks whether the backup's user accounts can be restored to this cluster, before the slow
+  /// steps begin.
+  int check_accounts() {
+    if (!adds_accounts_) return exit_well;
+    const auto asked = ask(options_, "/v1/whoami");
+    if (!asked) return asked.error();
+    const Json self = Json::parse(asked->body);
+    if (self.at("mode") == "off") {
+      adds_accounts_ = false;
+      return complain(options_, exit_well,
+                      "the backup's accounts are left out, because accounts.mode is \"off\"");
+    }
+    if (!self.at("user").is_null() && self.at("may_administer") == true) return exit_well;
+    return complain(options_, exit_degraded,
+                    "only an administrator may restore the backup's accounts\n"
+                    "Nothing was changed. Log in with --user, or add --no-accounts.");
+  }
+
+  int verify() {
+    for (const auto& warning : description_.at("warnings")) {
+      complain(options_, exit_well, warning.get<std::string>());
+    }
+    auto fine = verify_files(chain_);
+    if (fine) fine = backup::verify_items(chain_, progress_of("verifying"));
+    return fine ? exit_well : backup_error(options_, fine.error(), "Nothing was changed.");
+  }
+
+  int check_empty() {
+    if (own_.replaces) return exit_well;
+    auto cluster = connect_client(options_);
+    if (!cluster) return cluster.error();
+    std::string used;
+    for (const std::string& name : cluster->buckets()) {
+      if (std::ranges::count(names_, name) == 0) continue;
+      const auto has_data = backup::holds_data(*cluster, name);
+      if (!has_data) return backup_error(options_, has_data.error(), restore_again);
+      if (*has_data) used += " " + name;
+    }
+    if (used.empty()) return exit_well;
+    return complain(options_, exit_degraded,
+                    "these buckets of the cluster hold data:" + used +
+                        "\nNo bucket was replaced. To erase this data, add --replace. To restore "
+                        "only other buckets, name them with --bucket.");
+  }
+
+  /// Deletes the staging buckets of interrupted restores, and creates new ones.
+  int stage() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    if (const int code = delete_staging_buckets(options_, ""); code != exit_well) return code;
+    for (std::size_t i = 0; i < buckets_.size(); ++i) {
+      const int code = give_order(staging_order(i, ring.at("cluster").at("replicas")));
+      if (code != exit_well) return code;
+    }
+    wait_for_others(options_);
+    return exit_well;
+  }
+
+  int warn_of_high_revisions() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    for (const auto& bucket : ring.at("buckets")) {
+      if (!bucket.at("name").get<std::string>().starts_with(staging_prefix)) continue;
+      if (bucket.at("revision_base").get<std::uint64_t>() < (1ULL << 53)) continue;
+      return complain(
+          options_, exit_well,
+          "revisions and fencing tokens will be above 2^53. JavaScript and jq 1.6 round "
+          "such numbers, so clients must read them as 64-bit integers");
+    }
+    return exit_well;
+  }
+
+  [[nodiscard]] Json staging_order(std::size_t index, std::uint32_t replicas) const {
+    const Json& bucket = buckets_[index];
+    const auto fitted =
+        transition::resized(transition::Quorums{.r = bucket.at("r"), .w = bucket.at("w")},
+                            {.from = description_.at("cluster").at("replicas"), .to = replicas});
+    Json order = {{"action", "stage_bucket"},
+                  {"name", run_ + std::to_string(index)},
+                  {"r", fitted.r},
+                  {"w", fitted.w},
+                  {"revision_base", revision_base_}};
+    for (const char* setting : {"kind", "sloppy", "durability", "resolver", "time_to_live_s"}) {
+      order[setting] = bucket.at(setting);
+    }
+    return order;
+  }
+
+  int fill() {
+    auto cluster = connect_client(options_);
+    if (!cluster) return cluster.error();
+    backup::Restore restore{
+        .client = *cluster, .pace = pace_, .progress = progress_of("restoring")};
+    for (std::size_t i = 0; i < buckets_.size(); ++i) {
+      const BucketId id{buckets_[i].at("id").get<std::uint32_t>()};
+      restore.staging[id] = std::string(staging_prefix) + run_ + std::to_string(i);
+    }
+    const auto records = backup::restore_items(chain_, std::move(restore));
+    if (!records) return backup_error(options_, records.error(), restore_again);
+    records_ = *records;
+    return exit_well;
+  }
+
+  /// Adds the backup's users that the cluster does not have. Prints their names, because an
+  /// operator may have deleted them on purpose.
+  int add_accounts() {
+    if (!adds_accounts_) return exit_well;
+    const auto before = present_users(options_);
+    if (!before) return before.error();
+    const int code = import_accounts();
+    Options listing = options_;
+    // The failed import has already printed a JSON document, so do not print a second one.
+    if (code != exit_well) listing.json = false;
+    const auto after = present_users(listing);
+    if (!after) return after.error();
+    std::string names;
+    for (const std::string& name : *after) {
+      if (!before->contains(name)) names += " " + added_users_.emplace_back(name);
+    }
+    if (names.empty()) return code;
+    complain(options_, exit_well,
+             "these users are back, with their old passwords and rights:" + names +
+                 "\nIf one was deleted on purpose: cluster-admin user delete NAME" +
+                 again(options_));
+    return code;
+  }
+
+  int import_accounts() {
+    for (const auto& account : description_.at("accounts")) {
+      const Json order = {{"action", "import"}, {"accounts", account}};
+      const auto answer =
+          tell_one(options_, *Address::parse(options_.node), "/v1/users", order.dump());
+      if (answer) continue;
+      complain(options_, exit_well, restore_again);
+      return answer.error();
+    }
+    return exit_well;
+  }
+
+  int finish() {
+    std::string names;
+    for (const std::string& name : names_) names += " " + name;
+    const int code = give_order({{"action", "finish_restore"},
+                                 {"prefix", std::string(staging_prefix) + run_},
+                                 {"names", names}});
+    if (code != exit_well) return code;
+    wait_for_others(options_);
+    const Json document = {
+        {"format", 1},         {"number", chain_.summary.number}, {"buckets", names_},
+        {"records", records_}, {"accounts", added_users_.size()}, {"users", added_users_}};
+    std::string words = "backup " + std::to_string(chain_.summary.number) + " of " +
+                        utc_text(description_.at("began_ms")) + " is restored, with " +
+                        with_commas(records_) + " records in these buckets:" + names;
+    if (!added_users_.empty()) words += "\naccounts added: " + with_commas(added_users_.size());
+    std::printf("%s\n", options_.json ? document.dump().c_str() : words.c_str());
+    return exit_well;
+  }
+
+  const Options& options_;
+  const RestoreOptions& own_;
+  backup::Chain chain_;
+  backup::Pace pace_;
+  Json description_;
+  std::uint64_t revision_base_;
+  bool adds_accounts_;
+  // A random string included in the names of the staging buckets, so that two restores never write
+  // to the same bucket.
+  std::string run_ = to_hex(random_bits()) + "-";
+  std::vector<Json> buckets_;
+  std::vector<std::string> names_;  // the final name of each bucket in buckets_
+  std::uint64_t records_ = 0;
+  std::vector<std::string> added_users_;
+};
+
+int run_restore(const Options& options, const RestoreOptions& own) {
+  if (own.number < 0) return usage_error(options, "--number cannot be negative");
+  const auto pace = pace_of(options, own.rate);
+  if (!pace) return pace.error();
+  const auto backups = find_backups(options, own.directory);
+  if (!backups) return backups.error();
+  const auto wanted =
+      own.number == 0 ? backups->numbers.back() : static_cast<std::uint64_t>(own.number);
+  auto chain = backup::Directory(*backups->files).open(wanted);
+  if (chain) {
+    announce_restore(options, *backups, chain->summary);
+    return RestoreSteps(options, own, *std::move(chain), *pace, newest_revisions_used(*backups))
+        .run();
+  }
+  return backup_error(options, chain.error(),
+                      "To see all backups: cluster-admin verify-backup " + own.directory);
+}
+
+}  // namespace
+
+Command restore_command() {
+  return command_with<RestoreOptions>(
+      {.name = "restore",
+       .summary = "Put the buckets and accounts of a backup into a cluster of any size",
+       .details =
+           "The backup is verified first. Clients see the restored buckets only when all are "
+           "complete. If the command is interrupted, run it again.",
+       .examples = R"(
+  cluster-admin restore /var/backups/coterie  the newest backup
+  cluster-admin restore /var/backups/coterie --number 7 --bucket carts --replace)"},
+      [](OptionList& list, RestoreOptions& own) {
+        list.add("DIRECTORY", own.directory, "the directory of the backups", {.is_required = true});
+        list.add("--number", own.number, "the backup to restore; the default is the newest");
+        list.add("--bucket", own.buckets,
+                 "restore only this bucket, and no accounts; may be repeated");
+        list.add_flag("--replace", own.replaces,
+                      "erase the data that the cluster has in buckets of the same names");
+        list.add_flag("--no-accounts", own.skips_accounts,
+                      "add no users; otherwise those deleted since the backup come back");
+        add_rate_option(list, own.rate);
+      },
+      run_restore);
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,48 @@
+#include <string>
+
+#include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/watch.h"
+#include "client/admin_tool/views/stream_views.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+struct TransfersOptions {
+  Watch watch;
+  bool with_all = false;
+};
+
+int show_transfers(const Options& options, const TransfersOptions& own) {
+  const auto members = members_of(options);
+  if (!members) return members.error();
+  const View view = own.with_all ? all_transfers_view : transfers_view;
+  const std::string merged = answers_of(*members, "/v1/transfers");
+  const int code = show(options, merged, view);
+  const bool is_to_wait = own.watch.until_done && !has_no_changes(merged, members->ids.front());
+  return code == exit_well && is_to_wait ? exit_degraded : code;
+}
+
+int run_transfers(const Options& options, const TransfersOptions& own) {
+  return show_repeatedly(options, own.watch, [&] { return show_transfers(options, own); });
+}
+
+}  // namespace
+
+Command transfers_command() {
+  return command_with<TransfersOptions>(
+      {.name = "transfers",
+       .summary = "Show the progress of changes that move data",
+       .examples = R"(
+  cluster-admin transfers --watch             show the progress every second
+  cluster-admin transfers --wait              wait until no change is in progress)"},
+      [](OptionList& list, TransfersOptions& own) {
+        declare_watch(list, own.watch);
+        list.add_flag("--wait", own.watch.until_done,
+                      "repeat the output, and end when no change is in progress");
+        list.add_flag("-a,--all", own.with_all,
+                      "list all streams, including waiting and finished ones");
+      },
+      run_transfers);
+}
+
+}  // namespace coterie::admin_tool

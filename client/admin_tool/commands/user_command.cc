@@ -1,0 +1,180 @@
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "base/account_limits.h"
+#include "base/local_user.h"
+#include "base/utf8.h"
+#include "client/admin_tool/commands.h"
+#include "client/admin_tool/views/user_views.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+struct UserOptions {
+  std::string action;
+  std::string name;
+  std::string role;
+  std::string bucket;
+  std::string prefix;
+  std::string new_password_file;
+  std::string data_directory;
+  bool all_buckets = false;
+  bool channels = false;
+  bool no_password = false;
+  bool keep_old = false;
+  bool force = false;
+};
+
+std::string typed_password(const char* prompt) {
+  const char* typed = ::getpass(prompt);
+  return typed == nullptr ? "" : typed;
+}
+
+Result<std::string> new_password(const UserOptions& own) {
+  if (!own.new_password_file.empty()) return tool::read_password_file(own.new_password_file);
+  if (::isatty(STDIN_FILENO) == 1) {
+    std::string first = typed_password("New password: ");
+    if (first == typed_password("The same again: ")) return first;
+    return fail(ErrorCode::invalid_argument, "the two passwords differ");
+  }
+  std::string line;
+  for (char c = 0;
+       line.size() <= limits::password_bytes && std::cin.get(c) && c != '\n' && c != '\r';)
+    line += c;
+  if (!line.empty()) return line;
+  return fail(
+      ErrorCode::invalid_argument,
+      "give the new password on standard input or with --new-password-file, or say --no-password");
+}
+
+/// Builds the order from all options that the user gave. The node checks that they fit the action.
+Json user_order(const UserOptions& own) {
+  Json order = {{"action", own.action}};
+  for (const auto& [key, text] : {std::pair{"name", own.name},
+                                  {"role", own.role},
+                                  {"bucket", own.bucket},
+                                  {"prefix", own.prefix}}) {
+    if (!text.empty()) order[key] = text;
+  }
+  for (const auto& [key, is_set] : {std::pair{"all_buckets", own.all_buckets},
+                                    {"channels", own.channels},
+                                    {"no_password", own.no_password},
+                                    {"keep_old", own.keep_old},
+                                    {"force", own.force}}) {
+    if (is_set) order[key] = true;
+  }
+  return order;
+}
+
+void add_anonymous_host(Json& hosts, const Json& other) {
+  for (Json& known : hosts) {
+    if (known.at("host") != other.at("host") || known.at("door") != other.at("door")) continue;
+    if (other.at("seconds_ago") < known.at("seconds_ago")) known = other;
+    return;
+  }
+  hosts.push_back(other);
+}
+
+int list_users(const Options& options) {
+  const auto asked = ask(options, "/v1/users");
+  if (!asked) return asked.error();
+  Json out = Json::parse(asked->body);
+  out["silent"] = Json::array();
+  // Ask the other members for their account status, too, unless the tool logged in with the
+  // password from a node's data directory. Only that node accepts this password.
+  if (options.access.account.user != local_user) {
+    const auto members = members_of(options);
+    if (!members) return members.error();
+    const Json answers = Json::parse(answers_of(*members, "/v1/users"));
+    out["silent"] = answers.at("silent");
+    for (const Json& node : answers.at("nodes")) {
+      if (node.at("mode") == "optional") out["mode"] = "optional";
+      for (const Json& host : node.at("without_log_in"))
+        add_anonymous_host(out["without_log_in"], host);
+    }
+  }
+  return show(options, out.dump(2) + "\n", users_view);
+}
+
+int run_user(const Options& typed, const UserOptions& own) {
+  Options options = typed;
+  if (!own.data_directory.empty()) {
+    const auto password = tool::read_password_file(own.data_directory + "/" + local_password_file);
+    if (!password) {
+      return usage_error(
+          options, password.error().message +
+                       "\nA node writes this file at its start, unless accounts.mode is \"off\". "
+                       "Only the node's system user and root can read it.");
+    }
+    options.access.account = {.user = local_user, .password = *password};
+  }
+  Json order = user_order(own);
+  if (own.action == "list") {
+    return order.size() == 1 ? list_users(options)
+                             : usage_error(options, "user list takes no name and no role");
+  }
+  if (own.name.empty()) return usage_error(options, "user " + own.action + " needs a NAME");
+  const bool sets_password =
+      (own.action == "create" || own.action == "password") && !own.no_password;
+  if (sets_password || !own.new_password_file.empty()) {
+    const auto password = new_password(own);
+    if (!password) return usage_error(options, password.error().message);
+    if (!is_utf8(*password)) return usage_error(options, "the password is not UTF-8");
+    order["password"] = *password;
+  }
+  const auto door = Address::parse(options.node);
+  if (!door) return usage_error(options, "--node: " + door.error().message);
+  const auto answer = tell_one(options, *door, "/v1/users", order.dump());
+  return answer ? show(options, *answer, changed_user_view) : answer.error();
+}
+
+void declare_user(OptionList& list, UserOptions& own) {
+  list.add("ACTION", own.action, "what to do",
+           {.is_required = true,
+            .choices = {"create", "grant", "revoke", "list", "password", "delete"}});
+  list.add("NAME", own.name, "the user");
+  list.add("ROLE", own.role, "for create, grant and revoke",
+           {.choices = {"read", "write", "admin", "monitor"}});
+  // Refuse empty values. Otherwise `--prefix "$UNSET"` in a script would give rights to all keys.
+  const OptionRule filled{.may_be_empty = false};
+  list.add("--bucket", own.bucket, "the role is for this bucket", filled);
+  list.add_flag("--all-buckets", own.all_buckets, "the role is for all buckets, also future ones");
+  list.add_flag("--channels", own.channels, "the role is for the channels of the Redis protocol");
+  list.add("--prefix", own.prefix, "the role is only for keys or channels that begin with this",
+           filled);
+  list.add("--new-password-file", own.new_password_file,
+           "read the new password from this file, and not from standard input");
+  list.add_flag("--no-password", own.no_password, "the user logs in only with a certificate");
+  list.add_flag("--keep-old", own.keep_old, "for password: the old one stays valid, too");
+  list.add("--data-directory", own.data_directory,
+           "in place of a log-in, prove that you can read the data directory of the asked node");
+  list.add_flag("--force", own.force, "do it even if it removes the last administrator");
+}
+
+}  // namespace
+
+Command user_command() {
+  return command_with<UserOptions>(
+      {.name = "user",
+       .summary = "Manage users, their passwords and their roles",
+       .details =
+           "The role write includes read. The role admin allows everything. The role monitor shows "
+           "the state of the cluster, but no keys or values. To make the first administrator, or "
+           "if "
+           "its password is lost, use --data-directory on a member's machine.",
+       .examples = R"(
+  cluster-admin user create root admin --data-directory /var/lib/coterie
+  cluster-admin user create shop write --bucket carts
+  cluster-admin user grant shop read --bucket prices --prefix eu:
+  cluster-admin user list                     show all users and their roles)"},
+      declare_user, run_user);
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,91 @@
+#include <cstdio>
+
+#include <nlohmann/json.hpp>
+
+#include "client/admin_tool/commands.h"
+#include "client/admin_tool/commands/backup_parts.h"
+#include "client/admin_tool/views/table.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+/// Verifies one backup. `before` is the result of verifying the previous backup.
+Result<void> verify_one(const backup::Directory& directory, const backup::Chain& chain,
+                        const Result<void>& before) {
+  if (chain.summary.builds_on > 0 && !before) return before;
+  const backup::Blocks& own = chain.patches.back();
+  if (auto fine = backup::verify_blocks(own, progress_of("reading " + own.name)); !fine)
+    return fine;
+  // Checking the backup's items means reading the whole chain, so do it only for the last backup of
+  // a chain.
+  const auto next = directory.open(chain.summary.number + 1);
+  if (next && next->summary.builds_on > 0) return {};
+  return backup::verify_items(chain, progress_of("verifying " + own.name));
+}
+
+int run_verify_backup(const Options& options, const std::string& path) {
+  const auto backups = find_backups(options, path);
+  if (!backups) return backups.error();
+  const backup::Directory directory(*backups->files);
+  Json document = {{"format", 1}, {"ok", true}, {"backups", Json::array()}};
+  Table table({{"backup", true},
+               {"began"},
+               {"cluster"},
+               {"kind"},
+               {"records", true},
+               {"size", true},
+               {"state"}});
+  Result<void> verdict;
+  for (const std::uint64_t each : backups->numbers) {
+    const auto chain = directory.open(each);
+    verdict = chain ? verify_one(directory, *chain, verdict) : std::unexpected(chain.error());
+    if (!verdict) {
+      const std::string& why = verdict.error().message;
+      document["ok"] = false;
+      document["backups"].push_back({{"number", each}, {"error", why}});
+      table.add({{std::to_string(each)}, {}, {}, {}, {}, {}, {why, Color::bad}});
+      continue;
+    }
+    const backup::Summary& summary = chain->summary;
+    Json entry = Json::parse(summary.description);
+    // Show only the number of accounts, because the accounts contain password hashes.
+    entry["accounts"] = entry.at("accounts").size();
+    entry.update({{"number", each},
+                  {"error", nullptr},
+                  {"full", summary.builds_on == 0},
+                  {"records", summary.tally.records},
+                  {"stored_bytes", summary.file_bytes}});
+    std::string state = "ok";
+    for (const auto& warning : entry.at("warnings")) state += "; " + warning.get<std::string>();
+    table.add({{std::to_string(each)},
+               {utc_text(entry.at("began_ms"))},
+               {entry.at("cluster").at("name").get<std::string>()},
+               {summary.builds_on == 0 ? "full" : "incremental"},
+               {with_commas(summary.tally.records)},
+               {bytes_text(summary.file_bytes)},
+               {state, Color::good}});
+    document["backups"].push_back(entry);
+  }
+  std::fputs((options.json ? document.dump() + "\n" : table.text(wants_color())).c_str(), stdout);
+  return document["ok"] == true ? exit_well : exit_degraded;
+}
+
+}  // namespace
+
+Command verify_backup_command() {
+  return command_with<std::string>(
+      {.name = "verify-backup",
+       .summary = "List the backups in a directory, and check every byte of them",
+       .details = "This needs no cluster.",
+       .examples = R"(
+  cluster-admin verify-backup /var/backups/coterie)",
+       .logs_in = false},
+      [](OptionList& list, std::string& path) {
+        list.add("DIRECTORY", path, "the directory of the backups", {.is_required = true});
+      },
+      run_verify_backup);
+}
+
+}  // namespace coterie::admin_tool

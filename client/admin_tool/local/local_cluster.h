@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstddef>
+#include <filesystem>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "client/admin_tool/local/local_config.h"
+#include "client/admin_tool/local/local_process.h"
+
+namespace coterie::admin_tool {
+
+inline constexpr std::size_t local_nodes_most = 32;
+
+struct LocalNode {
+  std::size_t number = 0;  ///< the number in the node's folder name: 1 for node1, and so on
+  std::filesystem::path directory;
+  /// The node's settings, or why they cannot be read. Stopping the node does not need its settings.
+  Result<LocalConfig> config;
+  std::optional<LocalProcess> process;  ///< the node's process; nullopt if the node is not running
+
+  [[nodiscard]] std::string name() const { return "node " + std::to_string(number); }
+};
+
+/// The directory of a cluster on this machine, with a folder for each node: node1, node2 and so on.
+/// This object locks the directory, so other commands that use it have to wait.
+class LocalCluster {
+ public:
+  /// Opens the cluster in a directory. If the directory is missing or empty, creates a cluster with
+  /// no nodes when `may_create` is true, and fails with `not_found` otherwise. Fails with `refused`
+  /// if the directory contains files but no cluster.
+  [[nodiscard]] static Result<LocalCluster> open(const std::filesystem::path& directory,
+                                                 bool may_create);
+
+  [[nodiscard]] const std::filesystem::path& directory() const { return directory_; }
+  [[nodiscard]] std::span<LocalNode> nodes() { return nodes_; }
+
+  /// Creates the files for additional nodes until the cluster has `count` nodes.
+  [[nodiscard]] Result<void> grow(std::size_t count, bool wants_free_ports);
+  /// Kills all nodes and deletes their folders. Other files in the directory stay.
+  [[nodiscard]] Result<void> erase();
+
+ private:
+  [[nodiscard]] std::filesystem::path folder_of(std::size_t number) const;
+  void read_next_node();
+
+  std::filesystem::path directory_;
+  FileDescriptor lock_;
+  std::vector<LocalNode> nodes_;
+};
+
+/// Starts the nodes that are not running yet. Does not wait until they serve requests.
+[[nodiscard]] Result<void> start_local_nodes(std::span<LocalNode> nodes);
+/// Sends a signal to the nodes, and waits until they have exited.
+[[nodiscard]] Result<void> end_local_nodes(std::span<LocalNode> nodes, int signal_number);
+
+}  // namespace coterie::admin_tool

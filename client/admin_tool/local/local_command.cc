@@ -1,0 +1,217 @@
+#include <algorithm>
+#include <charconv>
+#include <csignal>
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "client/admin_tool/commands.h"
+#include "client/admin_tool/local/local_cluster.h"
+#include "client/admin_tool/local/local_readiness.h"
+#include "client/admin_tool/views/table.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+constexpr std::size_t usual_local_nodes = 3;
+
+struct LocalOptions {
+  std::string action;
+  std::string node;
+  std::string count;
+  std::string directory = "coterie-local";
+  bool wants_free_ports = false;
+};
+
+/// Parses a number from 1 to local_nodes_most. Returns 0 for any other text.
+std::size_t local_number(const std::string& text) {
+  std::size_t value = 0;
+  const char* end = text.data() + text.size();
+  const bool is_number = std::from_chars(text.data(), end, value).ptr == end;
+  return is_number && value <= local_nodes_most ? value : 0;
+}
+
+/// Returns what is wrong with the command line, or an empty string.
+std::string local_mistake(const LocalOptions& own) {
+  const auto range = " must be a number from 1 to " + std::to_string(local_nodes_most);
+  const bool has_node = !own.node.empty();
+  if (own.directory.empty()) return "--directory is empty";
+  if (has_node && local_number(own.node) == 0) return "NUMBER" + range;
+  if (!own.count.empty() && local_number(own.count) == 0) return "--nodes" + range;
+  if ((!own.count.empty() || own.wants_free_ports) && (own.action != "start" || has_node)) {
+    return "--nodes and --free-ports are only for `local start` without a NUMBER";
+  }
+  if (own.action == "kill" && !has_node) return "name the node: cluster-admin local kill 3";
+  if (own.action == "delete" && has_node) return "local delete takes no NUMBER";
+  return "";
+}
+
+void print_local_json(const std::filesystem::path& directory, std::span<const LocalNode> nodes) {
+  using Document = nlohmann::ordered_json;
+  Document out = {{"format", 1}, {"directory", directory.string()}, {"nodes", Document::array()}};
+  for (const auto& node : nodes) {
+    auto& entry = out["nodes"].emplace_back();
+    entry["number"] = node.number;
+    entry["running"] = node.process.has_value();
+    entry["process"] = node.process ? Document(node.process->id()) : Document();
+    entry["config"] = (node.directory / local_config_file).string();
+    entry["log"] = (node.directory / local_log_file).string();
+    auto& addresses = entry["addresses"];
+    if (!node.config) continue;
+    addresses["client"] = node.config->client.text();
+    addresses["peer"] = node.config->peer.text();
+    addresses["gossip"] = node.config->gossip.text();
+    addresses["admin"] = node.config->admin.text();
+    addresses["redis"] = node.config->redis ? Document(node.config->redis->text()) : Document();
+  }
+  std::printf("%s\n", out.dump(-1, ' ', false, Document::error_handler_t::replace).c_str());
+}
+
+void print_local_table(LocalCluster& cluster) {
+  Table table({{"node", true}, {"state"}, {"process", true}, {"client"}, {"redis"}, {"admin"}});
+  std::string console;
+  for (const auto& node : cluster.nodes()) {
+    const auto& config = node.config;
+    table.add({{std::to_string(node.number)},
+               node.process ? Cell{"running", Color::good} : Cell{"down", Color::bad},
+               {node.process ? std::to_string(node.process->id()) : ""},
+               {config ? config->client.text() : "?"},
+               {config && config->redis ? config->redis->text() : ""},
+               {config ? config->admin.text() : "?"}});
+    if (console.empty() && node.process && config) {
+      console = (config->has_tls ? "https://" : "http://") + config->admin.text() + "/";
+    }
+  }
+  std::printf("%s\nsettings, data and logs: %s\n", table.text(wants_color()).c_str(),
+              cluster.directory().c_str());
+  if (!console.empty()) std::printf("console: %s\n", console.c_str());
+}
+
+/// Starts the chosen nodes, and waits until they are ready. If one of them cannot start, the nodes
+/// that this call has started are stopped again.
+Result<void> start_and_wait(const Options& options, LocalCluster& cluster,
+                            std::span<LocalNode> chosen) {
+  std::vector<LocalNode*> were_down;
+  for (auto& node : chosen) {
+    if (!node.process) were_down.push_back(&node);
+  }
+  auto started = start_local_nodes(chosen);
+  if (started) started = wait_for_local_nodes(options, cluster.nodes());
+  if (!started && started.error().code != ErrorCode::unavailable) {
+    for (auto* node : were_down) (void)end_local_nodes({node, 1}, SIGTERM);
+  }
+  return started;
+}
+
+Result<void> start_local_cluster(const Options& options, const LocalOptions& own,
+                                 LocalCluster& cluster) {
+  const std::size_t before = cluster.nodes().size();
+  const std::size_t unstated = before == 0 ? usual_local_nodes : before;
+  const std::size_t count = own.count.empty() ? unstated : local_number(own.count);
+  if (count < before) {
+    return fail(ErrorCode::refused,
+                cluster.directory().string() + " has " + std::to_string(before) +
+                    " nodes. Leave out --nodes, or begin anew after `cluster-admin local delete`");
+  }
+  if (auto grown = cluster.grow(count, own.wants_free_ports); !grown) return grown;
+  const auto nodes = cluster.nodes();
+  if (auto started = start_and_wait(options, cluster, nodes); !started) return started;
+  if (before == 0) return {};
+  for (const auto& node : nodes.subspan(before)) {
+    std::fprintf(stderr, "to make %s a member: cluster-admin join %s --yes --node %s\n",
+                 node.name().c_str(), node.config->gossip.text().c_str(),
+                 nodes[0].config->admin.text().c_str());
+  }
+  return {};
+}
+
+Result<void> act_on_local_nodes(const Options& options, const LocalOptions& own,
+                                LocalCluster& cluster, std::span<LocalNode> chosen) {
+  if (own.action == "status") return {};
+  if (own.action == "delete") return cluster.erase();
+  if (own.action == "kill") return end_local_nodes(chosen, SIGKILL);
+  if (own.action == "stop") return end_local_nodes(chosen, SIGTERM);
+  if (own.action == "restart") {
+    if (auto ended = end_local_nodes(chosen, SIGTERM); !ended) return ended;
+  }
+  return own.node.empty() ? start_local_cluster(options, own, cluster)
+                          : start_and_wait(options, cluster, chosen);
+}
+
+int report_missing_cluster(const Options& options, const LocalOptions& own, Error error) {
+  // `stop` and `delete` succeed even if there is no cluster, so that a test can always clean up.
+  if (own.action != "stop" && own.action != "delete") {
+    error.message += ". To make one: cluster-admin local start --nodes 3";
+    return complain(options, exit_degraded, error);
+  }
+  if (options.json) print_local_json(own.directory, {});
+  return complain(options, exit_well, error);
+}
+
+int run_local(const Options& options, const LocalOptions& own) {
+  if (options.node != options.usual_node) {
+    return usage_error(options, "local takes no --node. Did you mean --nodes, or a NUMBER?");
+  }
+  if (const auto wrong = local_mistake(own); !wrong.empty()) return usage_error(options, wrong);
+  auto cluster = LocalCluster::open(own.directory, own.action == "start" && own.node.empty());
+  if (!cluster) {
+    return cluster.error().code == ErrorCode::not_found
+               ? report_missing_cluster(options, own, cluster.error())
+               : complain(options, exit_degraded, cluster.error());
+  }
+  auto chosen = cluster->nodes();
+  if (local_number(own.node) > chosen.size()) {
+    return usage_error(options, "there is no node " + own.node + "; the cluster has " +
+                                    std::to_string(chosen.size()));
+  }
+  if (!own.node.empty()) chosen = chosen.subspan(local_number(own.node) - 1, 1);
+  if (const auto done = act_on_local_nodes(options, own, *cluster, chosen); !done) {
+    return complain(options, exit_degraded, done.error());
+  }
+  if (options.json) {
+    print_local_json(cluster->directory(), cluster->nodes());
+  } else if (cluster->nodes().empty()) {
+    std::printf("no nodes and no data are left in %s\n", cluster->directory().c_str());
+  } else {
+    print_local_table(*cluster);
+  }
+  if (own.action != "status") return exit_well;
+  const auto is_down = [](const LocalNode& node) { return !node.process; };
+  return chosen.empty() || std::ranges::any_of(chosen, is_down) ? exit_degraded : exit_well;
+}
+
+void declare_local(OptionList& list, LocalOptions& own) {
+  list.add(
+      "ACTION", own.action,
+      "kill ends a node like a crash; stop ends nodes cleanly; delete ends all nodes and "
+      "deletes their data",
+      {.is_required = true, .choices = {"start", "status", "kill", "restart", "stop", "delete"}});
+  list.add("NUMBER", own.node, "the node to act on; without it, all nodes");
+  list.add("--nodes", own.count,
+           "for start: the number of nodes; the default for a new cluster is 3");
+  list.add_flag("--free-ports", own.wants_free_ports,
+                "for start: give new nodes any free ports, so that several clusters can run");
+  list.add("--directory", own.directory, "where the nodes keep their settings, data and logs");
+}
+
+}  // namespace
+
+Command local_command() {
+  return command_with<LocalOptions>(
+      {.name = "local",
+       .summary = "Run a cluster on this machine, for experiments and tests",
+       .details =
+           "start and restart return when the nodes are ready. The nodes run until you stop "
+           "them, and keep their data until you delete it. docs/local.md describes the JSON.",
+       .examples = R"(
+  cluster-admin local start --nodes 5         clients at port 7400, Redis clients at 6379
+  cluster-admin local kill 3                  node 3 crashes
+  cluster-admin local restart 3
+  cluster-admin local stop
+  cluster-admin local start --free-ports --directory /tmp/test --json)"},
+      declare_local, run_local);
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,100 @@
+#include "client/admin_tool/local/local_readiness.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <fstream>
+#include <string>
+#include <thread>
+
+#include <nlohmann/json.hpp>
+
+namespace coterie::admin_tool {
+namespace {
+
+constexpr auto local_start_patience = std::chrono::seconds(60);
+constexpr auto local_progress_pause = std::chrono::seconds(3);
+constexpr auto local_look_again = std::chrono::milliseconds(50);
+
+std::string why_node_ended(const LocalNode& node) {
+  const auto path = node.directory / local_log_file;
+  std::ifstream file(path);
+  std::string last;
+  for (std::string line; std::getline(file, line);) {
+    if (!line.empty()) last = line;
+  }
+  return node.name() + " has ended. The last line of " + path.string() + " is:\n" + last;
+}
+
+bool runs_with_gossip_door(std::span<const LocalNode> nodes, const std::string& door) {
+  return std::ranges::any_of(nodes, [&door](const LocalNode& node) {
+    return node.process && node.config && node.config->gossip.text() == door;
+  });
+}
+
+/// Given a /v1/status document, returns why the cluster is not ready, or an empty string if it is.
+std::string unready_in(const nlohmann::ordered_json& status, std::span<const LocalNode> nodes) {
+  bool do_all_run = true;
+  for (const auto& other : status.at("nodes")) {
+    if (!other.at("member").get<bool>()) continue;
+    const auto door = other.at("addresses").at("gossip").get<std::string>();
+    const bool runs = runs_with_gossip_door(nodes, door);
+    if (runs && other.at("state") != "alive") return "it does not see the node at " + door;
+    do_all_run = do_all_run && runs;
+  }
+  const auto& verdict = status.at("verdict");
+  return do_all_run && verdict.at("level") != "ok" ? verdict.at("text").get<std::string>() : "";
+}
+
+/// Returns why a running node is not ready, or an empty string.
+std::string why_unready(const Options& options, const LocalConfig& config,
+                        std::span<const LocalNode> nodes) {
+  const auto health = fetch(options.access, config.admin, "/healthz");
+  if (!health) return health.error().message;
+  const auto asked = fetch(options.access, config.admin, "/v1/status");
+  if (!asked) return asked.error().message;
+  std::string unhealthy = health->status == 200 ? "" : error_text(health->body);
+  // With accounts enabled, /v1/status requires a login, so fall back to the health check.
+  if (asked->status != 200) return config.initial_members.empty() ? "" : unhealthy;
+  const auto status = nlohmann::ordered_json::parse(asked->body);
+  if (status.at("verdict").at("level") == "forming") {
+    // A node added to an existing cluster (no initial members) reports "forming" until it joins.
+    // That is expected, so treat the node as ready.
+    return config.initial_members.empty() ? "" : status.at("verdict").at("text").get<std::string>();
+  }
+  for (const auto& node : status.at("nodes")) {
+    // A node that has left the cluster no longer serves requests, so do not wait for it.
+    if (node.at("self").get<bool>() && !node.at("member").get<bool>()) return "";
+  }
+  return unhealthy.empty() ? unready_in(status, nodes) : unhealthy;
+}
+
+}  // namespace
+
+Result<void> wait_for_local_nodes(const Options& options, std::span<const LocalNode> nodes) {
+  const auto began = std::chrono::steady_clock::now();
+  auto printed = began;
+  while (true) {
+    std::string waits_for;
+    for (const auto& node : nodes) {
+      if (!node.process || !node.config) continue;
+      if (node.process->ends_within({})) return fail(ErrorCode::refused, why_node_ended(node));
+      if (!waits_for.empty()) continue;
+      const auto why = why_unready(options, *node.config, nodes);
+      if (!why.empty()) waits_for = node.name() + ": " + why;
+    }
+    if (waits_for.empty()) return {};
+    const auto now = std::chrono::steady_clock::now();
+    if (now - began > local_start_patience) {
+      return fail(ErrorCode::unavailable,
+                  "the nodes run, but are not ready after a minute; " + waits_for);
+    }
+    if (now - printed > local_progress_pause) {
+      std::fprintf(stderr, "waiting for %s\n", waits_for.c_str());
+      printed = now;
+    }
+    std::this_thread::sleep_for(local_look_again);
+  }
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,72 @@
+#include "client/admin_tool/views/user_views.h"
+
+#include <nlohmann/json.hpp>
+
+#include "client/admin_tool/views/table.h"
+#include "client/admin_tool/views/transfer_views.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+std::string scope_of_grant(const Json& grant) {
+  if (grant.at("channels").get<bool>()) return "channels";
+  if (!grant.at("bucket").is_null()) return "bucket " + grant.at("bucket").get<std::string>();
+  return grant.at("role") == "read" || grant.at("role") == "write" ? "all buckets" : "the cluster";
+}
+
+std::string means_of_user(const Json& user) {
+  if (!user.at("enabled").get<bool>()) return "(disabled)";
+  if (user.at("passwords") == 0) return "certificate";
+  return user.at("passwords") == 1 ? "password" : "two passwords";
+}
+
+std::string table_of_users(const Json& users, bool use_color) {
+  Table table({{"user"}, {"logs in with"}, {"role"}, {"for"}, {"prefix"}});
+  for (const Json& user : users) {
+    const Cell called{user.at("name").get<std::string>()};
+    const Cell means{means_of_user(user)};
+    if (user.at("grants").empty()) table.add({called, means, {"none", Color::faint}, {}, {}});
+    for (const Json& grant : user.at("grants")) {
+      const Json& prefix = grant.at("prefix");
+      table.add({called,
+                 means,
+                 {grant.at("role").get<std::string>()},
+                 {scope_of_grant(grant)},
+                 {prefix.get<std::string>().empty() ? "" : prefix.dump()}});
+    }
+  }
+  return table.text(use_color);
+}
+
+}  // namespace
+
+Result<Rendered> users_view(const std::string& document, bool use_color) {
+  const Json all = Json::parse(document);
+  std::string text =
+      all.at("users").empty() ? "there are no users\n" : table_of_users(all.at("users"), use_color);
+  if (!all.at("without_log_in").empty()) {
+    Table table({{"host"}, {"door"}, {"last request"}});
+    for (const Json& each : all.at("without_log_in")) {
+      table.add({{each.at("host").get<std::string>()},
+                 {each.at("door").get<std::string>()},
+                 {seconds_text(each.at("seconds_ago").get<std::uint64_t>()) + " ago"}});
+    }
+    text += "\nThese hosts came without a log-in:\n" + table.text(use_color);
+  }
+  if (all.at("mode") == "optional") {
+    text +=
+        "\nA log-in is optional, so anybody can use the cluster. Once all clients log in, set "
+        "accounts.mode = \"required\" on every node.\n";
+  }
+  return Rendered{.text = text + silent_text(document, use_color)};
+}
+
+Result<Rendered> changed_user_view(const std::string& document, bool use_color) {
+  const Json user = Json::parse(document).at("user");
+  return Rendered{.text = user.is_null() ? "the user is deleted\n"
+                                         : table_of_users(Json::array({user}), use_color)};
+}
+
+}  // namespace coterie::admin_tool

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string>
+
+#include "client/admin_tool/views/views.h"
+
+namespace coterie::admin_tool {
+
+/// Formats the list of users, and of hosts that still connect without logging in.
+[[nodiscard]] Result<Rendered> users_view(const std::string& document, bool use_color);
+/// Formats a node's reply to an order that changed one user.
+[[nodiscard]] Result<Rendered> changed_user_view(const std::string& document, bool use_color);
+
+}  // namespace coterie::admin_tool

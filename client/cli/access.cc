@@ -1,0 +1,88 @@
+#include "client/cli/access.h"
+
+#include <array>
+#include <cstdlib>
+#include <utility>
+
+#include <CLI/CLI.hpp>
+
+#include "base/env/posix/secret_file.h"
+
+namespace coterie::tool {
+namespace {
+
+struct AccessOption {
+  const char* name;
+  const char* type;
+  const char* variable;
+  const char* meaning;
+  std::string& value;
+};
+
+std::array<AccessOption, 5> access_options(Access& access) {
+  return {
+      {{"--tls-authority", "FILE", "COTERIE_TLS_AUTHORITY",
+        "use TLS, and trust the nodes that this authority has signed", access.tls.authority},
+       {"--tls-certificate", "FILE", "COTERIE_TLS_CERTIFICATE",
+        "log in with this certificate of a user", access.tls.certificate},
+       {"--tls-key", "FILE", "COTERIE_TLS_KEY", "private key of the certificate", access.tls.key},
+       {"--user", "NAME", "COTERIE_USER", "log in as this user, with a password",
+        access.account.user},
+       {"--password-file", "FILE", "COTERIE_PASSWORD_FILE",
+        "file with the password, if it is not in COTERIE_PASSWORD", access.password_file}}};
+}
+
+std::string variable_value(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+Result<std::string> password_of(const Access& access) {
+  if (!access.password_file.empty()) return read_password_file(access.password_file);
+  std::string password = variable_value("COTERIE_PASSWORD");
+  if (!password.empty()) return password;
+  return fail(ErrorCode::invalid_argument,
+              "the user needs a password: give --password-file, or set COTERIE_PASSWORD");
+}
+
+}  // namespace
+
+void add_access_options(CLI::App& command, Access& access) {
+  for (const AccessOption& option : access_options(access)) {
+    command
+        .add_option(option.name, option.value,
+                    std::string(option.meaning) + "; or set " + option.variable)
+        ->type_name(option.type)
+        // Refuse empty values, so that an unset shell variable cannot silently turn TLS off.
+        ->check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; })
+        ->group("TLS and accounts");
+  }
+}
+
+Result<void> complete_access(Access& access) {
+  const bool is_password_typed = !access.password_file.empty();
+  for (const AccessOption& option : access_options(access)) {
+    if (option.value.empty()) option.value = variable_value(option.variable);
+  }
+  if (!access.account.user.empty()) {
+    auto password = password_of(access);
+    if (!password) return std::unexpected(password.error());
+    access.account.password = *std::move(password);
+  } else if (is_password_typed) {
+    return fail(ErrorCode::invalid_argument, "--password-file needs --user");
+  }
+  auto tls = client::load_tls(access.tls);
+  if (!tls) return std::unexpected(tls.error());
+  access.loaded_tls = *std::move(tls);
+  return {};
+}
+
+Result<std::string> read_password_file(const std::string& path) {
+  const auto text = read_secret_file(path);
+  if (!text) return std::unexpected(text.error());
+  std::string password = text->substr(0, text->find_first_of("\r\n"));
+  if (!password.empty()) return password;
+  return fail(ErrorCode::invalid_argument, path + " has no password in its first line");
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/error.h"
+#include "client/core/client_tls.h"
+#include "client/options.h"
+
+namespace CLI {
+class App;
+}
+
+namespace coterie::tool {
+
+/// The settings that a tool uses to connect to nodes and log in. By default, it uses no TLS and
+/// does not log in.
+struct Access {
+  client::TlsOptions tls{};
+  client::Account account{};
+  std::string password_file{};
+  /// The certificates and keys loaded from the files that `tls` names. Null without TLS.
+  std::shared_ptr<Tls> loaded_tls{};
+};
+
+/// Adds the options for TLS and accounts, which are the same in all tools.
+void add_access_options(CLI::App& command, Access& access);
+/// Fills in missing options from environment variables, and reads the TLS and password files. Call
+/// this after parsing the command line. Error: invalid_argument.
+[[nodiscard]] Result<void> complete_access(Access& access);
+/// Returns the first line of a file, which must pass check_secret_file().
+[[nodiscard]] Result<std::string> read_password_file(const std::string& path);
+
+}  // namespace coterie::tool

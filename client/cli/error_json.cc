@@ -1,0 +1,17 @@
+#include "client/cli/error_json.h"
+
+#include <nlohmann/json.hpp>
+
+namespace coterie::tool {
+
+std::string to_json(const Error& error) {
+  using Json = nlohmann::ordered_json;
+  Json out;
+  out["error"] = {{"code", std::string(name(error.code))},
+                  {"message", error.message},
+                  {"in_doubt", executed(error.code) == Executed::unknown},
+                  {"retryable", retryable(error.code)}};
+  return out.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,121 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <variant>
+
+#include "base/env/timers.h"
+#include "base/ids.h"
+#include "base/instant.h"
+#include "base/small_vector.h"
+#include "client/callback.h"
+#include "client/changes.h"
+#include "client/core/backup_request.h"
+#include "client/core/links.h"
+#include "client/requests.h"
+
+namespace coterie::client {
+
+struct GetCall {
+  Key key;
+  GetOptions options;
+  Callback<GetResult> done;
+};
+
+struct WriteCall {
+  Write write;
+  RequestId id;
+  PutOptions options;
+  Callback<PutResult> done;
+};
+
+struct ApplyCall {
+  Batch batch;
+  ApplyOptions options;
+  Callback<Applied> done;
+};
+
+/// A request for one page of a scan. All records of a page are in one partition.
+struct ScanCall {
+  Range range;
+  PartitionId partition;  // the partition to scan, if the range has no partition key
+  Bytes cursor;           // the scan cursor returned by the node
+  ScanOptions options;
+  Callback<ScanPage> done;
+};
+
+struct BackupCall {
+  BackupRequest request;
+  Callback<Bytes> done;
+};
+
+/// A call in progress, from its start to its callback.
+struct Call {
+  enum class State : std::uint8_t {
+    // the call waits for the ring, or because too many calls are in flight (Options::in_flight)
+    queued,
+    waiting,  // the call waits until the connection to its node can take another request
+    sent,
+    pausing,  // waiting until the next retry is due
+  };
+  using Request = std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall>;
+
+  CallId id;
+  Request request;
+  Instant began;
+  Instant deadline;
+  std::size_t bytes = 0;
+  State state = State::queued;
+  bool is_started = false;  // true if the call counts towards the limit Options::in_flight
+  /// True if the client does not accept the call, because the request is invalid or too many calls
+  /// are in progress. The call then fails with last_error in the next turn of the loop.
+  bool is_refused = false;
+  TimerId timer;
+  Instant timer_at;
+  std::uint32_t tries = 0;
+  std::optional<Error> last_error;
+  /// The error from the last attempt that was actually sent: either the node's error reply, or the
+  /// reason why no reply came.
+  std::optional<Error> last_sent_error;
+  bool was_last_sent = false;
+
+  // The fields from `sent` to `next_step` describe the current attempt.
+  Instant sent;
+  TryId current;
+  Target target;
+  RunId run;
+  EpochNumber epoch;
+  /// When the current attempt times out, or when the next retry is due.
+  Instant next_step;
+  /// The nodes used by earlier attempts. A retry prefers other nodes.
+  SmallVector<NodeId, 3> asked;
+
+  /// True if an earlier attempt of this write may have been executed.
+  bool is_in_doubt = false;
+  /// The number that this client gave to a change of a register (see ChangeNumbers), or 0 for other
+  /// calls. Every owner recognises a repeated change by this number, so a retry may go to any
+  /// owner.
+  std::uint64_t change = 0;
+  Instant first_sent;  // when the first attempt was sent; set only for a change of a register
+
+  [[nodiscard]] bool is_write() const {
+    if (const auto* backup = std::get_if<BackupCall>(&request)) return backup->request.is_restore;
+    const auto* apply = std::get_if<ApplyCall>(&request);
+    return std::holds_alternative<WriteCall>(request) ||
+           (apply != nullptr && !only_reads(apply->batch));
+  }
+  /// Returns true if retries of this call may have to go to one particular node. This holds for
+  /// writes without a change number, as in buckets that are not linearizable. Once a node may have
+  /// executed such a write, only that node can recognise a retry.
+  [[nodiscard]] bool is_bound() const { return is_write() && change == 0; }
+  /// Returns true for a read that waits for a change. The node answers it when the partition key
+  /// has changed, or shortly before the deadline.
+  [[nodiscard]] bool is_watch() const {
+    const auto* apply = std::get_if<ApplyCall>(&request);
+    return apply != nullptr && apply->batch.after_revision;
+  }
+};
+
+}  // namespace coterie::client

@@ -1,0 +1,455 @@
+#include "client/core/exchange.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "base/codec.h"
+#include "base/limits.h"
+
+namespace coterie::client {
+namespace {
+
+constexpr std::uint8_t cursor_version = 1;
+
+template <class... F>
+struct Visitor : F... {
+  using F::operator()...;
+};
+template <class... F>
+Visitor(F...) -> Visitor<F...>;
+
+wire::Key wire_key(const Key& key, BucketId bucket) {
+  return {.bucket = bucket, .partition_key = key.partition_key, .sort_key = key.sort_key};
+}
+
+Result<void> validate(const Key& key) {
+  if (key.partition_key.empty()) return fail(ErrorCode::invalid_argument, "the key is empty");
+  const std::size_t size = key.partition_key.size() + key.sort_key.size();
+  if (size <= limits::key_bytes) return {};
+  return fail(ErrorCode::too_large, "the key has " + std::to_string(size) + " bytes; at most " +
+                                        std::to_string(limits::key_bytes) + " are allowed");
+}
+
+Result<void> validate(Quorum quorum) {
+  const std::uint8_t count = quorum.count;
+  if (count <= limits::replicas_most || count == Quorum::quorum || count == Quorum::all) return {};
+  return fail(ErrorCode::invalid_argument,
+              "R and W must be 1 to " + std::to_string(limits::replicas_most) +
+                  ", Quorum::quorum or Quorum::all, not " + std::to_string(count));
+}
+
+Result<void> validate(const Write& write) {
+  if (write.value.size() > limits::value_bytes_most) {
+    return fail(ErrorCode::too_large,
+                "the value has " + std::to_string(write.value.size()) + " bytes; at most " +
+                    std::to_string(limits::value_bytes_most) + " are allowed");
+  }
+  if (write.context.bytes().size() > limits::context_bytes) {
+    return fail(ErrorCode::too_large,
+                "the context is too long; pass the context of a get unchanged");
+  }
+  if (write.is_delete && !write.value.empty()) {
+    return fail(ErrorCode::invalid_argument, "a delete must have no value");
+  }
+  return validate(write.key);
+}
+
+Result<void> validate(const ScanCall& scan) {
+  const Range& range = scan.range;
+  const bool has_sort_keys = !range.sort_key_from.empty() || !range.sort_key_to.empty();
+  if (range.partition_key.empty() && has_sort_keys) {
+    return fail(ErrorCode::invalid_argument,
+                "sort keys limit a scan only together with a partition key");
+  }
+  for (const auto* sort_key : {&range.sort_key_from, &range.sort_key_to}) {
+    if (range.partition_key.size() + sort_key->size() > limits::key_bytes) {
+      return fail(ErrorCode::too_large, "the keys of the scan are longer than a key may be");
+    }
+  }
+  return {};
+}
+
+Result<void> validate(const Batch& batch) {
+  if (batch.steps.empty() || batch.steps.size() > limits::batch_steps) {
+    return fail(ErrorCode::invalid_argument,
+                "a batch has 1 to " + std::to_string(limits::batch_steps) + " steps");
+  }
+  if (batch.after_revision && !only_reads(batch)) {
+    return fail(ErrorCode::invalid_argument, "only a batch that reads can wait for a revision");
+  }
+  for (const Change& step : batch.steps) {
+    if (step.time_to_live < std::chrono::milliseconds(0)) {
+      return fail(ErrorCode::invalid_argument, "a time to live cannot be negative");
+    }
+    const Key key{.bucket = {}, .partition_key = batch.partition_key, .sort_key = step.sort_key};
+    if (auto fine = validate(key); !fine) return fine;
+  }
+  return {};
+}
+
+wire::Step wire_step(const Change& step) {
+  return {.sort_key = step.sort_key,
+          .condition = step.condition.kind,
+          .revision = step.condition.at,
+          .expected = step.condition.expected,
+          .action = step.action,
+          .value = step.value,
+          .amount = step.amount,
+          .time_to_live_ms = static_cast<std::uint64_t>(step.time_to_live.count())};
+}
+
+/// In a linearizable bucket, a context is the revision at which the record was last written.
+Context context_of(std::uint64_t revision) {
+  Bytes bytes;
+  ByteWriter(bytes).u64(revision);
+  return Context::from_bytes(std::move(bytes));
+}
+
+wire::Step wire_step(const WriteCall& call) {
+  const Write& write = call.write;
+  wire::Step step{.sort_key = write.key.sort_key,
+                  .action = write.is_delete ? wire::Action::remove : wire::Action::put,
+                  .value = write.value};
+  if (!write.is_delete) {
+    step.time_to_live_ms =
+        static_cast<std::uint64_t>(std::max<std::int64_t>(call.options.time_to_live.count(), 0));
+  }
+  if (!write.context.is_empty()) {
+    step.condition = wire::Condition::revision;
+    step.revision = ByteReader(write.context.bytes()).u64();
+  }
+  return step;
+}
+
+Result<Reply> read_range(const ScanCall& scan, BytesView result) {
+  const auto range = wire::decode_range_reply(result);
+  if (!range) return std::unexpected(range.error());
+  ScanPage page{.records = {}, .next = {}, .is_last = !range->has_more};
+  for (const auto& [sort_key, record] : range->records) {
+    page.records.push_back(
+        {.partition_key = scan.range.partition_key,
+         .sort_key = Bytes(sort_key),
+         .context = context_of(record.revision),
+         .siblings = {{.value = Bytes(record.value), .expires_ms = record.expires_ms}}});
+  }
+  if (!page.is_last) {
+    // The next page begins with the smallest possible key that is greater than the last key of this
+    // page.
+    page.next = encode_place(
+        {.partition = scan.partition, .cursor = Bytes(range->records.back().sort_key) + '\0'});
+  }
+  return page;
+}
+
+Result<Reply> read_applied(const Call::Request& request, BytesView body) {
+  const auto reply = wire::decode<wire::ApplyReply>(body);
+  if (!reply) return std::unexpected(reply.error());
+  if (const auto* scan = std::get_if<ScanCall>(&request)) return read_range(*scan, reply->result);
+  if (std::holds_alternative<BackupCall>(request)) return Bytes(reply->result);
+  const auto batch = wire::decode_batch_reply(reply->result);
+  if (!batch) return std::unexpected(batch.error());
+  if (batch->results.empty()) return fail(ErrorCode::corrupt, "the answer names no record");
+  const wire::StepResult& first = batch->results.front();
+  if (std::holds_alternative<GetCall>(request)) {
+    GetResult out{.context = context_of(first.revision), .revision = first.revision};
+    if (first.is_present) {
+      out.siblings.push_back({.value = Bytes(first.value), .expires_ms = first.expires_ms});
+    }
+    return out;
+  }
+  if (std::holds_alternative<WriteCall>(request)) {
+    if (!batch->is_applied) {
+      return fail(ErrorCode::condition_failed,
+                  "the record has changed since the read that gave this context; read it again");
+    }
+    return PutResult{.context = context_of(first.revision),
+                     .siblings = static_cast<std::uint16_t>(first.is_present ? 1 : 0),
+                     .revision = reply->revision};
+  }
+  Applied out{
+      .is_applied = batch->is_applied, .failed = batch->failed, .revision = reply->revision};
+  for (const auto& result : batch->results) {
+    out.records.push_back({.is_present = result.is_present,
+                           .revision = result.revision,
+                           .expires_ms = result.expires_ms,
+                           .value = Bytes(result.value)});
+  }
+  return out;
+}
+
+std::vector<Sibling> own(const wire::SiblingViews& views) {
+  std::vector<Sibling> out;
+  out.reserve(views.size());
+  for (const auto& view : views) {
+    out.push_back(
+        {.value = Bytes(view.value), .timestamp = view.timestamp, .expires_ms = view.expires_ms});
+  }
+  return out;
+}
+
+Context own(BytesView context) {
+  return Context::from_bytes(Bytes(context));
+}
+
+Result<Reply> read_get(BytesView body) {
+  const auto reply = wire::decode<wire::GetReply>(body);
+  if (!reply) return std::unexpected(reply.error());
+  return GetResult{.context = own(reply->context),
+                   .siblings = own(reply->siblings),
+                   .is_weak = reply->weak,
+                   .stand_ins = reply->stand_ins};
+}
+
+Result<Reply> read_put(BytesView body) {
+  const auto reply = wire::decode<wire::PutReply>(body);
+  if (!reply) return std::unexpected(reply.error());
+  return PutResult{.context = own(reply->context),
+                   .siblings = reply->siblings,
+                   .is_weak = reply->weak,
+                   .stand_ins = reply->stand_ins};
+}
+
+Result<Reply> read_scan(const ScanCall& scan, BytesView body, std::uint32_t partitions) {
+  const auto reply = wire::decode<wire::ScanReply>(body);
+  if (!reply) return std::unexpected(reply.error());
+  ScanPage page;
+  page.records.reserve(reply->entries.size());
+  for (const auto& entry : reply->entries) {
+    page.records.push_back({.partition_key = Bytes(entry.partition_key),
+                            .sort_key = Bytes(entry.sort_key),
+                            .context = own(entry.context),
+                            .siblings = own(entry.siblings)});
+  }
+  const bool is_one_partition = !scan.range.partition_key.empty() || scan.range.partition;
+  ScanPlace next{.partition = scan.partition, .cursor = Bytes(reply->cursor)};
+  if (reply->cursor.empty()) {
+    ++next.partition.value;
+    page.is_last = is_one_partition || next.partition.value >= partitions;
+  }
+  if (!page.is_last) page.next = encode_place(next);
+  return page;
+}
+
+Bytes encode_backup(const BackupRequest& request, wire::Apply apply,
+                    const wire::Envelope& envelope) {
+  if (request.partition_key.empty()) {
+    return wire::encode(wire::Scan{.bucket = apply.key.bucket,
+                                   .partition = request.partition,
+                                   .sloppy = Sloppy::no,
+                                   .backup = request.arguments},
+                        envelope);
+  }
+  apply.key.partition_key = request.partition_key;
+  apply.function = request.is_restore ? "restore" : "backup";
+  apply.arguments = request.arguments;
+  return wire::encode(apply, envelope);
+}
+
+Result<Reply> read_backup_page(BytesView body) {
+  const auto reply = wire::decode<wire::ScanReply>(body);
+  if (!reply) return std::unexpected(reply.error());
+  return Bytes(reply->backup);
+}
+
+}  // namespace
+
+const std::string& bucket_of(const Call::Request& request) {
+  return std::visit(
+      Visitor{[](const GetCall& get) -> const std::string& { return get.key.bucket; },
+              [](const WriteCall& write) -> const std::string& { return write.write.key.bucket; },
+              [](const ScanCall& scan) -> const std::string& { return scan.range.bucket; },
+              [](const BackupCall& call) -> const std::string& { return call.request.bucket; },
+              [](const ApplyCall& apply) -> const std::string& { return apply.batch.bucket; }},
+      request);
+}
+
+PartitionId partition_of(const Call::Request& request, const Epoch& epoch, BucketId bucket) {
+  const auto of = [&](const Bytes& partition_key) {
+    return epoch.partition(epoch.token(bucket, partition_key));
+  };
+  return std::visit(
+      Visitor{[&](const GetCall& get) { return of(get.key.partition_key); },
+              [&](const WriteCall& write) { return of(write.write.key.partition_key); },
+              [&](const ScanCall& scan) {
+                return scan.range.partition_key.empty() ? scan.partition
+                                                        : of(scan.range.partition_key);
+              },
+              [&](const BackupCall& call) {
+                const Bytes& key = call.request.partition_key;
+                return key.empty() ? call.request.partition : of(key);
+              },
+              [&](const ApplyCall& apply) { return of(apply.batch.partition_key); }},
+      request);
+}
+
+std::size_t bytes_of(const Call::Request& request) {
+  return std::visit(
+      Visitor{
+          [](const GetCall& get) { return get.key.partition_key.size() + get.key.sort_key.size(); },
+          [](const WriteCall& write) {
+            return write.write.key.partition_key.size() + write.write.key.sort_key.size() +
+                   write.write.value.size() + write.write.context.bytes().size();
+          },
+          [](const ScanCall& scan) { return scan.range.partition_key.size(); },
+          [](const BackupCall& call) { return call.request.arguments.size(); },
+          [](const ApplyCall& apply) {
+            std::size_t bytes = apply.batch.partition_key.size();
+            for (const Change& step : apply.batch.steps) {
+              bytes += step.sort_key.size() + step.value.size() + step.condition.expected.size();
+            }
+            return bytes;
+          }},
+      request);
+}
+
+Result<void> validate(const Call::Request& request) {
+  const auto quorum =
+      std::visit(Visitor{[](const WriteCall& write) { return validate(write.options.w); },
+                         [](const ApplyCall&) { return Result<void>(); },
+                         [](const BackupCall&) { return Result<void>(); },
+                         [](const auto& read) { return validate(read.options.r); }},
+                 request);
+  if (!quorum) return quorum;
+  return std::visit(Visitor{[](const GetCall& get) { return validate(get.key); },
+                            [](const WriteCall& write) { return validate(write.write); },
+                            [](const ScanCall& scan) { return validate(scan); },
+                            [](const BackupCall&) { return Result<void>(); },
+                            [](const ApplyCall& apply) { return validate(apply.batch); }},
+                    request);
+}
+
+Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope& envelope) {
+  return std::visit(
+      Visitor{[&](const GetCall& get) {
+                return wire::encode(wire::Get{.key = wire_key(get.key, bucket),
+                                              .r = get.options.r,
+                                              .sloppy = get.options.sloppy},
+                                    envelope);
+              },
+              [&](const WriteCall& call) {
+                const auto time_to_live =
+                    std::max<std::int64_t>(call.options.time_to_live.count(), 0);
+                return wire::encode(
+                    wire::Put{.id = call.id,
+                              .key = wire_key(call.write.key, bucket),
+                              .context = call.write.context.bytes(),
+                              .value = call.write.value,
+                              .is_delete = call.write.is_delete,
+                              .w = call.options.w,
+                              .durability = call.options.durability,
+                              .time_to_live_ms = static_cast<std::uint64_t>(time_to_live),
+                              .sloppy = call.options.sloppy},
+                    envelope);
+              },
+              [&](const ScanCall& scan) {
+                return wire::encode(wire::Scan{.bucket = bucket,
+                                               .partition = scan.partition,
+                                               .partition_key = scan.range.partition_key,
+                                               .sort_key_from = scan.range.sort_key_from,
+                                               .sort_key_to = scan.range.sort_key_to,
+                                               .cursor = scan.cursor,
+                                               .limit_records = scan.options.page_records,
+                                               .r = scan.options.r},
+                                    envelope);
+              },
+              [&](const auto&) { return encode_apply(request, bucket, {}, envelope); }},
+      request);
+}
+
+Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeName& name,
+                   const wire::Envelope& envelope) {
+  wire::Batch batch;
+  wire::Apply apply{.id = name.id,
+                    .key = {.bucket = bucket, .partition_key = {}, .sort_key = {}},
+                    .function = "batch",
+                    .answered_through = name.answered_through,
+                    .age_ms = name.age_ms,
+                    .forwarded = name.follows_silence};
+  if (const auto* backup = std::get_if<BackupCall>(&request)) {
+    return encode_backup(backup->request, apply, envelope);
+  }
+  if (const auto* scan = std::get_if<ScanCall>(&request)) {
+    apply.key.partition_key = scan->range.partition_key;
+    apply.function = "range";
+    const Bytes range = wire::encode(
+        wire::RangeRead{.from = scan->cursor.empty() ? scan->range.sort_key_from : scan->cursor,
+                        .to = scan->range.sort_key_to,
+                        .records = scan->options.page_records});
+    apply.arguments = range;
+    return wire::encode(apply, envelope);
+  }
+  if (const auto* get = std::get_if<GetCall>(&request)) {
+    apply.key.partition_key = get->key.partition_key;
+    batch.steps.push_back({.sort_key = get->key.sort_key});
+  } else if (const auto* write = std::get_if<WriteCall>(&request)) {
+    apply.key.partition_key = write->write.key.partition_key;
+    batch.steps.push_back(wire_step(*write));
+  } else {
+    const Batch& wanted = std::get<ApplyCall>(request).batch;
+    apply.key.partition_key = wanted.partition_key;
+    if (wanted.after_revision) apply.until_revision = *wanted.after_revision + 1;
+    for (const Change& step : wanted.steps) batch.steps.push_back(wire_step(step));
+  }
+  const Bytes arguments = wire::encode(batch);
+  apply.arguments = arguments;
+  return wire::encode(apply, envelope);
+}
+
+Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesView body,
+                         std::uint32_t partitions) {
+  if (kind == wire::Kind::get_reply && std::holds_alternative<GetCall>(request)) {
+    return read_get(body);
+  }
+  if (kind == wire::Kind::put_reply && std::holds_alternative<WriteCall>(request)) {
+    return read_put(body);
+  }
+  if (const auto* scan = std::get_if<ScanCall>(&request);
+      kind == wire::Kind::scan_reply && scan != nullptr) {
+    return read_scan(*scan, body, partitions);
+  }
+  if (kind == wire::Kind::scan_reply && std::holds_alternative<BackupCall>(request)) {
+    return read_backup_page(body);
+  }
+  if (kind == wire::Kind::apply_reply) return read_applied(request, body);
+  return fail(ErrorCode::corrupt, "the node sent an answer to another kind of request");
+}
+
+void succeed(Call::Request request, Reply reply) {
+  std::visit(Visitor{[&](GetCall& get) { get.done(std::get<GetResult>(std::move(reply))); },
+                     [&](WriteCall& write) { write.done(std::get<PutResult>(std::move(reply))); },
+                     [&](ScanCall& scan) { scan.done(std::get<ScanPage>(std::move(reply))); },
+                     [&](BackupCall& call) { call.done(std::get<Bytes>(std::move(reply))); },
+                     [&](ApplyCall& apply) { apply.done(std::get<Applied>(std::move(reply))); }},
+             request);
+}
+
+void fail_with(Call::Request request, Error error) {
+  std::visit([&](auto& call) { call.done(std::unexpected(std::move(error))); }, request);
+}
+
+Cursor encode_place(const ScanPlace& place) {
+  Cursor cursor;
+  ByteWriter out(cursor.bytes);
+  out.u8(cursor_version);
+  out.u32(place.partition.value);
+  out.raw(place.cursor);
+  return cursor;
+}
+
+Result<ScanPlace> decode_place(const Cursor& cursor) {
+  if (cursor.bytes.empty()) return ScanPlace{};
+  ByteReader in(cursor.bytes);
+  const std::uint8_t version = in.u8();
+  ScanPlace place{.partition = PartitionId{in.u32()}, .cursor = {}};
+  place.cursor = Bytes(in.raw(in.left()));
+  const bool is_good = in.ok() && version == cursor_version &&
+                       place.cursor.size() <= limits::cursor_bytes &&
+                       place.partition.value < limits::partitions_most;
+  if (!is_good)
+    return fail(ErrorCode::invalid_argument,
+                "this is not the cursor of a scan; pass the cursor of a page unchanged");
+  return place;
+}
+
+}  // namespace coterie::client

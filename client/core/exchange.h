@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/wire/codec.h"
+#include "client/core/call.h"
+
+namespace coterie::client {
+
+/// Returns the name of the bucket that a request is for.
+[[nodiscard]] const std::string& bucket_of(const Call::Request& request);
+/// Returns the partition that a request is for.
+[[nodiscard]] PartitionId partition_of(const Call::Request& request, const Epoch& epoch,
+                                       BucketId bucket);
+/// Returns how much memory a request takes while it is in progress.
+[[nodiscard]] std::size_t bytes_of(const Call::Request& request);
+/// Runs the checks on a request that do not need a node, such as the size limits for key, value and
+/// context.
+[[nodiscard]] Result<void> validate(const Call::Request& request);
+[[nodiscard]] Bytes encode(const Call::Request& request, BucketId bucket,
+                           const wire::Envelope& envelope);
+/// Identifies a request to a linearizable bucket. If the client sends a change again, the nodes
+/// recognize it by its id and do not execute it twice.
+struct ChangeName {
+  RequestId id;  ///< the client's id and the change's sequence number; zero for a read
+  /// All of this client's changes up to and including this sequence number have finished. The
+  /// client will not retry them.
+  std::uint64_t answered_through = 0;
+  std::uint32_t age_ms = 0;  ///< the time since the request's first attempt; 0 on that attempt
+  /// True if the previous attempt went to a node that did not answer. The owner that receives this
+  /// retry must then coordinate the request itself, instead of forwarding it to the silent node.
+  bool follows_silence = false;
+};
+/// Encodes a request for a linearizable bucket. A scan must name a partition key.
+[[nodiscard]] Bytes encode_apply(const Call::Request& request, BucketId bucket,
+                                 const ChangeName& name, const wire::Envelope& envelope);
+
+using Reply = std::variant<GetResult, PutResult, ScanPage, Applied, Bytes>;
+/// Decodes the body of a reply. Errors: `corrupt` if the body is damaged or does not fit the
+/// request; `condition_failed` if a write in a linearizable bucket had an outdated context.
+[[nodiscard]] Result<Reply> read_reply(const Call::Request& request, wire::Kind kind,
+                                       BytesView body, std::uint32_t partitions);
+
+/// Calls the request's callback with the reply.
+void succeed(Call::Request request, Reply reply);
+/// Calls the request's callback with the error.
+void fail_with(Call::Request request, Error error);
+
+/// The position at which a scan continues. A client's Cursor encodes it as: u8 version, u32
+/// partition, the server's cursor.
+struct ScanPlace {
+  PartitionId partition;
+  Bytes cursor;
+};
+[[nodiscard]] Cursor encode_place(const ScanPlace& place);
+/// Decodes a scan cursor into a position. Error: `invalid_argument` if the cursor is not one that a
+/// scan returned.
+[[nodiscard]] Result<ScanPlace> decode_place(const Cursor& cursor);
+
+}  // namespace coterie::client

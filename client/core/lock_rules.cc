@@ -1,0 +1,44 @@
+#include "client/core/lock_rules.h"
+
+#include <charconv>
+#include <string>
+#include <system_error>
+
+namespace coterie::client {
+
+Bytes encode(const Lease& lease) {
+  return std::to_string(lease.time_to_live.count()) + ' ' + std::to_string(lease.id);
+}
+
+std::optional<Lease> decode_lease(BytesView text) {
+  std::int64_t time_to_live = 0;
+  std::uint64_t id = 0;
+  const char* end = text.data() + text.size();
+  const auto first = std::from_chars(text.data(), end, time_to_live);
+  const bool is_time =
+      first.ec == std::errc() && time_to_live > 0 && time_to_live <= lock_time_to_live_most.count();
+  if (!is_time || first.ptr == end || *first.ptr != ' ') return std::nullopt;
+  const auto second = std::from_chars(first.ptr + 1, end, id);
+  if (second.ec != std::errc() || second.ptr != end) return std::nullopt;
+  return Lease{.time_to_live = std::chrono::milliseconds(time_to_live), .id = id};
+}
+
+void Waiter::on_seen(const Found& lock, const Found& lease, Instant now) {
+  const bool is_same = lock_revision_ == lock.revision && lease_revision_ == lease.revision;
+  lock_revision_ = lock.revision;
+  lease_revision_ = lease.revision;
+  if (!lock.is_present) {
+    takes_at_ = now;
+    return;
+  }
+  if (is_same) return;
+  const auto seen = decode_lease(lease.value);
+  // If the lease carries this client's id, one of the client's earlier requests already acquired
+  // the lock, but the reply was lost or arrived too late.
+  const bool is_own = seen && seen->id == own_.id;
+  // Another client's lock may be taken over once its lease's time to live has passed. If the lease
+  // is unreadable, somebody has edited it by hand; then use this client's own time to live.
+  takes_at_ = is_own ? now : now + (seen ? seen->time_to_live : own_.time_to_live);
+}
+
+}  // namespace coterie::client

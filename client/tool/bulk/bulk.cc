@@ -1,0 +1,185 @@
+// The commands `import` and `compare`.
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/env/posix/system.h"
+#include "client/tool/bulk/import.h"
+#include "client/tool/bulk/summary.h"
+#include "client/tool/commands.h"
+#include "client/tool/files/json.h"
+#include "client/tool/files/record_file.h"
+#include "client/tool/interruption.h"
+
+namespace coterie::tool {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Run {
+  Result<void> outcome;
+  Duration time{};
+  int signal = 0;  // the signal that interrupted the command, or 0
+};
+
+/// Runs the command `import` or `compare` to completion. If reading the input file fails, the
+/// records already in flight are still processed.
+Run drive(RecordFlow& flow, client::Client& client, std::uint64_t total, Progress& progress,
+          const Clock& clock) {
+  const Interruption interruption;
+  const Instant begun = clock.now();
+  Run run;
+  const auto state = [&] {
+    const Tally& tally = flow.tally();
+    return Progress::State{.done = tally.good,
+                           .failed = tally.ended() - tally.good - tally.expired,
+                           .total = total,
+                           .read = tally.read};
+  };
+  for (;;) {
+    run.signal = interruption.signal();
+    if (run.signal != 0) flow.stop();
+    if (auto stepped = flow.step(); !stepped) run.outcome = std::move(stepped);
+    if (flow.is_done()) break;
+    client.poll(10ms);
+    progress.show(state(), clock.now());
+  }
+  run.time = clock.now() - begun;
+  progress.finish(state(), clock.now());
+  return run;
+}
+
+RecordFlow::Options flow_options(const Arguments& arguments) {
+  return {.in_flight = arguments.in_flight,
+          .retry_for = std::chrono::seconds(arguments.retry_for_s)};
+}
+
+/// Opens and validates the whole input file. On failure, prints the error and returns the exit
+/// code.
+std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summary& summary) {
+  auto file = RecordFile::open(arguments.file);
+  if (!file) return complain(arguments, file.error());
+  const auto problems = file->check();
+  if (!problems) return complain(arguments, problems.error());
+  if (problems->count > 0) {
+    for (const auto& line : problems->first) std::fprintf(stderr, "coterie: %s\n", line.c_str());
+    std::fprintf(stderr,
+                 "coterie: %s of %s records cannot be read, so none was used. Correct the file or "
+                 "the options\n",
+                 grouped(problems->count).c_str(), grouped(file->total()).c_str());
+    const Tally tally{.bad_lines = problems->count};
+    if (arguments.json) std::printf("%s\n", summary.json(tally, {}).c_str());
+    return Exit::usage;
+  }
+  for (const auto& note : file->notes()) std::fprintf(stderr, "coterie: %s\n", note.c_str());
+  if (auto skipped = file->skip(arguments.skip); !skipped)
+    return complain(arguments, skipped.error());
+  return std::move(*file);
+}
+
+std::uint64_t records_left(const Arguments& arguments, const RecordFile& file) {
+  return file.total() - std::min(file.total(), arguments.skip);
+}
+
+/// If the command stopped before it was finished, prints how to resume it.
+void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run& run,
+                  std::uint64_t total) {
+  const Tally& tally = flow.tally();
+  const std::uint64_t done = flow.settled_records();
+  if (!flow.is_stopped() || done == total) return;
+  const std::string why = run.signal != 0 ? "interrupted" : "the cluster stays unavailable";
+  const std::uint64_t skip = arguments.skip + done;
+  std::fprintf(
+      stderr,
+      "coterie: %s. To continue after the first %s records, repeat the command with --skip %s\n",
+      why.c_str(), grouped(skip).c_str(), std::to_string(skip).c_str());
+  if (arguments.command == Command::import && !arguments.overwrite && tally.good > done) {
+    std::fprintf(
+        stderr,
+        "coterie: some later records are written already. Add --overwrite, so that they do "
+        "not get a second value\n");
+  }
+}
+
+Exit report(const Arguments& arguments, const RecordFlow& flow, const Run& run,
+            const Summary& summary) {
+  const Tally& tally = flow.tally();
+  for (const auto& line : tally.complaints) std::fprintf(stderr, "coterie: %s\n", line.c_str());
+  if (tally.complaints_left_out > 0) {
+    std::fprintf(stderr, "coterie: and %s more\n", grouped(tally.complaints_left_out).c_str());
+  }
+  if (tally.siblings > 0) {
+    std::fprintf(stderr,
+                 "coterie: %s records have keys that had other values; these keys now have several "
+                 "values. import --overwrite replaces the old values\n",
+                 grouped(tally.siblings).c_str());
+  }
+  if (!run.outcome) std::fprintf(stderr, "coterie: %s\n", run.outcome.error().message.c_str());
+  std::printf("%s\n", arguments.json ? summary.json(tally, run.time).c_str()
+                                     : summary.text(tally, run.time).c_str());
+  if (run.signal != 0) Interruption::end_by(run.signal);
+  if (!run.outcome) return exit_of(run.outcome.error());
+  if (tally.failed + tally.different + tally.missing > 0) return Exit::failed;
+  return tally.unknown > 0 ? Exit::unknown : Exit::success;
+}
+
+}  // namespace
+
+Exit run_import(const Arguments& arguments, client::Client& client) {
+  const Summary summary = Summary::of_import();
+  auto opened = open_file(arguments, summary);
+  if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
+  auto& file = std::get<RecordFile>(opened);
+  const SystemClock clock;
+  ClientCalls calls(client, {.r = arguments.r}, {.w = arguments.w});
+  Import import(
+      {.bucket = arguments.bucket,
+       .overwrite = arguments.overwrite,
+       .flow = flow_options(arguments)},
+      calls, [&file] { return file.next(); }, clock);
+  Progress progress(arguments.progress, "acknowledged", clock.now());
+  const std::uint64_t total = records_left(arguments, file);
+  const Run run = drive(import.flow(), client, total, progress, clock);
+  explain_stop(arguments, import.flow(), run, total);
+  return report(arguments, import.flow(), run, summary);
+}
+
+Exit run_dry_import(const Arguments& arguments) {
+  constexpr std::uint64_t shown_most = 10;
+  auto opened = open_file(arguments, Summary::of_import());
+  if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
+  auto& file = std::get<RecordFile>(opened);
+  const std::uint64_t total = records_left(arguments, file);
+  const std::uint64_t shown = std::min(total, shown_most);
+  for (std::uint64_t i = 0; i < shown; ++i) {
+    const auto record = file.next();
+    if (!record) return complain(arguments, record.error());
+    if (*record) std::printf("%s\n", to_json_line(**record).c_str());
+  }
+  std::fprintf(stderr, "coterie: %s records would be written", grouped(total).c_str());
+  std::fprintf(stderr, shown < total ? "; these are the first %s\n" : "\n", grouped(shown).c_str());
+  return Exit::success;
+}
+
+Exit run_compare(const Arguments& arguments, client::Client& client) {
+  const Summary summary = Summary::of_compare();
+  auto opened = open_file(arguments, summary);
+  if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
+  auto& file = std::get<RecordFile>(opened);
+  const SystemClock clock;
+  ClientCalls calls(client, {.r = arguments.r}, {});
+  Compare compare(
+      arguments.bucket, flow_options(arguments), calls, [&file] { return file.next(); }, clock);
+  Progress progress(arguments.progress, "compared", clock.now());
+  const std::uint64_t total = records_left(arguments, file);
+  const Run run = drive(compare.flow(), client, total, progress, clock);
+  explain_stop(arguments, compare.flow(), run, total);
+  return report(arguments, compare.flow(), run, summary);
+}
+
+}  // namespace coterie::tool

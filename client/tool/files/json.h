@@ -1,0 +1,39 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+#include "client/changes.h"
+#include "client/cli/error_json.h"
+#include "client/results.h"
+#include "client/tool/files/file_record.h"
+
+namespace coterie::tool {
+
+/// Returns a record as one line of JSON lines, without the line feed:
+///   {"key":"...","sort_key":"...","value":"...","expires_ms":...}
+/// An empty sort_key and an expires_ms of 0 are left out. A field that is not UTF-8 is written as
+/// "key_base64", "sort_key_base64" or "value_base64".
+[[nodiscard]] std::string to_json_line(const FileRecord& record);
+/// Reads a line that has the form of to_json_line(). Unknown fields are refused, so that a misspelt
+/// name is noticed. Error: `invalid_argument`.
+[[nodiscard]] Result<FileRecord> from_json_line(std::string_view line);
+
+/// Returns what `get --json` prints:
+/// {"bucket","key","found","weak","stand_ins","context","siblings":[{"value",
+/// "timestamp_ms","expires_ms"}],"revision"}. The revision is 0 if the key has no value or the
+/// bucket is not linearizable.
+[[nodiscard]] std::string to_json(const client::Key& key, const client::GetResult& result);
+/// Returns what `put --json` and `delete --json` print:
+/// {"bucket","key","context","siblings","weak","stand_ins","revision"}.
+[[nodiscard]] std::string to_json(const client::Key& key, const client::PutResult& result);
+/// Returns the --json output of `add`, `watch` and conditional puts:
+/// {"bucket","key","found","revision","value","expires_ms"}.
+[[nodiscard]] std::string to_json(const client::Key& key, const client::Found& now);
+/// Returns the error for a condition that did not hold, as JSON. The JSON field "now" shows the
+/// key's current state.
+[[nodiscard]] std::string to_json(const Error& error, const client::Key& key,
+                                  const client::Found& now);
+
+}  // namespace coterie::tool

@@ -1,0 +1,66 @@
+#include "client/tool/files/tsv.h"
+
+#include <algorithm>
+#include <cstddef>
+
+namespace coterie::tool {
+namespace {
+
+void append_escaped(std::string& out, BytesView field) {
+  for (const char byte : field) {
+    switch (byte) {
+      case '\t':
+        out += "\\t";
+        break;
+      case '\n':
+        out += "\\n";
+        break;
+      case '\r':
+        out += "\\r";
+        break;
+      case '\\':
+        out += "\\\\";
+        break;
+      default:
+        out.push_back(byte);
+    }
+  }
+}
+
+}  // namespace
+
+std::string to_tsv(const FileRecord& record) {
+  std::string line;
+  line.reserve(record.key.size() + record.sort_key.size() + record.value.size() + 2);
+  append_escaped(line, record.key);
+  line.push_back('\t');
+  if (!record.sort_key.empty()) {
+    append_escaped(line, record.sort_key);
+    line.push_back('\t');
+  }
+  append_escaped(line, record.value);
+  return line;
+}
+
+Result<Bytes> unescape_tsv(std::string_view field) {
+  Bytes out;
+  out.reserve(field.size());
+  for (;;) {
+    const std::size_t escape = std::min(field.find('\\'), field.size());
+    out.append(field.substr(0, escape));
+    if (escape == field.size()) return out;
+    constexpr std::string_view letters = "tnr\\";
+    constexpr std::string_view meanings = "\t\n\r\\";
+    const std::size_t letter =
+        escape + 1 < field.size() ? letters.find(field[escape + 1]) : std::string_view::npos;
+    if (letter == std::string_view::npos) {
+      return fail(ErrorCode::invalid_argument,
+                  "only t, n, r or a backslash may follow a backslash; write a single backslash "
+                  "as \\\\");
+    }
+    out.push_back(meanings[letter]);
+    field.remove_prefix(escape + 2);
+  }
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/error.h"
+#include "client/tool/files/file_record.h"
+
+namespace coterie::tool {
+
+/// Returns a record as a line without its line feed: key TAB value, or key TAB sort key TAB value.
+/// Within a field, \t stands for a tab, \n for a line feed, \r for a carriage return and \\ for a
+/// backslash. All other bytes are unchanged.
+[[nodiscard]] std::string to_tsv(const FileRecord& record);
+/// Returns the bytes that a field stands for. Error: `invalid_argument` if a backslash is not
+/// followed by t, n, r or another backslash.
+[[nodiscard]] Result<Bytes> unescape_tsv(std::string_view field);
+
+}  // namespace coterie::tool
