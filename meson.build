@@ -105,7 +105,7 @@ coterie_tool = executable('coterie', 'client/tool/main.cc',
 cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc', cpp_args: version_args,
   implicit_include_directories: false, override_options: unhurried,
   dependencies: [admin_tool, command_line, cli11], install: true)
-coterie_bench = executable('coterie-bench', 'bench/main.cc',
+coterie_bench = executable('coterie-bench', 'bench/cli/main.cc',
   implicit_include_directories: false, dependencies: [bench], install: true)
 
 subdir('tests')
