@@ -9,9 +9,9 @@
 
 #include "ring/plan/staged.h"
 #include "tests/sim/changes.h"
-#include "tests/sim/cluster.h"
-#include "tests/sim/epoch_watch.h"
-#include "tests/sim/oracles.h"
+#include "tests/sim/nodes/cluster.h"
+#include "tests/sim/oracles/epoch_watch.h"
+#include "tests/sim/oracles/oracles.h"
 #include "tests/sim/workload.h"
 
 namespace coterie::sim {

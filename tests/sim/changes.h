@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "ring/plan/staged.h"
-#include "tests/sim/cluster.h"
-#include "tests/sim/epoch_watch.h"
-#include "tests/sim/oracles.h"
+#include "tests/sim/nodes/cluster.h"
+#include "tests/sim/oracles/epoch_watch.h"
+#include "tests/sim/oracles/oracles.h"
 #include "tests/sim/register_clients.h"
 #include "tests/sim/workload.h"
 

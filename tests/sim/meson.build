@@ -1,10 +1,10 @@
 sim_cluster_lib = static_library('coterie_sim_cluster',
-  'arguments.cc', 'beside.cc', 'campaign.cc', 'causality.cc', 'changes.cc', 'changes_events.cc',
-  'changes_people.cc', 'client.cc', 'cluster.cc', 'epoch_watch.cc', 'fault_kinds.cc',
-  'linearizability.cc', 'minimise.cc', 'nemesis.cc', 'node.cc', 'node_copies.cc', 'node_disk.cc',
-  'older.cc', 'oracles.cc', 'register_clients.cc', 'register_model.cc', 'seed_runs.cc',
-  'shards.cc', 'simulation.cc', 'story.cc', 'strikes.cc', 'table.cc', 'totals.cc', 'workload.cc', 'workload_scan.cc',
-  'key_rotations.cc',
+  'programs/arguments.cc', 'beside.cc', 'programs/campaign.cc', 'oracles/causality.cc', 'changes.cc', 'changes_events.cc',
+  'changes_people.cc', 'nodes/client.cc', 'nodes/cluster.cc', 'oracles/epoch_watch.cc', 'faults/fault_kinds.cc',
+  'oracles/linearizability.cc', 'programs/minimise.cc', 'faults/nemesis.cc', 'nodes/node.cc', 'nodes/node_copies.cc', 'nodes/node_disk.cc',
+  'nodes/older.cc', 'oracles/oracles.cc', 'register_clients.cc', 'oracles/register_model.cc', 'programs/seed_runs.cc',
+  'nodes/shards.cc', 'simulation.cc', 'nodes/story.cc', 'faults/strikes.cc', 'nodes/table.cc', 'programs/totals.cc', 'workload.cc', 'workload_scan.cc',
+  'faults/key_rotations.cc',
   cpp_args: test_args, include_directories: root, implicit_include_directories: false,
   dependencies: [client, node, sim_env, threads])
 test('unit sim', executable('unit_sim', '../unit/sim/linearizability_test.cc',
@@ -12,7 +12,7 @@ test('unit sim', executable('unit_sim', '../unit/sim/linearizability_test.cc',
   dependencies: [unit_main, node, sim_env]))
 
 # Programs with planted bugs share its object file. A unity build would not have this file.
-sim_cluster = executable('sim_cluster', 'cluster_main.cc', override_options: 'unity=off',
+sim_cluster = executable('sim_cluster', 'programs/cluster_main.cc', override_options: 'unity=off',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env])
 
 # totals.cc has the floors. This test takes the longest, so it begins first and uses one core.
@@ -52,7 +52,7 @@ foreach plant : [
   name = plant[0].underscorify()
   test('sim cluster sees ' + plant[0], executable('sim_cluster_' + name,
     files(plant[1], plant.get(2, [])), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(),
-    objects: sim_cluster.extract_objects('cluster_main.cc'),
+    objects: sim_cluster.extract_objects('programs/cluster_main.cc'),
     implicit_include_directories: false, link_with: sim_cluster_lib,
     dependencies: [node, sim_env]),
     args: ['--first', near.get(plant[0], '1'), '--seeds', '500', '--until-failure'],
@@ -60,14 +60,14 @@ foreach plant : [
 endforeach
 
 # One node's clock is wrong.
-sim_clock = executable('sim_clock', 'clock_main.cc', override_options: 'unity=off',
+sim_clock = executable('sim_clock', 'programs/clock_main.cc', override_options: 'unity=off',
   implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [node, sim_env])
 test('sim clock', sim_clock, args: ['--seeds', '40', '--small', '3'], suite: 'sim', timeout: 300)
 foreach name, file : {'lone clock': '../../node/control/members/cluster_clock.cc',
                       'lww loser': '../../node/replica/rules/mint.cc'}
   test('sim clock sees ' + name, executable('sim_clock_' + name.underscorify(), files(file),
-    objects: sim_clock.extract_objects('clock_main.cc'),
+    objects: sim_clock.extract_objects('programs/clock_main.cc'),
     link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.underscorify().to_upper(),
     implicit_include_directories: false, link_with: sim_cluster_lib,
     dependencies: [node, sim_env]),
@@ -75,7 +75,7 @@ foreach name, file : {'lone clock': '../../node/control/members/cluster_clock.cc
 endforeach
 
 # Handoff alone must bring missed records to a node. Nothing is read, and anti-entropy is off.
-sim_handoff = executable('sim_handoff', 'handoff_main.cc', override_options: 'unity=off',
+sim_handoff = executable('sim_handoff', 'programs/handoff_main.cc', override_options: 'unity=off',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env])
 test('sim handoff', sim_handoff, args: ['--seeds', '30', '--small', '2'],
   suite: 'sim', timeout: 300)
@@ -84,31 +84,31 @@ test('sim anti-entropy', sim_handoff, args: ['--anti-entropy', '--seeds', '30', 
   suite: 'sim', timeout: 300)
 test('sim handoff sees drop hint', executable('sim_handoff_drop_hint',
   files('../../node/transfer/hinted_handoff/handoff_replay.cc'),
-  objects: sim_handoff.extract_objects('handoff_main.cc'),
+  objects: sim_handoff.extract_objects('programs/handoff_main.cc'),
   link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_DROP_HINT', implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [node, sim_env]),
   args: ['--seeds', '500', '--until-failure'],
   suite: ['sim', 'planted'], should_fail: true, timeout: 300)
 
-test('sim buckets', executable('sim_buckets', 'buckets_main.cc',
+test('sim buckets', executable('sim_buckets', 'programs/buckets_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env]),
   args: ['--seeds', '20', '--small', '2'], suite: 'sim', timeout: 300)
 
 # Several nodes propose the next epoch at once.
-sim_epochs = executable('sim_epochs', 'epochs_main.cc', override_options: 'unity=off',
+sim_epochs = executable('sim_epochs', 'programs/epochs_main.cc', override_options: 'unity=off',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env])
 test('sim epochs', sim_epochs,
   args: ['--seeds', '16', '--small', '1'], suite: 'sim', timeout: 300)
 
 test('sim epochs sees forgotten acceptance', executable('sim_epochs_forgotten_acceptance',
-  files('../../ring/paxos/acceptor.cc'), objects: sim_epochs.extract_objects('epochs_main.cc'),
+  files('../../ring/paxos/acceptor.cc'), objects: sim_epochs.extract_objects('programs/epochs_main.cc'),
   link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_FORGOTTEN_ACCEPTANCE', implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [node, sim_env]),
   args: ['--seeds', '16', '--until-failure'],
   suite: ['sim', 'planted'], should_fail: true, timeout: 300)
 
 # The owners of partitions change.
-sim_changes = executable('sim_changes', 'changes_main.cc', override_options: 'unity=off',
+sim_changes = executable('sim_changes', 'programs/changes_main.cc', override_options: 'unity=off',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env])
 test('sim changes', sim_changes,
   args: ['--first', '201', '--seeds', '200', '--small', '8'], suite: 'sim', timeout: 600,
@@ -121,7 +121,7 @@ test('sim changes beside', sim_changes,
   args: ['--beside', '--first', '901', '--seeds', '100', '--small', '8'],
   suite: 'sim', timeout: 300)
 # Missed writes must be repaired even if the owners that kept their hints have left.
-sim_departures = executable('sim_departures', 'departures_main.cc', override_options: 'unity=off',
+sim_departures = executable('sim_departures', 'programs/departures_main.cc', override_options: 'unity=off',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env])
 test('sim departures', sim_departures, args: ['--seeds', '40', '--small', '3'],
   suite: 'sim', timeout: 300)
@@ -138,7 +138,7 @@ foreach plant : [
   name = plant[0].underscorify()
   test('sim changes sees ' + plant[0], executable('sim_changes_' + name,
     files(plant[1], plant.get(2, [])),
-    objects: sim_changes.extract_objects('changes_main.cc'),
+    objects: sim_changes.extract_objects('programs/changes_main.cc'),
     link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(), implicit_include_directories: false,
     link_with: sim_cluster_lib, dependencies: [node, sim_env]),
     args: ['--first', near.get(plant[0], '1601'), '--seeds', '1000', '--until-failure'],
@@ -146,7 +146,7 @@ foreach plant : [
 endforeach
 
 test('sim changes beside sees quorums of now', executable('sim_changes_quorums_of_now',
-  files('../../ring/transition/entries.cc'), objects: sim_changes.extract_objects('changes_main.cc'),
+  files('../../ring/transition/entries.cc'), objects: sim_changes.extract_objects('programs/changes_main.cc'),
   link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_QUORUMS_OF_NOW', implicit_include_directories: false,
   link_with: sim_cluster_lib, dependencies: [node, sim_env]),
   args: ['--beside', '--seeds', '400', '--until-failure'],
@@ -154,6 +154,6 @@ test('sim changes beside sees quorums of now', executable('sim_changes_quorums_o
 
 # Measures what clusters of many nodes cost (docs/scale.md). Only control loops run. The test uses
 # small clusters and checks the bounds.
-test('sim scale', executable('sim_scale', 'scale_heap.cc', 'scale_main.cc', 'scale_plans.cc',
-  'scale_world.cc', override_options: 'unity=off', implicit_include_directories: false,
+test('sim scale', executable('sim_scale', 'scale/scale_heap.cc', 'scale/scale_main.cc', 'scale/scale_plans.cc',
+  'scale/scale_world.cc', override_options: 'unity=off', implicit_include_directories: false,
   dependencies: [node, sim_env]), suite: 'sim', timeout: 300)

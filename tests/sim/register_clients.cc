@@ -6,7 +6,7 @@
 
 #include "tests/sim/env/clocks.h"
 #include "tests/sim/env/transport.h"
-#include "tests/sim/linearizability.h"
+#include "tests/sim/oracles/linearizability.h"
 
 namespace coterie::sim {
 namespace {

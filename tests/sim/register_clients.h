@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "client/core/core.h"
-#include "tests/sim/cluster.h"
-#include "tests/sim/oracles.h"
-#include "tests/sim/register_model.h"
+#include "tests/sim/nodes/cluster.h"
+#include "tests/sim/oracles/oracles.h"
+#include "tests/sim/oracles/register_model.h"
 
 namespace coterie::sim {
 

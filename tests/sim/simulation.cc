@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "tests/sim/key_rotations.h"
+#include "tests/sim/faults/key_rotations.h"
 #include "tests/sim/register_clients.h"
 #include "tests/sim/workload.h"
 

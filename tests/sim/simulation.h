@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "tests/sim/nemesis.h"
-#include "tests/sim/oracles.h"
-#include "tests/sim/story.h"
+#include "tests/sim/faults/nemesis.h"
+#include "tests/sim/nodes/story.h"
+#include "tests/sim/oracles/oracles.h"
 
 namespace coterie::sim {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/cluster.h"
-#include "tests/sim/history.h"
+#include "tests/sim/nodes/cluster.h"
+#include "tests/sim/oracles/history.h"
 
 namespace coterie::sim {
 

@@ -1,4 +1,4 @@
-#include "tests/sim/linearizability.h"
+#include "tests/sim/oracles/linearizability.h"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "tests/sim/nodes/story.h"
+#include "tests/sim/oracles/oracles.h"
+
+namespace coterie::sim {
+
+/// The command line that several simulators share: sim_NAME [--first S] [--seeds N] [--small N]
+/// [--until-failure] [--trace]. Each program may have one further switch.
+struct SeedArguments {
+  std::string program;
+  std::string own_switch;  // the program's further switch, or empty
+  std::uint64_t first = 1;
+  std::uint64_t seeds = 1;
+  bool stops_at_failure = false;
+  bool has_trace = false;
+  bool has_own = false;
+};
+
+/// Parses the command line. If it is wrong, prints the usage and returns nullopt.
+[[nodiscard]] std::optional<SeedArguments> parse_seeds(int count, char** values,
+                                                       const std::string& program,
+                                                       const std::string& own_switch = "");
+
+/// Runs the simulation of one seed. If `listen` is set, it is told everything that happens.
+using RunSeed =
+    std::function<std::optional<Violation>(std::uint64_t seed, const Story::Line& listen)>;
+struct SeedsRun {
+  std::uint64_t seeds = 0;
+  std::uint64_t failed = 0;
+};
+/// Runs the seeds one after the other. For each seed that fails, prints the reason and the command
+/// that runs it again.
+[[nodiscard]] SeedsRun run_seeds(const SeedArguments& arguments, const RunSeed& run);
+
+}  // namespace coterie::sim
