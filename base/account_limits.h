@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstddef>
 
-/// The limits of accounts, log-ins and the audit log. docs/accounts.md lists them for users.
+/// The limits of accounts, log-ins and the audit log. docs/guides/accounts.md lists them for users.
 namespace coterie::limits {
 
 inline constexpr std::size_t user_name_bytes = 64;

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstddef>
 
-/// Limits on the request statistics that a node collects (docs/metrics.md).
+/// Limits on the request statistics that a node collects (docs/reference/metrics.md).
 namespace coterie::limits {
 
 /// In the lists of hot keys and slow requests, partition keys and sort keys are each truncated to

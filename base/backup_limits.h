@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-/// The limits of backups and restores (docs/backup.md).
+/// The limits of backups and restores (docs/guides/backup.md).
 namespace coterie::limits {
 
 // A backup file is written and verified in blocks of about this size.

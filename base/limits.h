@@ -5,7 +5,7 @@
 #include <cstdint>
 
 /// Named constants for all limits of the system. Each is tested at its boundary.
-/// docs/configuration.md lists the ones that affect users.
+/// docs/reference/configuration.md lists the ones that affect users.
 namespace coterie::limits {
 
 using namespace std::chrono_literals;

@@ -42,8 +42,8 @@ class Client final {
   /// before the destructor returns. If a callback starts another call, that call fails at once.
   ~Client();
 
-  // Blocking calls. docs/sdk.md lists their errors. After a failed write, in_doubt() tells whether
-  // the write may have been executed.
+  // Blocking calls. docs/guides/sdk.md lists their errors. After a failed write, in_doubt() tells
+  // whether the write may have been executed.
 
   /// Reads the values of a key. If the key has no value, the result is empty; this is not an error.
   /// Most keys have one value, which GetResult::one_value() returns.

@@ -12,7 +12,7 @@
 #include "client/changes.h"
 #include "client/options.h"
 
-/// Locks in linearizable buckets. docs/coordination.md explains what they promise.
+/// Locks in linearizable buckets. docs/guides/coordination.md explains what they promise.
 namespace coterie::client {
 
 struct LockOptions {

@@ -21,7 +21,7 @@ if not meson.is_subproject()
   # The example of the SDK, built as users build it. tests/process runs it against real nodes.
   client_example = executable('coterie-example', 'examples/example.cc',
     implicit_include_directories: false, dependencies: coterie_dep)
-  # The example of docs/coordination.md.
+  # The example of docs/guides/coordination.md.
   coordination_example = executable('coterie-coordination-example', 'examples/coordination_example.cc',
     implicit_include_directories: false, dependencies: coterie_dep)
 endif

@@ -11,9 +11,9 @@ namespace coterie::gossip {
 
 using namespace std::chrono_literals;
 
-/// The tuning parameters of the gossip protocol. docs/configuration.md lists the same defaults, and
-/// tests/unit/gossip checks the resulting behaviour. In the formulas below, n is the number of
-/// members, including this node, that have not died or left.
+/// The tuning parameters of the gossip protocol. docs/reference/configuration.md lists the same
+/// defaults, and tests/unit/gossip checks the resulting behaviour. In the formulas below, n is the
+/// number of members, including this node, that have not died or left.
 struct Settings {
   /// One member is probed in each interval, in random order.
   Duration probe_interval = 200ms;

@@ -7,7 +7,7 @@
 #include "base/error.h"
 
 /// Arguments and results for the functions of a linearizable bucket. Each function reads or changes
-/// records that share a partition key (docs/protocol.md, Linearizable buckets).
+/// records that share a partition key (docs/reference/protocol.md, Linearizable buckets).
 namespace coterie::wire {
 
 /// A condition on a record, checked before the batch changes anything. The numeric values are part

@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
-/// The feature bits of a hello (docs/protocol.md, Hello and versions). They say what a program
-/// understands beyond its protocol version.
+/// The feature bits of a hello (docs/reference/protocol.md, Hello and versions). They say what a
+/// program understands beyond its protocol version.
 namespace coterie::wire {
 
 /// The program can read epochs that contain linearizable buckets. Older versions reject them.

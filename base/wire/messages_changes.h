@@ -102,7 +102,8 @@ struct NodeFactsReply {
   // The partitions that the node holds, sorted. Only sent if asked for.
   std::vector<std::uint32_t> partitions;
   std::vector<std::uint64_t> partition_bytes;  // the data size of each entry of `partitions`
-  BytesView activity = {};  // the activity report as JSON (docs/metrics.md); empty from older nodes
+  BytesView activity =
+      {};  // the activity report as JSON (docs/reference/metrics.md); empty from older nodes
 };
 
 }  // namespace coterie::wire

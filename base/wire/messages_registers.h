@@ -7,8 +7,8 @@
 /// Messages about the records of one partition key in a linearizable bucket.
 namespace coterie::wire {
 
-/// Asks a node to run a function on the records of one partition key, atomically. docs/protocol.md
-/// lists the functions.
+/// Asks a node to run a function on the records of one partition key, atomically.
+/// docs/reference/protocol.md lists the functions.
 struct Apply {
   /// Identifies the call, and stays the same across retries. `high` identifies the client, and
   /// `low` is the client's sequence number for the call. Zero for read-only calls.

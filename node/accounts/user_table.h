@@ -34,7 +34,7 @@ struct Edit {
 /// is invalid or exceeds a limit.
 [[nodiscard]] Result<UserTable> edited(const UserTable& before, const Edit& edit);
 
-/// Encodes the user accounts for storage. docs/storage-formats.md describes the format.
+/// Encodes the user accounts for storage. docs/reference/storage-formats.md describes the format.
 [[nodiscard]] Bytes encode(const UserTable& table);
 /// Decodes the stored user accounts. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<UserTable> decode_user_table(BytesView bytes);

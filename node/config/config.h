@@ -18,7 +18,8 @@
 
 namespace coterie {
 
-/// The content of a node's configuration file. docs/configuration.md explains every setting.
+/// The content of a node's configuration file. docs/reference/configuration.md explains every
+/// setting.
 struct Config {
   struct Node {
     std::string data_directory;
@@ -35,7 +36,7 @@ struct Config {
     bool insecure = false;
   } doors;
   /// The addresses that this node advertises to other nodes and clients, if they differ from the
-  /// listening addresses in `doors`. docs/configuration.md says when they are needed.
+  /// listening addresses in `doors`. docs/reference/configuration.md says when they are needed.
   struct Advertise {
     // The host to advertise for each door that has no address in this struct. If it is empty, the
     // node advertises the host that the door listens on.

@@ -82,7 +82,8 @@ void check_listening(const Door& door, const Config& config, const Surroundings&
         door.listens.text() +
         " is not a loopback address, and everybody who reaches it could use the cluster; set " +
         missing +
-        " (see docs/security.md), listen on 127.0.0.1, or set doors.insecure = true if you trust "
+        " (see docs/guides/security.md), listen on 127.0.0.1, or set doors.insecure = true if you "
+        "trust "
         "the network");
   }
 }

@@ -38,7 +38,7 @@ struct BucketSetting {
 };
 [[nodiscard]] const std::vector<BucketSetting>& bucket_settings();
 
-/// Returns the table of settings for docs/configuration.md, with their defaults.
+/// Returns the table of settings for docs/reference/configuration.md, with their defaults.
 [[nodiscard]] std::string settings_table();
 
 }  // namespace coterie

@@ -12,8 +12,8 @@
 
 namespace coterie {
 
-/// Serves clients that use the native protocol, on one shard (docs/protocol.md). It turns frames
-/// into requests and answers into frames, and sends the ring to clients. Nodes also use this
+/// Serves clients that use the native protocol, on one shard (docs/reference/protocol.md). It turns
+/// frames into requests and answers into frames, and sends the ring to clients. Nodes also use this
 /// protocol to pass clients' requests on to other nodes.
 class NativeProtocol final : public service::ClientProtocol {
  public:

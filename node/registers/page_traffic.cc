@@ -56,7 +56,7 @@ Result<Bytes> PageFetch::find(const PageName& page) const {
   if (gone_.contains(page)) {
     return fail(ErrorCode::corrupt,
                 "some records of this partition key are lost on all owners; "
-                "docs/coordination.md, After a loss of data, says what to do");
+                "docs/guides/coordination.md, After a loss of data, says what to do");
   }
   const auto found = fetched_.find(page);
   return found == fetched_.end() ? Bytes() : found->second;

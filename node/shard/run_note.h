@@ -11,8 +11,8 @@ namespace coterie {
 
 /// A small file that a shard keeps beside its data. It tells the next run of the process whether a
 /// power loss may have destroyed unsynced writes. That is possible if the last run did not call
-/// end_run() and the machine has rebooted since. docs/storage-formats.md describes the format. The
-/// functions below keep the file in the root of their argument `files`.
+/// end_run() and the machine has rebooted since. docs/reference/storage-formats.md describes the
+/// format. The functions below keep the file in the root of their argument `files`.
 struct RunNote {
   /// The machine's boot_id() when the run began. Empty if it is unknown.
   Bytes boot;

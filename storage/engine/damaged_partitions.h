@@ -13,8 +13,8 @@
 namespace coterie {
 
 /// The partitions of a shard that have lost synced appends and have not yet been repaired from
-/// other owners. Each is recorded under a key in Space::meta (docs/storage-formats.md, The store's
-/// own meta keys).
+/// other owners. Each is recorded under a key in Space::meta (docs/reference/storage-formats.md,
+/// The store's own meta keys).
 class DamagedPartitions {
  public:
   /// Returns the meta key that marks a partition as damaged. The key includes the number of the run

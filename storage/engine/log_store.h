@@ -22,8 +22,8 @@
 namespace coterie {
 
 /// The store of a node's shard (docs/architecture.md, Disk). Appends go to an overlay in memory and
-/// to a log; a checkpoint moves the overlay into the table. docs/storage-formats.md has the formats
-/// of the log and of the meta space.
+/// to a log; a checkpoint moves the overlay into the table. docs/reference/storage-formats.md has
+/// the formats of the log and of the meta space.
 ///
 /// Meta keys that begin with "store/" are reserved for the store itself.
 class LogStore final : public Store {

@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "storage/store.h"
 
-/// The bytes of the log (docs/storage-formats.md). A batch:
+/// The bytes of the log (docs/reference/storage-formats.md). A batch:
 ///   header, 96 bytes | payload: appends | partition list | zeros up to a multiple of 8
 /// The header contains the checksums of the payload and of the partition list, and a checksum of
 /// the header itself. So a reader can find the next batch even if a payload is damaged.

@@ -51,9 +51,9 @@ struct Record {
 
 inline constexpr std::uint8_t record_format = 1;
 
-/// Encodes a record as nodes store and send it (docs/storage-formats.md). The last bytes are a
-/// checksum, XXH3-64 over key, context and values. Each record has exactly one encoding: every node
-/// makes the same bytes, and decode_record() accepts no others.
+/// Encodes a record as nodes store and send it (docs/reference/storage-formats.md). The last bytes
+/// are a checksum, XXH3-64 over key, context and values. Each record has exactly one encoding:
+/// every node makes the same bytes, and decode_record() accepts no others.
 [[nodiscard]] Bytes encode_record(BytesView key, const Record& record);
 
 /// Decodes a record and verifies its checksum, which also covers `key`. The result points into

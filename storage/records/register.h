@@ -155,9 +155,10 @@ struct Register {
 /// voting among the owners.
 [[nodiscard]] bool needs_tidying(const Register& value, std::uint64_t now_ms);
 
-/// Encodes a register as nodes store and send it: a record of kind 1 (docs/storage-formats.md).
-/// peek_digest() and digest_of_encoded() work on the result. The digest is a hash of `accepted`
-/// alone, because all owners that accept a ballot accept the same contents under it.
+/// Encodes a register as nodes store and send it: a record of kind 1
+/// (docs/reference/storage-formats.md). peek_digest() and digest_of_encoded() work on the result.
+/// The digest is a hash of `accepted` alone, because all owners that accept a ballot accept the
+/// same contents under it.
 [[nodiscard]] Bytes encode_register(BytesView key, const Register& value);
 
 /// Decodes a register and verifies its checksum, which also covers `key`. The result points into

@@ -90,7 +90,7 @@ extern "C" void on_failed_assertion(MDB_env* environment, const char* what) {
   const auto* directory = static_cast<const std::string*>(mdb_env_get_userctx(environment));
   std::fprintf(stderr,
                "coterie: the LMDB table in %s is damaged and cannot be written any more, so this "
-               "process ends. See docs/operations.md, \"A damaged table\". LMDB reports:\n",
+               "process ends. See docs/guides/operations.md, \"A damaged table\". LMDB reports:\n",
                directory->c_str());
 }
 

@@ -1,4 +1,4 @@
-"""Packs the build into Debian packages, and uses them on a new Debian as docs/install.md says."""
+"""Packs the build into Debian packages, and uses them on a new Debian as docs/guides/install.md says."""
 
 import os
 import pathlib
@@ -35,7 +35,7 @@ def copy_with_earlier_version(package, directory):
 
 def steps_for_three_machines():
     """Returns the blocks of commands in that section of the manual."""
-    section = (SOURCE / "docs/install.md").read_text().partition("## Three machines")[2]
+    section = (SOURCE / "docs/guides/install.md").read_text().partition("## Three machines")[2]
     return re.findall(r"(?:^    .*\n)+", section.partition("\n## ")[0], re.MULTILINE)
 
 

@@ -125,7 +125,7 @@ class Sdk(unittest.TestCase):
         self.assertIn("127.0.0.1:1", done.stdout + done.stderr)
 
     def test_the_programs_of_the_documentation_compile(self):
-        with open(os.path.join(SOURCE, "docs/sdk.md"), encoding="utf-8") as page:
+        with open(os.path.join(SOURCE, "docs/guides/sdk.md"), encoding="utf-8") as page:
             programs = re.findall(r"^```cpp\n(.*?)^```", page.read(), re.M | re.S)
         self.assertEqual(len(programs), 1)
         with open(os.path.join(SOURCE, "client/examples/example.cc"), encoding="utf-8") as example:

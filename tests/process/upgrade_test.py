@@ -1,4 +1,4 @@
-"""The steps of docs/upgrade.md, beginning with nodes of an earlier release.
+"""The steps of docs/guides/upgrade.md, beginning with nodes of an earlier release.
 
 COTERIE_RELEASE names the commit of that release. COTERIE_RELEASE_BUILD names a directory that has
 its coterie-node already.

@@ -1,4 +1,4 @@
-"""./check: builds, runs and counts every test. See docs/testing.md."""
+"""./check: builds, runs and counts every test. See docs/internals/testing.md."""
 
 import argparse
 import fcntl

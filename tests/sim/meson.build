@@ -152,7 +152,7 @@ test('sim changes beside sees quorums of now', executable('sim_changes_quorums_o
   args: ['--beside', '--seeds', '400', '--until-failure'],
   suite: ['sim', 'planted'], should_fail: true, timeout: 300)
 
-# Measures what clusters of many nodes cost (docs/scale.md). Only control loops run. The test uses
+# Measures what clusters of many nodes cost (docs/reference/scale.md). Only control loops run. The test uses
 # small clusters and checks the bounds.
 test('sim scale', executable('sim_scale', 'scale/scale_heap.cc', 'scale/scale_main.cc', 'scale/scale_plans.cc',
   'scale/scale_world.cc', override_options: 'unity=off', implicit_include_directories: false,

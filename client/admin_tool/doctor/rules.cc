@@ -67,8 +67,9 @@ void check_versions(const Examination& cluster, Diagnosis& out) {
   }
   out.findings.push_back({.code = "mixed_versions",
                           .text = text,
-                          .remedy = "Finish the upgrade, one node at a time (docs/upgrade.md). "
-                                    "Some features work only when all nodes have them."});
+                          .remedy =
+                              "Finish the upgrade, one node at a time (docs/guides/upgrade.md). "
+                              "Some features work only when all nodes have them."});
 }
 
 void check_certificates(const ExaminedNode& node, Diagnosis& out) {
@@ -84,7 +85,7 @@ void check_certificates(const ExaminedNode& node, Diagnosis& out) {
                  node.name() + (left_s < 0 ? " expired " + time + " ago" : " expires in " + time),
          .remedy = is_own ? "Renew it with `cluster-admin certificates issue NAME --renew`, copy "
                             "it to tls.certificate, and send the node SIGHUP."
-                          : "Change to a new authority, as docs/security.md describes."});
+                          : "Change to a new authority, as docs/guides/security.md describes."});
   }
 }
 

@@ -202,9 +202,9 @@ Command local_command() {
   return command_with<LocalOptions>(
       {.name = "local",
        .summary = "Run a cluster on this machine, for experiments and tests",
-       .details =
-           "start and restart return when the nodes are ready. The nodes run until you stop "
-           "them, and keep their data until you delete it. docs/local.md describes the JSON.",
+       .details = "start and restart return when the nodes are ready. The nodes run until you stop "
+                  "them, and keep their data until you delete it. docs/guides/local.md describes "
+                  "the JSON.",
        .examples = R"(
   cluster-admin local start --nodes 5         clients at port 7400, Redis clients at 6379
   cluster-admin local kill 3                  node 3 crashes

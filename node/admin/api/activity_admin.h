@@ -5,7 +5,7 @@
 #include "node/admin/http/http_door.h"
 #include "node/process/node.h"
 
-/// The route /v1/activity (docs/metrics.md, The activity of all nodes).
+/// The route /v1/activity (docs/reference/metrics.md, The activity of all nodes).
 namespace coterie::admin {
 
 /// Returns a node's request statistics, summed over all its shards.

@@ -8,9 +8,9 @@
 #include "node/admin/health/verdict.h"
 #include "node/process/node.h"
 
-/// These functions return the JSON documents of the admin door. docs/operations.md describes them.
-/// Each begins with "format": 1. Later versions may add fields to a format, but never remove or
-/// change one.
+/// These functions return the JSON documents of the admin door. docs/guides/operations.md describes
+/// them. Each begins with "format": 1. Later versions may add fields to a format, but never remove
+/// or change one.
 namespace coterie::admin {
 
 /// Returns the status of this node and the cluster as JSON. `now` is this node's wall-clock time.

@@ -5,8 +5,8 @@
 #include "node/accounts/accounts.h"
 #include "node/admin/http/http_door.h"
 
-/// The handlers for /v1/users (docs/accounts.md). The caller must already have checked that the
-/// request comes from an administrator.
+/// The handlers for /v1/users (docs/guides/accounts.md). The caller must already have checked that
+/// the request comes from an administrator.
 namespace coterie::admin {
 
 [[nodiscard]] Result<std::string> users_document(accounts::Accounts& accounts);

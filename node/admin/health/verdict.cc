@@ -213,7 +213,7 @@ void judge_scrub(const Facts& facts, const ShardFacts& shard, std::vector<Proble
         {Level::degraded, "table_unreadable",
          which + number(shard.unreadable, "range") + " of keys in its table on disk " +
              "cannot be read (" + shard.scrub_trouble +
-             "); other owners serve these keys; see docs/operations.md, \"A damaged table\"",
+             "); other owners serve these keys; see docs/guides/operations.md, \"A damaged table\"",
          facts.self});
   }
 }

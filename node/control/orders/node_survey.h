@@ -54,7 +54,7 @@ class NodeSurvey {
               std::function<void(Bytes)> send) const;
 
   using OnActivity = std::function<void(Result<std::string>)>;
-  /// Sets the function that makes this node's activity report (docs/metrics.md).
+  /// Sets the function that makes this node's activity report (docs/reference/metrics.md).
   void set_activity(std::function<void(OnActivity)> make) { activity_ = std::move(make); }
   void own_activity(OnActivity done) const;
   /// Asks another node for its activity report. Errors: unsupported_version if that node's software

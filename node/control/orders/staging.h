@@ -13,7 +13,7 @@
 namespace coterie {
 
 /// The changes that operators have staged at this node. They are stored in the file "staged" of the
-/// data directory (docs/storage-formats.md) before each function returns.
+/// data directory (docs/reference/storage-formats.md) before each function returns.
 class Staging {
  public:
   explicit Staging(FileSystem& files) : files_(files) {}

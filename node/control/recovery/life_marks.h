@@ -35,8 +35,8 @@ class LifeMarks {
   /// grown, does not count.
   [[nodiscard]] bool has_weighty_change() const { return has_weighty_change_; }
 
-  /// Returns the contents of the file "marks" (docs/storage-formats.md). Afterwards, has_changed()
-  /// returns false until a mark changes again.
+  /// Returns the contents of the file "marks" (docs/reference/storage-formats.md). Afterwards,
+  /// has_changed() returns false until a mark changes again.
   [[nodiscard]] Bytes encode();
   /// Replaces all marks with those in `bytes`, the output of encode(). Errors: corrupt,
   /// unsupported_version.

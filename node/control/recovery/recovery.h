@@ -15,7 +15,7 @@ namespace coterie {
 
 /// The recovery progress of a node that started afresh under the id of a lost or restored node
 /// (--recover-as). It is stored in the file "recovery" in the data directory; see
-/// docs/storage-formats.md for the format.
+/// docs/reference/storage-formats.md for the format.
 struct Recovery {
   /// Limits which epochs a recovering node may vote on. The node has lost its earlier votes, so
   /// voting on the same epoch again could contradict them.

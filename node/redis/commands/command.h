@@ -140,8 +140,8 @@ constexpr Command data_row(std::string_view name, int arity, std::uint32_t flags
           .help = help};
 }
 
-/// A group of related commands, such as those for lists. `COMMAND DOCS` and docs/redis.md show
-/// these groups.
+/// A group of related commands, such as those for lists. `COMMAND DOCS` and docs/guides/redis.md
+/// show these groups.
 struct Group {
   std::string_view name;
   std::span<const Command> commands;

@@ -9,8 +9,8 @@
 #include "base/bytes.h"
 #include "node/registers/draft.h"
 
-/// How Redis keys and their values are laid out in a register (docs/storage-formats.md, Redis
-/// data).
+/// How Redis keys and their values are laid out in a register (docs/reference/storage-formats.md,
+/// Redis data).
 namespace coterie::redis {
 
 enum class Type : std::uint8_t { string = 1, list = 2, set = 3, hash = 4, sorted_set = 5 };

@@ -7,7 +7,7 @@
 namespace coterie::replica {
 
 /// A copy's fence, and whether the copy is still filling (docs/architecture.md, Changes of owners).
-/// It is stored durably in Space::meta; docs/storage-formats.md describes the format.
+/// It is stored durably in Space::meta; docs/reference/storage-formats.md describes the format.
 struct FenceState {
   /// The latest configuration that the copy knows. Once this is durable, the copy refuses all
   /// requests of older configurations.

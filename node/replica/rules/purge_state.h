@@ -7,7 +7,7 @@
 namespace coterie::replica {
 
 /// The state of a copy's purges (docs/architecture.md, Deletes and expiry). It is stored durably in
-/// Space::meta; docs/storage-formats.md describes the format.
+/// Space::meta; docs/reference/storage-formats.md describes the format.
 struct PurgeState {
   Generation generation;  ///< the copy's purge counter, which is raised before each purge
   Generation purged;      ///< the generation of the last purge that the copy has applied

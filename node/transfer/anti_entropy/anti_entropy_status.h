@@ -15,7 +15,7 @@
 
 namespace coterie::transfer {
 
-/// The settings of anti-entropy ([anti_entropy], docs/configuration.md).
+/// The settings of anti-entropy ([anti_entropy], docs/reference/configuration.md).
 struct AntiEntropyOptions {
   bool enabled = true;
   /// The interval between periodic comparisons of all partitions.

@@ -10,8 +10,9 @@
 
 namespace coterie::transfer {
 
-/// The format of stored hints and marks (docs/storage-formats.md). Numbers in keys are big-endian,
-/// so the hints of each kind are sorted by target node, then by partition, then by record key.
+/// The format of stored hints and marks (docs/reference/storage-formats.md). Numbers in keys are
+/// big-endian, so the hints of each kind are sorted by target node, then by partition, then by
+/// record key.
 ///
 ///   Space::hints  1 | target 16 | partition u32 | stored key  ->  format u8 | first written u64
 ///   Space::hints  2 | target 16 | partition u32 | stored key  ->  RecordHint, below

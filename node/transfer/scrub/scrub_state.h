@@ -32,7 +32,8 @@ struct ScrubPass {
 };
 
 /// The state that a shard's scrub stores durably from time to time: the progress of the running
-/// scrub, and the result of the last completed one. docs/storage-formats.md has the format.
+/// scrub, and the result of the last completed one. docs/reference/storage-formats.md has the
+/// format.
 struct ScrubState {
   /// The progress of a running scrub.
   struct Walk {

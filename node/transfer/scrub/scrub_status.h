@@ -12,7 +12,7 @@
 
 namespace coterie::transfer {
 
-/// The settings of scrubbing ([scrub], docs/configuration.md).
+/// The settings of scrubbing ([scrub], docs/reference/configuration.md).
 struct ScrubOptions {
   /// The time from the end of one scrub to the beginning of the next. If it is zero, scrubs begin
   /// only when an operator asks for one.

@@ -1,4 +1,4 @@
-// Measures what clusters of different sizes cost, and prints the tables of docs/scale.md.
+// Measures what clusters of different sizes cost, and prints the tables of docs/reference/scale.md.
 
 #include <algorithm>
 #include <bit>

@@ -78,7 +78,7 @@ std::string metrics_table(const std::string& metrics) {
 
 }  // namespace
 
-TEST_CASE("docs/metrics.md lists the metrics of the code") {
+TEST_CASE("docs/reference/metrics.md lists the metrics of the code") {
   std::ifstream file(COTERIE_METRICS_DOCUMENT);
   const std::string page{std::istreambuf_iterator<char>(file), {}};
   const std::string head = "| labels | meaning |\n|---|---|---|---|\n";

@@ -71,7 +71,7 @@ std::size_t occurrences(const std::string& text, const std::string& part) {
 
 }  // namespace
 
-TEST_CASE("docs/configuration.md has every setting as --print-settings prints it") {
+TEST_CASE("docs/reference/configuration.md has every setting as --print-settings prints it") {
   const std::string page = read(COTERIE_CONFIGURATION_DOCUMENT);
   std::istringstream lines(settings_table());
   std::string line;
@@ -89,7 +89,7 @@ TEST_CASE("docs/configuration.md has every setting as --print-settings prints it
   CHECK(static_cast<std::size_t>(found) == rows);
 }
 
-TEST_CASE("docs/configuration.md states its limits as base/limits.h has them") {
+TEST_CASE("docs/reference/configuration.md states its limits as base/limits.h has them") {
   const std::string page = read(COTERIE_CONFIGURATION_DOCUMENT);
   const Limits limits(read(COTERIE_LIMITS_HEADER));
   CHECK(limits.values.at("key_bytes") == 400);

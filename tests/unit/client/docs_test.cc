@@ -13,8 +13,8 @@ std::string content(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("the parts of docs/coordination.md are the program that is compiled and run") {
-  const std::string page = content("docs/coordination.md");
+TEST_CASE("the parts of docs/guides/coordination.md are the program that is compiled and run") {
+  const std::string page = content("docs/guides/coordination.md");
   const std::string begin = "```cpp\n";
   std::string parts;
   for (std::size_t at = page.find(begin); at != std::string::npos; at = page.find(begin, at)) {

@@ -4,7 +4,7 @@ test('unit wire', executable('unit_wire',
   'round_trip_test.cc', 'slim_frame_test.cc', 'tree_bounds_test.cc', wire_samples_sources,
   cpp_args: [
     '-DCOTERIE_WIRE_GOLDEN="' + meson.current_source_dir() / 'golden' + '"',
-    '-DCOTERIE_PROTOCOL_DOCUMENT="' + meson.project_source_root() / 'docs/protocol.md' + '"'],
+    '-DCOTERIE_PROTOCOL_DOCUMENT="' + meson.project_source_root() / 'docs/reference/protocol.md' + '"'],
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, wire, wire_schema]))
 

@@ -17,7 +17,7 @@ std::string document() {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-TEST_CASE("docs/protocol.md states each error as the code has it") {
+TEST_CASE("docs/reference/protocol.md states each error as the code has it") {
   const std::string text = document();
   for (int value = 1; value <= static_cast<int>(last_error_code); ++value) {
     const auto code = static_cast<ErrorCode>(value);
@@ -29,7 +29,7 @@ TEST_CASE("docs/protocol.md states each error as the code has it") {
   }
 }
 
-TEST_CASE("docs/protocol.md describes every kind of frame under its number") {
+TEST_CASE("docs/reference/protocol.md describes every kind of frame under its number") {
   const std::string text = document();
   for (const SampleFrame& sample : sample_frames()) {
     CAPTURE(sample.name);
