@@ -9,8 +9,8 @@
 #include "base/error.h"
 #include "bench/compare/server_process.h"
 #include "bench/load/settings.h"
-#include "bench/protocols/key_space.h"
 #include "bench/protocols/session.h"
+#include "bench/workload/key_space.h"
 
 namespace coterie::bench {
 

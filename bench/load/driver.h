@@ -11,10 +11,10 @@
 
 #include "base/env/uv/uv_loop.h"
 #include "base/instant.h"
-#include "bench/load/arrivals.h"
 #include "bench/load/tally.h"
-#include "bench/load/workload.h"
 #include "bench/protocols/session.h"
+#include "bench/workload/arrivals.h"
+#include "bench/workload/workload.h"
 
 namespace coterie::bench {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/address.h"
-#include "bench/load/arrivals.h"
-#include "bench/load/workload.h"
+#include "bench/workload/arrivals.h"
+#include "bench/workload/workload.h"
 #include "client/cli/access.h"
 #include "client/options.h"
 

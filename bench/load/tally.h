@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 #include "base/histogram.h"
-#include "bench/load/workload.h"
+#include "bench/workload/workload.h"
 
 namespace coterie::bench {
 

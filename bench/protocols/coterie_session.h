@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "base/address.h"
-#include "bench/protocols/key_space.h"
 #include "bench/protocols/session.h"
+#include "bench/workload/key_space.h"
 #include "client/core/client_tls.h"
 #include "client/options.h"
 

@@ -8,7 +8,7 @@
 #include "base/env/uv/uv_loop.h"
 #include "base/error.h"
 #include "base/instant.h"
-#include "bench/load/workload.h"
+#include "bench/workload/workload.h"
 #include "client/core/core.h"
 
 namespace coterie::bench {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "base/address.h"
-#include "bench/protocols/key_space.h"
 #include "bench/protocols/protocol.h"
 #include "bench/protocols/session.h"
+#include "bench/workload/key_space.h"
 
 namespace coterie::bench {
 

@@ -11,7 +11,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
-#include "node/common/deletion_support.h"
+#include "node/control/orders/deletion_support.h"
 #include "ring/bucket_kinds.h"
 #include "ring/epoch_codec.h"
 

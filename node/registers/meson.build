@@ -15,7 +15,7 @@ registers_lib = static_library('coterie_registers',
   '../redis/formats/keyspace.cc', '../redis/commands/lists.cc', '../redis/formats/numbers.cc', '../redis/commands/pubsub.cc', '../redis/formats/reply.cc',
   '../redis/formats/request.cc', '../redis/commands/run.cc', '../redis/lua/scripts.cc', '../redis/commands/server.cc', '../redis/commands/sets.cc',
   '../redis/commands/sorted_sets.cc', '../redis/commands/strings.cc', '../redis/commands/transactions.cc',
-  '../redis/formats/partition_key.cc', 'backup.cc', '../redis/formats/permits.cc',
+  '../redis/formats/partition_key.cc', 'backup.cc', '../redis/commands/permits.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, ring, storage])
 registers = declare_dependency(link_with: [registers_lib, lua_lib], include_directories: root,

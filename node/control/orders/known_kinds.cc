@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/wire/feature_bits.h"
-#include "node/common/deletion_support.h"
+#include "node/control/orders/deletion_support.h"
 #include "ring/bucket_kinds.h"
 
 namespace coterie {

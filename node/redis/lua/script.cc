@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/redis_limits.h"
+#include "node/redis/commands/permits.h"
 #include "node/redis/formats/partition_key.h"
-#include "node/redis/formats/permits.h"
 #include "node/redis/lua/library.h"
 #include "node/redis/lua/values.h"
 

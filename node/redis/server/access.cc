@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/env/mailbox.h"
-#include "node/redis/formats/permits.h"
+#include "node/redis/commands/permits.h"
 #include "node/redis/server/connection_commands.h"
 
 namespace coterie::redis {

@@ -1,4 +1,4 @@
-#include "bench/protocols/key_space.h"
+#include "bench/workload/key_space.h"
 
 #include <algorithm>
 #include <utility>

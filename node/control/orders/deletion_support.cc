@@ -1,4 +1,4 @@
-#include "node/common/deletion_support.h"
+#include "node/control/orders/deletion_support.h"
 
 #include <algorithm>
 #include <string>

@@ -9,8 +9,8 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/random.h"
-#include "bench/load/zipfian.h"
-#include "bench/protocols/key_space.h"
+#include "bench/workload/key_space.h"
+#include "bench/workload/zipfian.h"
 
 namespace coterie::bench {
 

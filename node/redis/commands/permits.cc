@@ -1,4 +1,4 @@
-#include "node/redis/formats/permits.h"
+#include "node/redis/commands/permits.h"
 
 #include <algorithm>
 

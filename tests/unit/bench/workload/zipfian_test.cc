@@ -1,4 +1,4 @@
-#include "bench/load/zipfian.h"
+#include "bench/workload/zipfian.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "bench/load/arrivals.h"
+#include "bench/workload/arrivals.h"
 
 #include <cmath>
 
