@@ -10,14 +10,14 @@ hiredis = dependency('hiredis', include_type: 'system')
 # etcd's gRPC is carried by HTTP/2.
 nghttp2 = dependency('libnghttp2', include_type: 'system')
 bench_lib = static_library('coterie_bench',
-  'cli/arguments.cc', 'cli/arguments_more.cc', 'load/arrival_timer.cc', 'workload/arrivals.cc', 'compare/compare.cc',
+  'cli/arguments.cc', 'cli/compare_arguments.cc', 'load/arrival_timer.cc', 'workload/arrivals.cc', 'compare/compare.cc',
   'compare/compare_html.cc', 'compare/compare_json.cc', 'compare/compare_summary.cc', 'compare/compare_text.cc',
   'protocols/coterie_session.cc', 'load/driver.cc', 'workload/key_space.cc', 'compare/loopback.cc', 'machine/machine.cc',
-  'machine/machine_load.cc', 'plots/page.cc', 'plots/plot.cc', 'compare/plot_results.cc', 'machine/probe_echo.cc', 'machine/probe_quorum.cc',
+  'machine/machine_load.cc', 'plots/html_page.cc', 'plots/plot.cc', 'compare/plot_results.cc', 'machine/probe_echo.cc', 'machine/probe_quorum.cc',
   'machine/probe_sync.cc', 'machine/process_usage.cc',
   'protocols/protocol_etcd.cc', 'protocols/protocol_etcd_grpc.cc',
   'protocols/protocol_memcache.cc', 'protocols/protocol_resp.cc', 'load/report.cc', 'load/report_json.cc',
-  'load/run.cc', 'compare/server_process.cc', 'machine/socket_pairs.cc', 'compare/subject.cc', 'compare/sweep.cc', 'compare/sweep_report.cc', 'compare/systems.cc', 'compare/systems_coterie.cc',
+  'load/run.cc', 'compare/server_process.cc', 'machine/socket_pairs.cc', 'compare/running_system.cc', 'compare/sweep.cc', 'compare/sweep_report.cc', 'compare/systems.cc', 'compare/systems_coterie.cc',
   'compare/systems_others.cc', 'load/tally.cc', 'protocols/wire_channel.cc', 'protocols/wire_session.cc', 'workload/workload.cc',
   'workload/zipfian.cc', built_commit,
   cpp_args: bench_args,

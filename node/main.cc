@@ -14,11 +14,11 @@
 #include "node/admin/api/changes_admin.h"
 #include "node/config/config.h"
 #include "node/config/settings.h"
+#include "node/process/log_file.h"
 #include "node/process/node.h"
 #include "node/process/node_accounts.h"
 #include "node/process/node_tls.h"
 #include "node/process/signals.h"
-#include "node/process/spd_log.h"
 #include "node/redis/redis_port.h"
 
 namespace {

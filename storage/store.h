@@ -15,7 +15,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/limits.h"
-#include "storage/records/tree.h"
+#include "storage/records/merkle_tree.h"
 
 namespace coterie {
 

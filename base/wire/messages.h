@@ -290,7 +290,7 @@ struct ReplicaInspectReply {
 /// The messages below compare two copies of a partition (docs/architecture.md, Anti-entropy).
 /// Hashes below the root are shortened to 32 bits, so a collision can hide a difference. The next
 /// comparison uses a new `salt`, and so finds that difference
-/// (node/transfer/anti_entropy/folded.h).
+/// (node/transfer/anti_entropy/short_hash.h).
 struct TreeRoot {
   PartitionId partition;
   ConfigurationNumber configuration;

@@ -12,7 +12,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/limits.h"
-#include "bench/cli/arguments_more.h"
+#include "bench/cli/compare_arguments.h"
 #include "bench/cli/exit_codes.h"
 #include "bench/protocols/protocol.h"
 #include "client/cli/command_line.h"

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "bench/compare/subject.h"
+#include "bench/compare/running_system.h"
 
 namespace coterie::bench {
 namespace {

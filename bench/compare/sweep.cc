@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
-#include "bench/compare/subject.h"
+#include "bench/compare/running_system.h"
 #include "bench/compare/systems.h"
 #include "bench/numbers.h"
 

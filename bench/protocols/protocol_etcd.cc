@@ -5,7 +5,7 @@
 #include <system_error>
 
 #include "bench/protocols/protocol.h"
-#include "bench/protocols/received.h"
+#include "bench/protocols/receive_buffer.h"
 
 namespace coterie::bench {
 namespace {

@@ -1,7 +1,7 @@
 #include <charconv>
 
 #include "bench/protocols/protocol.h"
-#include "bench/protocols/received.h"
+#include "bench/protocols/receive_buffer.h"
 
 namespace coterie::bench {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/session.h"
 
 // CLI11 is slow to compile, so its classes are forward-declared here instead of included.
 namespace CLI {

@@ -19,10 +19,10 @@
 #include "client/core/change_numbers.h"
 #include "client/core/exchange.h"
 #include "client/core/links.h"
+#include "client/core/node_health.h"
 #include "client/core/retry_budget.h"
 #include "client/core/retry_rules.h"
 #include "client/core/ring_source.h"
-#include "client/core/standing.h"
 #include "client/options.h"
 #include "client/requests.h"
 

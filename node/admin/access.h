@@ -3,7 +3,7 @@
 #include <string>
 
 #include "node/accounts/accounts.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 
 namespace coterie::admin {
 

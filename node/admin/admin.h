@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "node/admin/asker.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 #include "node/process/node_accounts.h"
 
 namespace coterie::admin {

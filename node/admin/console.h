@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 
 namespace coterie::admin {
 

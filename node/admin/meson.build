@@ -4,7 +4,7 @@ subdir('console')
 admin_lib = static_library('coterie_admin',
   'admin.cc', 'asker.cc', 'health/availability.cc', 'api/bucket_orders.cc', 'api/change_documents.cc', 'api/changes_admin.cc',
   'api/documents.cc', 'api/explain.cc', 'health/facts.cc',
-  'api/handoff_admin.cc', 'http/host_rules.cc', 'http/http_door.cc', 'health/lagging.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
+  'api/handoff_admin.cc', 'http/host_rules.cc', 'http/http_server.cc', 'health/lagging.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
   'api/orders.cc', 'api/repair_admin.cc', 'routes.cc', 'api/scrub_admin.cc', 'metrics/shard_metrics.cc',
   'health/verdict.cc', 'api/versions.cc', 'health/voters.cc',
   'api/keys_admin.cc',

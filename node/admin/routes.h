@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "node/admin/api/source.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 
 namespace coterie::admin {
 

@@ -14,7 +14,7 @@
 #include <toml++/toml.h>
 
 #include "base/env/uv/look_up.h"
-#include "node/config/door_checks.h"
+#include "node/config/address_checks.h"
 #include "node/config/settings.h"
 #include "ring/epoch_check.h"
 

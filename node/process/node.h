@@ -16,10 +16,10 @@
 #include "node/common/identity.h"
 #include "node/config/config.h"
 #include "node/control/control.h"
-#include "node/process/doors.h"
+#include "node/process/activity_survey.h"
 #include "node/process/lifecycle.h"
+#include "node/process/listeners.h"
 #include "node/process/shard_threads.h"
-#include "node/process/survey.h"
 #include "node/service/activity/process_use.h"
 
 namespace coterie {

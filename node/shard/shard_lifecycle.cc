@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "node/shard/run_note.h"
+#include "node/shard/shutdown_marker.h"
 
 namespace coterie {
 

@@ -10,9 +10,9 @@
 #include "ring/epoch.h"
 #include "ring/partition_marks.h"
 #include "ring/plan/balance.h"
+#include "ring/plan/disk_need.h"
 #include "ring/plan/plan.h"
 #include "ring/plan/quorum_steps.h"
-#include "ring/plan/room.h"
 
 namespace coterie::plan {
 

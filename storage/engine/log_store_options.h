@@ -11,7 +11,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/limits.h"
-#include "storage/table/page_pool.h"
+#include "storage/table/prefetch_pool.h"
 #include "storage/table/table.h"
 
 namespace coterie {

@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/ids.h"
-#include "storage/records/tree.h"
+#include "storage/records/merkle_tree.h"
 #include "storage/store.h"
 #include "storage/table/table.h"
 

@@ -8,7 +8,7 @@
 #include "storage/engine/shard_trees.h"
 #include "storage/single_timer.h"
 #include "storage/store.h"
-#include "storage/table/page_pool.h"
+#include "storage/table/prefetch_pool.h"
 
 namespace coterie {
 

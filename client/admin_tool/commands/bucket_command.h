@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/session.h"
 #include "client/admin_tool/views/views.h"
 
 /// Functions that read a node's JSON documents for the command `bucket`.

@@ -3,7 +3,7 @@
 #include <expected>
 #include <string>
 
-#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/session.h"
 #include "client/admin_tool/views/plan_views.h"
 
 /// Functions for the commands that change the ring. They send orders (JSON objects that say what to

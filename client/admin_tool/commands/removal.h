@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/session.h"
 
 /// Functions that tell the user what is lost if a dead node is removed from the cluster.
 namespace coterie::admin_tool {

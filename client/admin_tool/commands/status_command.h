@@ -3,7 +3,7 @@
 #include <expected>
 #include <string>
 
-#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/session.h"
 
 namespace coterie::admin_tool {
 

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/session.h"
 
 namespace coterie::admin_tool {
 

@@ -2,8 +2,8 @@
 
 #include <span>
 
-#include "client/admin_tool/commands/talk.h"
 #include "client/admin_tool/local/local_cluster.h"
+#include "client/admin_tool/session.h"
 
 namespace coterie::admin_tool {
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 #include "node/process/node.h"
 
 /// The route /v1/activity (docs/reference/metrics.md, The activity of all nodes).

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "node/admin/api/source.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 
 /// These functions handle the admin door requests that operators use to change the ring.
 namespace coterie::admin {

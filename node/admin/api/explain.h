@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/instant.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 #include "node/process/node.h"
 #include "node/shard/inspections.h"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "node/admin/api/source.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 #include "node/transfer/hinted_handoff/handoff.h"
 
 /// The handlers for /v1/handoff on the admin door. They report on and control hinted handoff.

@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "node/admin/api/source.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 
 namespace coterie::admin {
 

@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "node/admin/api/source.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 
 /// Helpers that parse the JSON body of a POST request to the admin door, and format the response.
 namespace coterie::admin {

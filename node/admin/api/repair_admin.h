@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "node/admin/api/source.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 
 /// These functions handle requests for /v1/repair at the admin door. They let operators monitor and

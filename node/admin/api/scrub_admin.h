@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "node/admin/api/source.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 #include "node/transfer/scrub/scrub_status.h"
 
 /// The handlers for /v1/scrub at the admin door, which report on and control the scrub.

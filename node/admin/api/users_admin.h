@@ -3,7 +3,7 @@
 #include <string>
 
 #include "node/accounts/accounts.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 
 /// The handlers for /v1/users (docs/guides/accounts.md). The caller must already have checked that
 /// the request comes from an administrator.

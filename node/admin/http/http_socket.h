@@ -2,7 +2,7 @@
 
 #include <functional>
 
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 
 namespace coterie::admin {
 

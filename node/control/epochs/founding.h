@@ -14,7 +14,7 @@
 #include "node/control/epochs/birth.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/calls.h"
-#include "node/control/members/door_questions.h"
+#include "node/control/members/tcp_probes.h"
 
 namespace coterie {
 

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "gossip/gossip.h"
 #include "node/control/epochs/epoch_fetcher.h"
-#include "node/control/members/strangers.h"
+#include "node/control/members/unheard_nodes.h"
 
 namespace coterie {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "node/control/orders/known_kinds.h"
+#include "node/control/orders/linearizable_support.h"
 
 namespace coterie {
 namespace {

@@ -13,7 +13,7 @@
 #include "base/wire/codec.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/calls.h"
-#include "node/control/members/door_questions.h"
+#include "node/control/members/tcp_probes.h"
 #include "node/control/orders/node_facts.h"
 
 namespace coterie {

@@ -8,7 +8,7 @@
 #include "base/limits.h"
 #include "base/wire/feature_bits.h"
 #include "node/control/orders/deletion_support.h"
-#include "node/control/orders/known_kinds.h"
+#include "node/control/orders/linearizable_support.h"
 #include "ring/bucket_entries.h"
 #include "ring/transition/entries.h"
 

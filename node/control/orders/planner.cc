@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "base/wire/feature_bits.h"
-#include "node/control/orders/known_kinds.h"
+#include "node/control/orders/linearizable_support.h"
 #include "ring/birth.h"
 #include "ring/plan/members.h"
 

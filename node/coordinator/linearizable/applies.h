@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "node/coordinator/common/parts.h"
-#include "node/coordinator/linearizable/leases.h"
+#include "node/coordinator/linearizable/last_ballots.h"
 #include "node/coordinator/linearizable/watches.h"
 #include "node/registers/proposer.h"
 #include "ring/bucket.h"

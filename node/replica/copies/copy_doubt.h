@@ -17,7 +17,7 @@ namespace coterie {
 class CopyDoubt {
  public:
   /// `power_loss` is the id of the last power loss that may have destroyed writes, or 0 if there
-  /// was none (node/shard/run_note.h).
+  /// was none (node/shard/shutdown_marker.h).
   CopyDoubt(Store& store, std::uint64_t power_loss) : store_(store), power_loss_(power_loss) {}
 
   /// Returns true if any copy can be in doubt. That is the case if there was a power loss,

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "node/transfer/anti_entropy/comparison_answers.h"
-#include "node/transfer/anti_entropy/folded.h"
+#include "node/transfer/anti_entropy/short_hash.h"
 
 namespace coterie::transfer {
 

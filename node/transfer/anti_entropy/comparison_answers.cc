@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "node/transfer/anti_entropy/folded.h"
+#include "node/transfer/anti_entropy/short_hash.h"
 #include "storage/records/record.h"
 
 namespace coterie::transfer {

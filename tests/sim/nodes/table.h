@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "storage/fakes/memory_table.h"
-#include "storage/table/page_pool.h"
+#include "storage/table/prefetch_pool.h"
 #include "tests/sim/env/file.h"
 #include "tests/sim/env/worker.h"
 

@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "ring/plan/report.h"
-#include "tests/unit/admin/door.h"
+#include "tests/unit/admin/served_routes.h"
 
 using namespace coterie;
 using namespace coterie::admin_samples;

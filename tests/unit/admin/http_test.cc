@@ -14,10 +14,10 @@
 
 #include "base/limits.h"
 #include "client/admin_tool/fetch.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 #include "node/admin/routes.h"
-#include "tests/unit/admin/door.h"
 #include "tests/unit/admin/samples.h"
+#include "tests/unit/admin/served_routes.h"
 
 namespace coterie::http_test {
 

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands/bucket_command.h"
-#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/session.h"
 #include "client/admin_tool/views/status_merge.h"
 #include "client/admin_tool/views/views.h"
 #include "node/admin/api/documents.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "node/process/spd_log.h"
+#include "node/process/log_file.h"
 #include "node/service/activity/process_use.h"
 #include "tests/unit/node/shard/shard_world.h"
 #include "tests/unit/storage/temporary_directory.h"

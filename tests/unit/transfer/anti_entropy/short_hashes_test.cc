@@ -4,7 +4,7 @@
 #include <set>
 
 #include "node/transfer/anti_entropy/comparison.h"
-#include "node/transfer/anti_entropy/folded.h"
+#include "node/transfer/anti_entropy/short_hash.h"
 #include "storage/records/record.h"
 #include "tests/unit/node/samples.h"
 #include "tests/unit/transfer/anti_entropy/repair_world.h"

@@ -1,4 +1,4 @@
-#include "bench/compare/subject.h"
+#include "bench/compare/running_system.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "storage/table/page_pool.h"
+#include "storage/table/prefetch_pool.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "node/process/survey.h"
+#include "node/process/activity_survey.h"
 
 #include <span>
 #include <utility>

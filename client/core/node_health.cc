@@ -1,4 +1,4 @@
-#include "client/core/standing.h"
+#include "client/core/node_health.h"
 
 #include <algorithm>
 #include <chrono>

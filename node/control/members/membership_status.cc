@@ -1,4 +1,4 @@
-#include "node/control/members/standing.h"
+#include "node/control/members/membership_status.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "node/control/door_requests.h"
+#include "node/control/control_requests.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "node/process/spd_log.h"
+#include "node/process/log_file.h"
 
 #include <utility>
 #include <variant>

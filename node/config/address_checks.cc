@@ -1,4 +1,4 @@
-#include "node/config/door_checks.h"
+#include "node/config/address_checks.h"
 
 #include <algorithm>
 #include <string_view>

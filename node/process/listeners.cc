@@ -1,4 +1,4 @@
-#include "node/process/doors.h"
+#include "node/process/listeners.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,4 +1,4 @@
-#include "node/control/members/doubles.h"
+#include "node/control/members/duplicate_ids.h"
 
 #include <chrono>
 #include <utility>

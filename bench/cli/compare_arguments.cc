@@ -1,4 +1,4 @@
-#include "bench/cli/arguments_more.h"
+#include "bench/cli/compare_arguments.h"
 
 #include <cmath>
 

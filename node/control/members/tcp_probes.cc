@@ -1,4 +1,4 @@
-#include "node/control/members/door_questions.h"
+#include "node/control/members/tcp_probes.h"
 
 #include <utility>
 

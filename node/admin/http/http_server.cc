@@ -1,4 +1,4 @@
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 
 #include <sys/socket.h>
 

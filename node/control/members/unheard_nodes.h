@@ -11,11 +11,11 @@
 #include "base/log.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/calls.h"
-#include "node/control/members/door_questions.h"
-#include "node/control/members/doubles.h"
+#include "node/control/members/duplicate_ids.h"
 #include "node/control/members/gossip_driver.h"
 #include "node/control/members/membership.h"
 #include "node/control/members/silent_nodes.h"
+#include "node/control/members/tcp_probes.h"
 
 namespace coterie {
 

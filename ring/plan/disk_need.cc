@@ -1,4 +1,4 @@
-#include "ring/plan/room.h"
+#include "ring/plan/disk_need.h"
 
 #include <algorithm>
 

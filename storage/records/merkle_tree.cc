@@ -1,4 +1,4 @@
-#include "storage/records/tree.h"
+#include "storage/records/merkle_tree.h"
 
 #include <bit>
 #include <utility>

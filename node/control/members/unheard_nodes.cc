@@ -1,4 +1,4 @@
-#include "node/control/members/strangers.h"
+#include "node/control/members/unheard_nodes.h"
 
 #include <algorithm>
 #include <set>

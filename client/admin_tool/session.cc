@@ -1,4 +1,4 @@
-#include "client/admin_tool/commands/talk.h"
+#include "client/admin_tool/session.h"
 
 #include <unistd.h>
 

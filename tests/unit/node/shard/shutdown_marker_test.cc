@@ -1,4 +1,4 @@
-#include "node/shard/run_note.h"
+#include "node/shard/shutdown_marker.h"
 
 #include <doctest/doctest.h>
 

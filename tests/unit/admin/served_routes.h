@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "client/admin_tool/fetch.h"
-#include "node/admin/http/http_door.h"
+#include "node/admin/http/http_server.h"
 #include "node/admin/routes.h"
 #include "tests/unit/admin/samples.h"
 

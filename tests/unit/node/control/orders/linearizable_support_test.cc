@@ -1,6 +1,6 @@
 // Tests that no cluster has both a linearizable bucket and a node that does not know the kind.
 
-#include "node/control/orders/known_kinds.h"
+#include "node/control/orders/linearizable_support.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "node/control/orders/known_kinds.h"
+#include "node/control/orders/linearizable_support.h"
 
 #include <algorithm>
 #include <string>
