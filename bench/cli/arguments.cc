@@ -325,7 +325,7 @@ Asked parse_arguments(int argc, char** argv) {
   add_output_options(app, settings, raw);
   tool::add_access_options(app, settings.access);
   const auto* probe = add_probe(app, probes, raw_probes);
-  MoreCommands more(app, settings.access);
+  CompareArguments more(app, settings.access);
   Plots plots;
   const auto* plot = add_plot(app, plots);
   tool::speak_plainly(app);

@@ -83,7 +83,7 @@ void add_common(CLI::App& app, Common& out) {
 
 }  // namespace
 
-struct MoreCommands::Raw {
+struct CompareArguments::Raw {
   CLI::App* compare = nullptr;
   CLI::App* sweep = nullptr;
   Common for_compare;
@@ -96,7 +96,7 @@ struct MoreCommands::Raw {
   double read_ratio = 0.5;
 };
 
-MoreCommands::MoreCommands(CLI::App& app, tool::Access& access)
+CompareArguments::CompareArguments(CLI::App& app, tool::Access& access)
     : raw_(std::make_unique<Raw>()), access_(access) {
   Raw& raw = *raw_;
   raw.for_compare.load.records = compared_records;
@@ -163,9 +163,9 @@ MoreCommands::MoreCommands(CLI::App& app, tool::Access& access)
   tool::add_access_options(*raw.sweep, access);
 }
 
-MoreCommands::~MoreCommands() = default;
+CompareArguments::~CompareArguments() = default;
 
-Result<std::optional<std::variant<CompareSettings, SweepSettings>>> MoreCommands::asked() {
+Result<std::optional<std::variant<CompareSettings, SweepSettings>>> CompareArguments::asked() {
   Raw& raw = *raw_;
   const auto take = [](Common& common, auto& out) -> Result<void> {
     if (auto done = common.interpret(); !done) return done;

@@ -14,13 +14,13 @@ class App;
 namespace coterie::bench {
 
 /// Defines and reads the options of the commands `compare` and `sweep`.
-class MoreCommands {
+class CompareArguments {
  public:
   /// Adds the `compare` and `sweep` commands to `app`. Both arguments must outlive this object.
-  MoreCommands(CLI::App& app, tool::Access& access);
-  MoreCommands(const MoreCommands&) = delete;
-  MoreCommands& operator=(const MoreCommands&) = delete;
-  ~MoreCommands();
+  CompareArguments(CLI::App& app, tool::Access& access);
+  CompareArguments(const CompareArguments&) = delete;
+  CompareArguments& operator=(const CompareArguments&) = delete;
+  ~CompareArguments();
 
   /// Returns the settings of `compare` or `sweep`, or nullopt if the user typed another command.
   /// Call it after `app` has parsed the command line. Returns an error if an option has an invalid

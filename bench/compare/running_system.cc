@@ -10,13 +10,13 @@ constexpr std::size_t load_pipeline = 16;
 
 }  // namespace
 
-Subject::Subject(const Settings& settings)
+RunningSystem::RunningSystem(const Settings& settings)
     : pids_(settings.server_pids),
       space_(std::make_shared<KeySpace>(settings.bucket, settings.key_prefix, settings.records)) {}
 
-Result<Subject> Subject::start(const System& system, const Options& options,
-                               const std::atomic<bool>& interrupted) {
-  Subject subject(options.settings);
+Result<RunningSystem> RunningSystem::start(const System& system, const Options& options,
+                                           const std::atomic<bool>& interrupted) {
+  RunningSystem subject(options.settings);
   auto directory = TemporaryDirectory::make(options.directory);
   if (!directory) return std::unexpected(directory.error());
   subject.directory_.emplace(std::move(*directory));
@@ -33,15 +33,16 @@ Result<Subject> Subject::start(const System& system, const Options& options,
   return subject;
 }
 
-Result<Subject> Subject::at_seeds(const Settings& settings, const std::atomic<bool>& interrupted) {
-  Subject subject(settings);
+Result<RunningSystem> RunningSystem::at_seeds(const Settings& settings,
+                                              const std::atomic<bool>& interrupted) {
+  RunningSystem subject(settings);
   if (auto loaded = subject.load(settings, interrupted); !loaded) {
     return std::unexpected(loaded.error());
   }
   return subject;
 }
 
-Result<void> Subject::load(Settings settings, const std::atomic<bool>& interrupted) {
+Result<void> RunningSystem::load(Settings settings, const std::atomic<bool>& interrupted) {
   settings.pipeline = load_pipeline;
   settings.is_loading = true;
   settings.is_running = false;
@@ -57,8 +58,8 @@ Result<void> Subject::load(Settings settings, const std::atomic<bool>& interrupt
   return {};
 }
 
-Result<PhaseReport> Subject::measure(Settings settings,
-                                     const std::atomic<bool>& interrupted) const {
+Result<PhaseReport> RunningSystem::measure(Settings settings,
+                                           const std::atomic<bool>& interrupted) const {
   settings.is_loading = false;
   settings.is_running = true;
   settings.records = records();
@@ -71,7 +72,7 @@ Result<PhaseReport> Subject::measure(Settings settings,
   return std::move(*report->run);
 }
 
-void Subject::adapt(Settings& settings) const {
+void RunningSystem::adapt(Settings& settings) const {
   settings.server_pids = pids_;
   if (has_pipeline_) return;
   settings.connections *= settings.pipeline;

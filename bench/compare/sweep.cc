@@ -13,8 +13,8 @@ namespace {
 constexpr double worth_going_on = 1.03;
 constexpr std::size_t pipeline_most = 64;
 
-Result<Subject> prepare(const SweepSettings& settings, const std::atomic<bool>& interrupted) {
-  if (settings.system.empty()) return Subject::at_seeds(settings.load, interrupted);
+Result<RunningSystem> prepare(const SweepSettings& settings, const std::atomic<bool>& interrupted) {
+  if (settings.system.empty()) return RunningSystem::at_seeds(settings.load, interrupted);
   const auto systems = systems_named(settings.system);
   if (!systems) return std::unexpected(systems.error());
   if (systems->size() != 1) {
@@ -24,15 +24,15 @@ Result<Subject> prepare(const SweepSettings& settings, const std::atomic<bool>& 
   const System& system = systems->front();
   const std::string reason = why_not(system, {.directory = {}, .node = settings.node});
   if (!reason.empty()) return fail(ErrorCode::not_found, reason);
-  return Subject::start(system,
-                        {.settings = settings.load,
-                         .directory = settings.directory,
-                         .node = settings.node,
-                         .shards = settings.shards},
-                        interrupted);
+  return RunningSystem::start(system,
+                              {.settings = settings.load,
+                               .directory = settings.directory,
+                               .node = settings.node,
+                               .shards = settings.shards},
+                              interrupted);
 }
 
-Result<void> climb(const Subject& subject, Sweep& out,
+Result<void> climb(const RunningSystem& subject, Sweep& out,
                    const std::function<void(const std::string&)>& on_step,
                    const std::atomic<bool>& interrupted) {
   std::vector<double> rates;
@@ -52,7 +52,7 @@ Result<void> climb(const Subject& subject, Sweep& out,
   return {};
 }
 
-Result<void> hold(const Subject& subject, Sweep& out,
+Result<void> hold(const RunningSystem& subject, Sweep& out,
                   const std::function<void(const std::string&)>& on_step,
                   const std::atomic<bool>& interrupted) {
   for (const double share : out.settings.shares) {

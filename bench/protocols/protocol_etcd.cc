@@ -140,7 +140,7 @@ class EtcdProtocol final : public Protocol {
   }
 
   std::string body_;
-  Received received_;
+  ReceiveBuffer received_;
   // One entry for each request in flight: true for a write, false for a read.
   std::deque<bool> are_writes_;
 };

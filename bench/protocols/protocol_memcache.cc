@@ -43,7 +43,7 @@ class MemcacheProtocol final : public Protocol {
   }
 
  private:
-  Received received_;
+  ReceiveBuffer received_;
 };
 
 }  // namespace

@@ -8,7 +8,7 @@
 namespace coterie::bench {
 
 /// A buffer of received bytes that have not been parsed yet, for line-based protocols.
-class Received {
+class ReceiveBuffer {
  public:
   void add(std::string_view bytes) {
     if (at_ > 0) {

@@ -148,7 +148,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   RetryBudget budget_;
   RingSource source_;
   Links links_;
-  Standing standing_;
+  NodeHealth health_;
   ChangeNumbers changes_;
   bool is_closed_ = false;
   int events_ = 0;  // how many nested event handlers are running; see Event

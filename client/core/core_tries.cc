@@ -80,22 +80,22 @@ std::optional<Target> ClientCore::choose(const Call& call, const Bucket& bucket,
     const auto target = node == nullptr ? std::nullopt : node->target(partition);
     if (!target) continue;
     const auto prospect = links_.prospect(*target, now);
-    const int doubt = standing_.doubt(owner, node->liveness, prospect.is_usable, now);
+    const int doubt = health_.doubt(owner, node->liveness, prospect.is_usable, now);
     const bool was_asked = std::ranges::find(call.asked, owner) != call.asked.end();
     const std::tuple rank{doubt, was_asked, bucket.is_linearizable() ? i : prospect.load};
     if (best && rank >= best_rank) continue;
     best = target;
     best_rank = rank;
   }
-  const bool is_hopeless = !best || std::get<0>(best_rank) == Standing::doubt_most;
+  const bool is_hopeless = !best || std::get<0>(best_rank) == NodeHealth::doubt_most;
   if (!is_hopeless || !bucket.sloppy) return best;
   for (const NodeId id : ring.epoch->preference_list(partition, 2 * owners.size())) {
     const Ring::Node* node = ring.node(id);
     const auto target = node == nullptr ? std::nullopt : node->target(partition);
     if (!target || std::ranges::find(owners, id) != owners.end()) continue;
     const int doubt =
-        standing_.doubt(id, node->liveness, links_.prospect(*target, now).is_usable, now);
-    if (doubt < Standing::doubt_most) return target;
+        health_.doubt(id, node->liveness, links_.prospect(*target, now).is_usable, now);
+    if (doubt < NodeHealth::doubt_most) return target;
   }
   return best;
 }
@@ -251,7 +251,7 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
   } else if (auto reply =
                  read_reply(call->request, header.kind, body, source_.ring().epoch->partitions());
              reply || reply.error().code == ErrorCode::condition_failed) {
-    standing_.on_answer(sent.target.node, now);
+    health_.on_answer(sent.target.node, now);
     const bool is_scan = std::holds_alternative<ScanCall>(call->request);
     if (is_current) {
       links_.on_done(sent.target, is_scan, call->is_write(), now - call->sent, now);
@@ -266,7 +266,7 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
 }
 
 void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
-  if (was_sent) standing_.on_failure(call.target.node, error.code, env_.clock.now());
+  if (was_sent) health_.on_failure(call.target.node, error.code, env_.clock.now());
   if (was_sent && error.code == ErrorCode::overloaded) {
     links_.on_refusal(call.target, std::chrono::milliseconds(error.retry_after_ms));
   }
@@ -335,7 +335,7 @@ void ClientCore::look_for_other(Call& call, Instant now) {
   arm(call, std::min(call.deadline, now + options_.retry.read_attempt), now);
   const bool is_fixed = call.is_in_doubt && call.is_bound();
   if (is_fixed || !is_silent(call.target, now)) return;
-  standing_.on_failure(call.target.node, ErrorCode::unavailable, now);
+  health_.on_failure(call.target.node, ErrorCode::unavailable, now);
   const Epoch& epoch = *source_.ring().epoch;
   const auto* bucket = epoch.bucket(bucket_of(call.request));
   if (bucket == nullptr) return;
@@ -355,7 +355,7 @@ void ClientCore::on_silence(Call& call) {
   if (call.is_write()) call.is_in_doubt = true;
   const Instant now = env_.clock.now();
   if (now - call.sent >= slow_answers * links_.latency(call.target)) {
-    standing_.on_failure(call.target.node, call.last_error->code, now);
+    health_.on_failure(call.target.node, call.last_error->code, now);
   }
   note_silence(call, now);
   const auto pause = next_pause(call, true);

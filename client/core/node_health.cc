@@ -31,21 +31,21 @@ bool speaks_against_node(ErrorCode code) {
 
 }  // namespace
 
-Standing::Seen& Standing::of(NodeId node) {
+NodeHealth::Seen& NodeHealth::of(NodeId node) {
   auto found = std::ranges::lower_bound(seen_, node, {}, &Seen::node);
   if (found == seen_.end() || found->node != node) found = seen_.insert(found, {.node = node});
   return *found;
 }
 
-void Standing::on_answer(NodeId node, Instant now) {
+void NodeHealth::on_answer(NodeId node, Instant now) {
   of(node) = {.node = node, .answered = now};
 }
 
-void Standing::on_failure(NodeId node, ErrorCode code, Instant now) {
+void NodeHealth::on_failure(NodeId node, ErrorCode code, Instant now) {
   if (speaks_against_node(code)) of(node) = {.node = node, .failed = now};
 }
 
-int Standing::doubt(NodeId node, wire::Liveness told, bool is_usable, Instant now) const {
+int NodeHealth::doubt(NodeId node, wire::Liveness told, bool is_usable, Instant now) const {
   const auto found = std::ranges::lower_bound(seen_, node, {}, &Seen::node);
   const Seen seen = found == seen_.end() || found->node != node ? Seen{} : *found;
   if (is_recent(seen.failed, now)) return doubt_most;

@@ -12,7 +12,7 @@ namespace coterie::client {
 /// Tracks which nodes have recently answered this client and which have failed. The client trusts
 /// these observations more than the ring's list of dead nodes, because that list comes from a
 /// single node, which may be isolated or may not have noticed a failure yet.
-class Standing {
+class NodeHealth {
  public:
   void on_answer(NodeId node, Instant now);
   /// Records a failed attempt. If the error suggests that the node is unhealthy, the client prefers

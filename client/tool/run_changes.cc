@@ -5,10 +5,10 @@
 #include <thread>
 #include <utility>
 
+#include "base/utf8.h"
 #include "client/core/lock_rules.h"
 #include "client/tool/commands.h"
 #include "client/tool/files/json.h"
-#include "client/tool/utf8.h"
 
 namespace coterie::tool {
 namespace {

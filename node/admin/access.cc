@@ -95,7 +95,7 @@ HttpAnswer who_am_i(const User* user, AccountsMode mode) {
 
 class Guard {
  public:
-  Guard(HttpDoor::Handler routes, accounts::Accounts& accounts, std::string local_password)
+  Guard(HttpServer::Handler routes, accounts::Accounts& accounts, std::string local_password)
       : routes_(std::move(routes)),
         accounts_(accounts),
         local_password_(std::move(local_password)) {}
@@ -206,7 +206,7 @@ class Guard {
     return fail(ErrorCode::overloaded, "the password was not checked in time; try again");
   }
 
-  const HttpDoor::Handler routes_;
+  const HttpServer::Handler routes_;
   accounts::Accounts& accounts_;
   const std::string local_password_;
   const std::string secret_ = accounts::random_secret();
@@ -218,8 +218,8 @@ class Guard {
 }  // namespace
 }  // namespace guard
 
-HttpDoor::Handler guarded(HttpDoor::Handler routes, accounts::Accounts& accounts,
-                          const std::string& local_password) {
+HttpServer::Handler guarded(HttpServer::Handler routes, accounts::Accounts& accounts,
+                            const std::string& local_password) {
   const auto shared = std::make_shared<guard::Guard>(std::move(routes), accounts, local_password);
   return [shared](const HttpRequest& request) {
     HttpAnswer answer = shared->answer(request);

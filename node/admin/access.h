@@ -10,7 +10,7 @@ namespace coterie::admin {
 /// Returns a handler that checks the user of each request before it calls `routes`, and records
 /// each POST in the audit log. A path that access.cc does not list needs the role `admin`. The
 /// handler answers /v1/whoami and /v1/users itself. See base/local_user.h for `local_password`.
-[[nodiscard]] HttpDoor::Handler guarded(HttpDoor::Handler routes, accounts::Accounts& accounts,
-                                        const std::string& local_password);
+[[nodiscard]] HttpServer::Handler guarded(HttpServer::Handler routes, accounts::Accounts& accounts,
+                                          const std::string& local_password);
 
 }  // namespace coterie::admin

@@ -24,7 +24,7 @@ std::string machine_name() {
 Result<std::unique_ptr<Admin>> Admin::open(Node& node, accounts::NodeAccounts& users) {
   std::unique_ptr<Admin> admin(new Admin(node));
   node.report_activity_with(activity_report);
-  auto door = HttpDoor::open(
+  auto door = HttpServer::open(
       node.config().doors.admin,
       guarded(routes(admin->asker_.source()), users.accounts(), users.local_password()),
       host_rules(node.config(), machine_name()), node.tls());

@@ -25,7 +25,7 @@ class Admin {
   };
 
   Asker asker_;
-  std::unique_ptr<HttpDoor> door_;
+  std::unique_ptr<HttpServer> door_;
   // This member is destroyed before `door_`. Its destructor cancels the requests in progress, so
   // that the door does not have to wait for them.
   StopAsking stop_{asker_};

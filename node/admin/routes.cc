@@ -297,7 +297,7 @@ std::optional<Error> bad_post(const HttpRequest& request) {
                .message = "the body of a POST should be JSON, with Content-Type: application/json"};
 }
 
-HttpDoor::Handler routes(Source source) {
+HttpServer::Handler routes(Source source) {
   return [source = std::move(source)](const HttpRequest& request) -> HttpAnswer {
     try {
       return respond(source, request);

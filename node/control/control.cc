@@ -90,22 +90,22 @@ Control::Control(Environment environment, Options options, Random random, OnView
                .on_step = [this](bool has_events) { views_.on_step(has_events); }},
               gossip_options(options_), seal_of(options_.config), random.fork()),
       members_(options_.identity.node, epochs_, gossip_.gossip()),
-      strangers_({env_.clock, env_.timers, env_.log, calls_, epochs_, members_, gossip_,
-                  [this](std::string why) { restore_.end(std::move(why)); }},
-                 {.cluster_name = options_.config.cluster.name,
-                  .initial_members = options_.config.cluster.initial_members,
-                  .run = options_.run,
-                  .is_bound_at_door = is_bound_at_door(options_.config)}),
+      unheard_nodes_({env_.clock, env_.timers, env_.log, calls_, epochs_, members_, gossip_,
+                      [this](std::string why) { restore_.end(std::move(why)); }},
+                     {.cluster_name = options_.config.cluster.name,
+                      .initial_members = options_.config.cluster.initial_members,
+                      .run = options_.run,
+                      .is_bound_at_door = is_bound_at_door(options_.config)}),
       views_(env_.clock, gossip_.gossip(), epochs_, std::move(on_view)),
       witness_({env_.files, env_.log, env_.worker, options_.witnesses > 0}),
       restore_(restore_seams(), {options_.identity, options_.run, env_.files, voting_},
                options_.witnesses),
       founding_(founding_seams(),
                 {{.self = options_.identity.node, .config = options_.config}, random.fork()}),
-      standing_({env_.log, members_, restore_, founding_, strangers_.silent_nodes()},
-                {.address = announced(options_.config).gossip.text(),
-                 .has_data = options_.has_data,
-                 .has_initial_members = !options_.config.cluster.initial_members.empty()}),
+      status_({env_.log, members_, restore_, founding_, unheard_nodes_.silent_nodes()},
+              {.address = announced(options_.config).gossip.text(),
+               .has_data = options_.has_data,
+               .has_initial_members = !options_.config.cluster.initial_members.empty()}),
       decisions_({env_.timers, env_.log, calls_, voting_, members_, restore_,
                   [this](const auto& epoch) { learn(epoch); }},
                  random.fork()),
@@ -116,14 +116,14 @@ Control::Control(Environment environment, Options options, Random random, OnView
                 }}),
       changes_({env_.clock, env_.timers, env_.log, calls_, members_, decisions_},
                options_.identity.shards),
-      survey_({calls_, env_.files, epochs_, strangers_.questions(),
-               [this] { return standing_.get(); }, env_.sizes},
+      survey_({calls_, env_.files, epochs_, unheard_nodes_.questions(),
+               [this] { return status_.get(); }, env_.sizes},
               facts_of(options_)),
       orders_(orders_seams(),
               {options_.config.cluster.name, options_.config.streams.bytes_a_second}),
       address_({env_.clock, env_.log, members_, decisions_},
                announced(options_.config).gossip.text(), random.fork()),
-      news_({env_.log, strangers_, fetcher_}, options_.identity.node),
+      news_({env_.log, unheard_nodes_, fetcher_}, options_.identity.node),
       requests_({calls_, epochs_, gossip_, keys_, founding_, fetcher_, voting_, decisions_,
                  changes_, restore_, witness_, survey_}) {}
 
@@ -150,10 +150,10 @@ Founding::Seams Control::founding_seams() {
           .log = env_.log,
           .calls = calls_,
           .epochs = epochs_,
-          .questions = strangers_.questions(),
+          .questions = unheard_nodes_.questions(),
           .is_empty = is_empty,
           .adopt = [this](const auto& epoch) { adopt(epoch); },
-          .on_round = [this] { standing_.report(); }};
+          .on_round = [this] { status_.report(); }};
 }
 
 Orders::Seams Control::orders_seams() {
@@ -191,21 +191,21 @@ void Control::start(Transport& transport, Datagrams& datagrams) {
   const auto known_at =
       self == nullptr ? std::nullopt : std::optional(Address::parse(self->address));
   if (!known_at || !*known_at) return begin();
-  strangers_.doubles().begin(**known_at, [this] { begin(); });
+  unheard_nodes_.duplicate_ids().begin(**known_at, [this] { begin(); });
 }
 
-/// Begins to take part in the cluster. Called after Doubles::begin() has checked whether another
-/// process uses this node's id.
+/// Begins to take part in the cluster. Called after DuplicateIds::begin() has checked whether
+/// another process uses this node's id.
 void Control::begin() {
   const auto& initial_members = options_.config.cluster.initial_members;
   fetcher_.start();
-  strangers_.silent_nodes().start();
+  unheard_nodes_.silent_nodes().start();
   if (epochs_.newest() != nullptr) {
     restore_.begin(true);
     adopt(epochs_.newest());
     decisions_.finish_later();
   } else if (recovery() || initial_members.empty()) {
-    standing_.report();
+    status_.report();
   } else {
     founding_.begin();
   }
@@ -262,7 +262,7 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
   gossip_.on_epoch(newest);
   views_.publish();
   changes_.on_epoch();
-  standing_.report();
+  status_.report();
   if (members_.is_named()) gossip_.greet(newest);
   restore_.look();
 }
@@ -272,7 +272,7 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
 void Control::learn(const std::shared_ptr<const Epoch>& epoch) {
   const auto& known = epochs_.newest();
   if (known == nullptr && epoch->member(options_.identity.node) == nullptr) {
-    return standing_.note_foreign(epoch);
+    return status_.note_foreign(epoch);
   }
   if (known != nullptr && epoch->number() == known->number() && epoch->hash() == known->hash()) {
     return;

@@ -166,12 +166,12 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// Returns the nodes that are running but whose gossip does not arrive, as a map from gossip
   /// address to reason.
   [[nodiscard]] const std::map<Address, Silence>& silences() const {
-    return strangers_.silent_nodes().known();
+    return unheard_nodes_.silent_nodes().known();
   }
   /// Returns advice for the operator if another process is using this node's id, and nullopt
   /// otherwise.
   [[nodiscard]] std::optional<std::string> double_trouble() const {
-    return strangers_.doubles().trouble();
+    return unheard_nodes_.duplicate_ids().trouble();
   }
 
   /// Returns the hello that this node sends on gossip connections.
@@ -191,7 +191,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   [[nodiscard]] bool is_member() const { return members_.is_member(); }
   /// Returns messages that explain why this node is not in a cluster and what to do about it. The
   /// list is empty if the node is a member.
-  [[nodiscard]] std::vector<std::string> blockers() const { return standing_.blockers(); }
+  [[nodiscard]] std::vector<std::string> blockers() const { return status_.blockers(); }
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_.gossip(); }
   [[nodiscard]] gossip::Counters gossip_counters() const { return gossip_.counters(); }
   [[nodiscard]] NodeSurvey& survey() { return survey_; }
@@ -223,12 +223,12 @@ class Control final : public TransportHandler, public DatagramHandler {
   GossipKeys keys_;
   GossipDriver gossip_;
   Membership members_;
-  Strangers strangers_;
+  UnheardNodes unheard_nodes_;
   ViewPublisher views_;
   Witness witness_;
   RestoreCheck restore_;
   Founding founding_;
-  Standing standing_;
+  MembershipStatus status_;
   EpochDecisions decisions_;
   EpochFetcher fetcher_;
   RunningChanges changes_;
@@ -236,7 +236,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   Orders orders_;
   AddressCorrection address_;
   GossipNews news_;
-  DoorRequests requests_;
+  ControlRequests requests_;
 };
 
 }  // namespace coterie

@@ -9,43 +9,43 @@
 namespace coterie {
 
 /// One row of the dispatch table: how to handle frames of one kind.
-struct DoorRequests::Row {
+struct ControlRequests::Row {
   wire::Kind kind;
-  void (*take)(DoorRequests& self, const Frame& frame);
+  void (*take)(ControlRequests& self, const Frame& frame);
 };
 
-struct DoorRequests::Table {
+struct ControlRequests::Table {
   /// Handles the reply to a request that this node sent. Calls::on_frame() matches it to the
   /// request.
-  static void reply(DoorRequests& self, const Frame& frame) {
+  static void reply(ControlRequests& self, const Frame& frame) {
     self.parts_.calls.on_frame(frame.connection, frame.header, frame.body);
   }
-  static void push_pull(DoorRequests& self, const Frame& frame) {
+  static void push_pull(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.gossip.answer(frame.body, frame.envelope()));
   }
-  static void gossip_keys(DoorRequests& self, const Frame& frame) {
+  static void gossip_keys(ControlRequests& self, const Frame& frame) {
     const Remote asker = self.transport_->remote(frame.connection);
     self.answer(frame, self.parts_.keys.answer(asker, frame.body, frame.envelope()));
   }
-  static void birth_info(DoorRequests& self, const Frame& frame) {
+  static void birth_info(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.founding.answer_info(frame.envelope()));
   }
-  static void birth_accept(DoorRequests& self, const Frame& frame) {
+  static void birth_accept(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.founding.accept(frame.body, frame.envelope()));
   }
-  static void epoch_fetch(DoorRequests& self, const Frame& frame) {
+  static void epoch_fetch(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.fetcher.answer(frame.body, frame.envelope()));
   }
-  static void epoch_vote(DoorRequests& self, const Frame& frame) {
+  static void epoch_vote(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.vote(frame));
   }
-  static void change_evidence(DoorRequests& self, const Frame& frame) {
+  static void change_evidence(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.parts_.changes.answer(frame.body, frame.envelope()));
   }
-  static void life_mark(DoorRequests& self, const Frame& frame) {
+  static void life_mark(ControlRequests& self, const Frame& frame) {
     self.answer(frame, self.take_mark(frame));
   }
-  static void node_facts(DoorRequests& self, const Frame& frame) { self.answer_facts(frame); }
+  static void node_facts(ControlRequests& self, const Frame& frame) { self.answer_facts(frame); }
 
   static constexpr std::array rows = {
       Row{wire::Kind::push_pull, push_pull},
@@ -70,8 +70,8 @@ struct DoorRequests::Table {
   };
 };
 
-void DoorRequests::on_frame(ConnectionId connection, const wire::FrameHeader& header,
-                            BytesView body) {
+void ControlRequests::on_frame(ConnectionId connection, const wire::FrameHeader& header,
+                               BytesView body) {
   const Frame frame{.connection = connection, .header = header, .body = body};
   const auto* const row = std::ranges::find(Table::rows, header.kind, &Row::kind);
   if (row != Table::rows.end()) return row->take(*this, frame);
@@ -79,7 +79,7 @@ void DoorRequests::on_frame(ConnectionId connection, const wire::FrameHeader& he
          fail(ErrorCode::invalid_argument, "the gossip door does not accept this kind of request"));
 }
 
-void DoorRequests::answer(const Frame& request, Result<Bytes> answer) {
+void ControlRequests::answer(const Frame& request, Result<Bytes> answer) {
   if (!answer) {
     const Error& why = answer.error();
     answer = wire::encode(wire::ErrorReply{.code = why.code, .message = why.message},
@@ -89,7 +89,7 @@ void DoorRequests::answer(const Frame& request, Result<Bytes> answer) {
   (void)transport_->send(request.connection, *std::move(answer));
 }
 
-void DoorRequests::answer_facts(const Frame& request) {
+void ControlRequests::answer_facts(const Frame& request) {
   // The callback may run after this function has returned, so it must not use `request`.
   parts_.survey.answer(request.body, request.envelope(),
                        [this, connection = request.connection](Bytes frame) {
@@ -97,7 +97,7 @@ void DoorRequests::answer_facts(const Frame& request) {
                        });
 }
 
-Result<Bytes> DoorRequests::vote(const Frame& request) {
+Result<Bytes> ControlRequests::vote(const Frame& request) {
   // If this node's disk was restored from an old snapshot, the node may have forgotten Paxos
   // promises that it made as a voter. So it does not vote until it has checked for such a restore.
   if (!parts_.restore.is_compared()) {
@@ -119,7 +119,7 @@ Result<Bytes> DoorRequests::vote(const Frame& request) {
   return encode_vote(*vote, request.envelope());
 }
 
-Result<Bytes> DoorRequests::take_mark(const Frame& request) {
+Result<Bytes> ControlRequests::take_mark(const Frame& request) {
   const auto told = wire::decode<wire::LifeMark>(request.body);
   if (!told) return std::unexpected(told.error());
   const auto& epoch = parts_.epochs.newest();

@@ -21,7 +21,7 @@ namespace coterie {
 /// Handles the frames that other nodes send to this node's gossip door. It dispatches each request
 /// to the component that serves it, and sends the answer. The sender need not be a member: nodes
 /// that have no cluster yet may send requests, too (see Control::admits()).
-class DoorRequests {
+class ControlRequests {
  public:
   struct Parts {
     Calls& calls;
@@ -37,7 +37,7 @@ class DoorRequests {
     Witness& witness;
     const NodeSurvey& survey;
   };
-  explicit DoorRequests(Parts parts) : parts_(parts) {}
+  explicit ControlRequests(Parts parts) : parts_(parts) {}
 
   void attach(Transport& transport) { transport_ = &transport; }
   void close(ConnectionId connection) { transport_->close(connection); }

@@ -21,10 +21,10 @@ Result<Address> to_listen_on(const std::string& setting, const Address& address)
 
 }  // namespace
 
-Doors::Doors(const Parts& parts)
+Listeners::Listeners(const Parts& parts)
     : parts_(parts), gossip_transport_(parts.loop, parts.lifecycle.control(), {.tls = parts.tls}) {}
 
-Result<void> Doors::open(const Config::Doors& at) {
+Result<void> Listeners::open(const Config::Doors& at) {
   const auto gossip_at = to_listen_on("doors.gossip", at.gossip);
   const auto peer_at = to_listen_on("doors.peer", at.peer);
   const auto client_at = to_listen_on("doors.client", at.client);
@@ -59,7 +59,7 @@ Result<void> Doors::open(const Config::Doors& at) {
   return open_ports(static_cast<int>(for_clients));
 }
 
-Result<void> Doors::open_ports(int descriptors) {
+Result<void> Listeners::open_ports(int descriptors) {
   for (const Port& port : parts_.shards.ports()) {
     const auto at = to_listen_on(port.setting, port.address);
     if (!at) return std::unexpected(at.error());
@@ -78,20 +78,20 @@ Result<void> Doors::open_ports(int descriptors) {
   return {};
 }
 
-void Doors::on_port_socket(std::size_t port, GreetedSocket socket) {
+void Listeners::on_port_socket(std::size_t port, GreetedSocket socket) {
   if (parts_.lifecycle.is_serving()) return parts_.shards.adopt(port, std::move(socket));
   const Error why{.code = ErrorCode::unavailable,
                   .message = "the node is still starting; try again later"};
   close_with(std::move(socket), parts_.shards.ports()[port].refusal(why));
 }
 
-void Doors::close_to_shards() {
+void Listeners::close_to_shards() {
   client_.reset();
   ports_.clear();
   peer_.reset();
 }
 
-void Doors::on_gossip_hello(GreetedSocket socket) {
+void Listeners::on_gossip_hello(GreetedSocket socket) {
   const Control& control = parts_.lifecycle.control();
   if (auto admitted = control.admits(socket.theirs.view()); !admitted) {
     return refuse(std::move(socket), admitted.error());
@@ -101,7 +101,7 @@ void Doors::on_gossip_hello(GreetedSocket socket) {
   }
 }
 
-void Doors::on_data_hello(GreetedSocket socket, wire::Role role) {
+void Listeners::on_data_hello(GreetedSocket socket, wire::Role role) {
   const auto shard = parts_.lifecycle.admit(socket.theirs.view(), role);
   if (!shard) return refuse(std::move(socket), shard.error());
   parts_.shards.adopt(*shard, std::move(socket));
@@ -109,7 +109,7 @@ void Doors::on_data_hello(GreetedSocket socket, wire::Role role) {
 
 /// Counts the open file descriptors on another thread, because counting can take several
 /// milliseconds.
-void Doors::look_at_descriptors() {
+void Listeners::look_at_descriptors() {
   const auto use = std::make_shared<DescriptorUse>();
   parts_.worker.submit([use] { *use = descriptor_use(); },
                        [this, use] {
@@ -118,7 +118,7 @@ void Doors::look_at_descriptors() {
                        });
 }
 
-void Doors::tell_of_descriptors() {
+void Listeners::tell_of_descriptors() {
   DescriptorWatch::Counts counts;
   std::vector doors = {client_.get(), peer_.get(), gossip_.get()};
   for (const auto& port : ports_) doors.push_back(port.get());

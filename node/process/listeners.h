@@ -19,9 +19,9 @@ namespace coterie {
 /// Listens at all doors of a node except the admin door. On each new connection, the two sides
 /// first exchange a hello. Then the connection is handed to the Control object or to a shard. Used
 /// by the control loop.
-class Doors {
+class Listeners {
  public:
-  /// The objects that Doors uses. All of them must outlive the Doors object.
+  /// The objects that Listeners uses. All of them must outlive the Listeners object.
   struct Parts {
     UvLoop& loop;
     Worker& worker;
@@ -31,7 +31,7 @@ class Doors {
     std::shared_ptr<Tls> tls;  ///< null without TLS
   };
 
-  explicit Doors(const Parts& parts);
+  explicit Listeners(const Parts& parts);
 
   /// Starts listening. On failure, the error message explains the problem and how to fix it.
   [[nodiscard]] Result<void> open(const Config::Doors& at);

@@ -113,7 +113,7 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
   if (auto kept = keep_cluster_name(*node->files_, node->config().cluster.name, belongs); !kept) {
     return std::unexpected(kept.error());
   }
-  if (auto opened = node->doors_.open(node->config().doors); !opened) {
+  if (auto opened = node->listeners_.open(node->config().doors); !opened) {
     return std::unexpected(opened.error());
   }
   return node;
@@ -129,12 +129,12 @@ Node::Node(Control::Options options, Ports ports, Log& log, std::unique_ptr<Posi
       worker_(loop_, "control files"),
       shards_(options.config.node.data_directory, std::move(ports), tls_, log),
       lifecycle_(lifecycle_parts(), std::move(options), Random(random_bits())),
-      doors_({.loop = loop_,
-              .worker = worker_,
-              .lifecycle = lifecycle_,
-              .shards = shards_,
-              .log = log_,
-              .tls = tls_}) {}
+      listeners_({.loop = loop_,
+                  .worker = worker_,
+                  .lifecycle = lifecycle_,
+                  .shards = shards_,
+                  .log = log_,
+                  .tls = tls_}) {}
 
 /// The shards use the Lifecycle object, so they must be stopped before it is destroyed.
 Node::~Node() {
@@ -149,7 +149,7 @@ Lifecycle::Parts Node::lifecycle_parts() {
           .worker = &worker_,
           .log = log_,
           .shards = shards_,
-          .close_doors = [this] { doors_.close_to_shards(); },
+          .close_doors = [this] { listeners_.close_to_shards(); },
           .exit = [this] { loop_.stop(); },
           .look_at_machine = [this] { look_at_machine(); }};
 }
@@ -159,7 +159,7 @@ Result<void> Node::run() {
   log_.info("node", "node " + to_hex(identity.node) + ", " + std::to_string(identity.shards) +
                         " shards, listens for clients on " + config().doors.client.text());
   if (tls_ != nullptr) log_expiry_daily();
-  lifecycle_.start(doors_.gossip_transport(), doors_.datagrams());
+  lifecycle_.start(listeners_.gossip_transport(), listeners_.datagrams());
   loop_.run();
   return lifecycle_.outcome();
 }
@@ -180,7 +180,7 @@ void Node::log_expiry_daily() {
 }
 
 void Node::look_at_machine() {
-  doors_.look_at_descriptors();
+  listeners_.look_at_descriptors();
   if (lifecycle_.has_begun()) worker_.submit([&files = *files_] { keep_ballast(files); }, [] {});
 }
 

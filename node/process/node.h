@@ -133,7 +133,7 @@ class Node {
   UvWorker worker_;
   ShardThreads shards_;
   Lifecycle lifecycle_;
-  Doors doors_;
+  Listeners listeners_;
   activity::Survey survey_{lifecycle_.control().survey(), lifecycle_.options().identity.node};
 };
 

@@ -69,7 +69,7 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->local_health = control.gossip().local_health_multiplier();
   status->resident_bytes = resident_bytes();
   status->disk_free_bytes = files_->free_bytes().value_or(0);
-  status->descriptors = doors_.descriptors();
+  status->descriptors = listeners_.descriptors();
   std::error_code unknown;
   const auto space = std::filesystem::space(options.config.node.data_directory, unknown);
   status->disk_total_bytes = unknown ? 0 : space.capacity;

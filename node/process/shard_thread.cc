@@ -46,7 +46,7 @@ struct ShardThread::Running {
   std::unique_ptr<UvWorker> commit;
   std::unique_ptr<UvWorker> checkpoint;
   std::unique_ptr<UvWorker> fetch;
-  std::unique_ptr<PagePool> pages;
+  std::unique_ptr<PrefetchPool> pages;
   // The shard's connections on additional ports, such as the Redis port. nullptr until the shard
   // starts serving requests.
   std::unique_ptr<UvByteStreams> streams;
@@ -88,10 +88,10 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   out->checkpoint = std::make_unique<UvWorker>(loop_, "checkpoint " + name);
   out->fetch = std::make_unique<UvWorker>(loop_, "fetch " + name, limits::fetch_threads_a_shard,
                                           limits::fetch_niceness);
-  out->pages = std::make_unique<PagePool>(PagePool::Parts{.table = *out->table,
-                                                          .worker = *out->fetch,
-                                                          .clock = loop_.clock(),
-                                                          .faults = pages_waited_for});
+  out->pages = std::make_unique<PrefetchPool>(PrefetchPool::Parts{.table = *out->table,
+                                                                  .worker = *out->fetch,
+                                                                  .clock = loop_.clock(),
+                                                                  .faults = pages_waited_for});
   if (const auto room = out->files->free_bytes()) {
     shard.upkeep.handoff.book.bytes = *room / limits::hint_disk_part / shard.shards;
   }

@@ -34,7 +34,7 @@ class ShardLifecycle {
     Worker& commit;
     Worker& checkpoint;
     /// Reads the LMDB table on worker threads. May be null; see LogStoreParts.
-    PagePool* pages = nullptr;
+    PrefetchPool* pages = nullptr;
     Mesh& mesh;
     Log& log;
     /// Connects the new shard with the network. The transport must be destroyed before this object.
@@ -54,7 +54,8 @@ class ShardLifecycle {
     /// The limits of the store and the location of its files. open() fills in the fields that
     /// describe the shard, such as its index and the number of partitions.
     LogStoreOptions store;
-    /// The path of the file that records whether the shard was shut down cleanly (see RunNote).
+    /// The path of the file that records whether the shard was shut down cleanly (see
+    /// ShutdownMarker).
     std::string run_note = "run";
     /// The id of this boot of the machine, from boot_id().
     std::string boot;

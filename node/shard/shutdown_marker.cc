@@ -12,21 +12,21 @@ namespace {
 
 constexpr std::uint16_t note_format = 1;
 
-/// Reads the RunNote that the previous run left on disk, or returns nullopt if there is none. A
-/// damaged file yields an empty note, which makes begin_run() assume a power loss.
-Result<std::optional<RunNote>> load(FileSystem& files, const std::string& path) {
+/// Reads the ShutdownMarker that the previous run left on disk, or returns nullopt if there is
+/// none. A damaged file yields an empty note, which makes begin_run() assume a power loss.
+Result<std::optional<ShutdownMarker>> load(FileSystem& files, const std::string& path) {
   const auto stored = read_file(files, path);
   if (!stored) return std::unexpected(stored.error());
   if (!*stored) return std::nullopt;
-  const auto note = decode_run_note(**stored);
+  const auto note = decode_shutdown_marker(**stored);
   if (note) return *note;
-  if (note.error().code == ErrorCode::corrupt) return RunNote{};
+  if (note.error().code == ErrorCode::corrupt) return ShutdownMarker{};
   return std::unexpected(note.error());
 }
 
 }  // namespace
 
-Bytes encode_run_note(const RunNote& note) {
+Bytes encode_shutdown_marker(const ShutdownMarker& note) {
   Bytes out;
   ByteWriter writer(out);
   writer.u16(note_format);
@@ -38,7 +38,7 @@ Bytes encode_run_note(const RunNote& note) {
   return out;
 }
 
-Result<RunNote> decode_run_note(BytesView bytes) {
+Result<ShutdownMarker> decode_shutdown_marker(BytesView bytes) {
   ByteReader reader(bytes);
   const std::uint16_t format = reader.u16();
   if (reader.ok() && format > note_format) {
@@ -47,7 +47,7 @@ Result<RunNote> decode_run_note(BytesView bytes) {
                     ", which a newer coterie-node wrote; use that version or a later one");
   }
   const std::uint8_t has_ended = reader.u8();
-  RunNote note{.has_ended = has_ended == 1, .doubt = reader.u64()};
+  ShutdownMarker note{.has_ended = has_ended == 1, .doubt = reader.u64()};
   note.boot = reader.raw(reader.u16());
   const std::uint64_t sum = reader.u64();
   if (!reader.finished() || has_ended > 1 || sum != hash64(bytes.substr(0, bytes.size() - 8))) {
@@ -67,9 +67,9 @@ Result<std::uint64_t> begin_run(FileSystem& files, const std::string& path, cons
     is_safe = (*before)->has_ended || (!begin.boot.empty() && (*before)->boot == begin.boot);
   }
   if (!is_safe) doubt = begin.fresh_doubt;
-  const RunNote note{.boot = begin.boot, .has_ended = false, .doubt = doubt};
+  const ShutdownMarker note{.boot = begin.boot, .has_ended = false, .doubt = doubt};
   if (*before != note) {
-    const auto wrote = replace_file(files, path, encode_run_note(note));
+    const auto wrote = replace_file(files, path, encode_shutdown_marker(note));
     if (wrote) return doubt;
     if (wrote.error().code != ErrorCode::read_only) return std::unexpected(wrote.error());
     // The disk is full, so the note that tells the next run how this run ended cannot be written.
@@ -88,7 +88,7 @@ Result<void> end_run(FileSystem& files, const std::string& path) {
   if (!note) return std::unexpected(note.error());
   if (!*note) return fail(ErrorCode::corrupt, "the file `run` of a shard has disappeared");
   (*note)->has_ended = true;
-  return replace_file(files, path, encode_run_note(**note));
+  return replace_file(files, path, encode_shutdown_marker(**note));
 }
 
 }  // namespace coterie

@@ -13,20 +13,20 @@ namespace coterie {
 /// power loss may have destroyed unsynced writes. That is possible if the last run did not call
 /// end_run() and the machine has rebooted since. docs/reference/storage-formats.md describes the
 /// format. The functions below keep the file in the root of their argument `files`.
-struct RunNote {
+struct ShutdownMarker {
   /// The machine's boot_id() when the run began. Empty if it is unknown.
   Bytes boot;
   bool has_ended = false;  ///< whether the run has ended with all its writes synced
   /// The random id of the last power loss that may have destroyed writes, or 0 if there was none.
   std::uint64_t doubt = 0;
 
-  bool operator==(const RunNote&) const = default;
+  bool operator==(const ShutdownMarker&) const = default;
 };
 
 struct RunBegin {
   std::string boot;
-  /// True if the shard holds data. A shard that has data but no RunNote cannot tell how its last
-  /// run ended.
+  /// True if the shard holds data. A shard that has data but no ShutdownMarker cannot tell how its
+  /// last run ended.
   bool has_data = false;
   /// A nonzero random number. If begin_run() suspects a power loss, it uses this number as the id
   /// of that power loss.
@@ -42,8 +42,9 @@ struct RunBegin {
 /// Returns any error from `files`.
 [[nodiscard]] Result<void> end_run(FileSystem& files, const std::string& path);
 
-[[nodiscard]] Bytes encode_run_note(const RunNote& note);
-/// Parses the contents of the file that stores a RunNote. Errors: corrupt, unsupported_version.
-[[nodiscard]] Result<RunNote> decode_run_note(BytesView bytes);
+[[nodiscard]] Bytes encode_shutdown_marker(const ShutdownMarker& note);
+/// Parses the contents of the file that stores a ShutdownMarker. Errors: corrupt,
+/// unsupported_version.
+[[nodiscard]] Result<ShutdownMarker> decode_shutdown_marker(BytesView bytes);
 
 }  // namespace coterie

@@ -16,8 +16,8 @@ constexpr std::uint64_t spare_part = 8;  // the spare disk space is 1/8 of the d
 
 }  // namespace
 
-Room room_for(std::uint64_t data_bytes, std::uint32_t shards, bool has_logs) {
-  Room out{.data_bytes = data_bytes, .spare_bytes = data_bytes / spare_part};
+DiskNeed disk_need(std::uint64_t data_bytes, std::uint32_t shards, bool has_logs) {
+  DiskNeed out{.data_bytes = data_bytes, .spare_bytes = data_bytes / spare_part};
   if (data_bytes == 0 || shards == 0) return out;
   const std::uint64_t in_log =
       std::min<std::uint64_t>(data_bytes / shards, overlays * limits::overlay_bytes);

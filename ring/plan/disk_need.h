@@ -5,7 +5,7 @@
 namespace coterie::plan {
 
 /// The free disk space that a node needs before it is given partitions.
-struct Room {
+struct DiskNeed {
   std::uint64_t data_bytes = 0;
   /// Space for the log segments of the node's shards. Segments are preallocated at full size, and a
   /// shard cannot write anything without one.
@@ -18,6 +18,6 @@ struct Room {
 /// Returns the space that a node needs for `data_bytes` of new data. Pass 0 for `shards` if the
 /// number is unknown; logs are then not counted. `has_logs` is true if the node already belongs to
 /// the cluster and has logs.
-[[nodiscard]] Room room_for(std::uint64_t data_bytes, std::uint32_t shards, bool has_logs);
+[[nodiscard]] DiskNeed disk_need(std::uint64_t data_bytes, std::uint32_t shards, bool has_logs);
 
 }  // namespace coterie::plan

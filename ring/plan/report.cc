@@ -179,8 +179,8 @@ class Reporter {
       node.share_after = node.partitions_after / copies;
       const auto shards = facts_.shards.find(id);
       node.needs =
-          room_for(node.needs.data_bytes, shards == facts_.shards.end() ? 0 : shards->second,
-                   base_.member(id) != nullptr);
+          disk_need(node.needs.data_bytes, shards == facts_.shards.end() ? 0 : shards->second,
+                    base_.member(id) != nullptr);
       const auto room = facts_.free_bytes.find(id);
       if (room != facts_.free_bytes.end()) node.bytes_free = room->second;
       const auto held = facts_.held_bytes.find(id);

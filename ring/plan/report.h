@@ -59,7 +59,7 @@ struct NodeReport {
   /// The free disk space that the node needs, because its new copies arrive before old ones are
   /// deleted. For a node that gains copies in this plan, it includes the copies that are still on
   /// their way from earlier changes.
-  Room needs;
+  DiskNeed needs;
   std::optional<std::uint64_t> bytes_free;  ///< free disk space; empty if unknown
   /// Size of the data that the node holds; empty if unknown.
   std::optional<std::uint64_t> bytes_held;

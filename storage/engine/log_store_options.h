@@ -27,7 +27,7 @@ struct LogStoreParts {
   Timers& timers;
   /// Reads the table on worker threads when a read would block the event loop on disk I/O. If null,
   /// all reads run on the loop.
-  PagePool* pages = nullptr;
+  PrefetchPool* pages = nullptr;
 };
 
 struct LogStoreOptions {

@@ -4,7 +4,7 @@
 
 namespace coterie {
 
-TreeDeepening::TreeDeepening(ShardTrees& trees, ShardTrees::Scan scan, PagePool* pages,
+TreeDeepening::TreeDeepening(ShardTrees& trees, ShardTrees::Scan scan, PrefetchPool* pages,
                              const Clock& clock, Timers& timers)
     : trees_(trees),
       scan_(std::move(scan)),

@@ -18,7 +18,7 @@ class TreeDeepening {
  public:
   /// `scan` reads the store's records. `pages` has the worker threads that load those records from
   /// disk in advance. If `pages` is null, nothing is loaded in advance.
-  TreeDeepening(ShardTrees& trees, ShardTrees::Scan scan, PagePool* pages, const Clock& clock,
+  TreeDeepening(ShardTrees& trees, ShardTrees::Scan scan, PrefetchPool* pages, const Clock& clock,
                 Timers& timers);
   ~TreeDeepening() { *alive_ = false; }
   TreeDeepening(const TreeDeepening&) = delete;
@@ -36,7 +36,7 @@ class TreeDeepening {
 
   ShardTrees& trees_;
   const ShardTrees::Scan scan_;
-  PagePool* const pages_;
+  PrefetchPool* const pages_;
   const Clock& clock_;
   SingleTimer pause_;  // the pause between batches of records
   // Retries the rebuild of a tree if the worker threads do not load the next records in time.

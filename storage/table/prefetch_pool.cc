@@ -8,7 +8,7 @@
 
 namespace coterie {
 
-void PagePool::look() {
+void PrefetchPool::look() {
   const Instant now = parts_.clock.now();
   if (now < look_at_) return;
   look_at_ = now + limits::cold_look;
@@ -22,14 +22,14 @@ void PagePool::look() {
   if (is_cold_ && now >= cold_until_) is_cold_ = false;
 }
 
-void PagePool::note_faults() {
+void PrefetchPool::note_faults() {
   is_cold_ = true;
   cold_until_ = parts_.clock.now() + limits::cold_time;
   reads_in_memory_ = 0;
 }
 
-bool PagePool::fetch(std::vector<Wanted> wanted, Instant until,
-                     std::move_only_function<void()> done) {
+bool PrefetchPool::fetch(std::vector<Wanted> wanted, Instant until,
+                         std::move_only_function<void()> done) {
   const Instant now = parts_.clock.now();
   if (fetching() >= limits::fetches_a_shard) drop_expired(now);
   if (until <= now || fetching() >= limits::fetches_a_shard) return false;
@@ -50,7 +50,7 @@ bool PagePool::fetch(std::vector<Wanted> wanted, Instant until,
   return true;
 }
 
-void PagePool::drop_expired(Instant now) {
+void PrefetchPool::drop_expired(Instant now) {
   if (now < drop_at_) return;
   drop_at_ = now + limits::cold_look;
   for (auto* queue : {&singles_, &ranges_}) {
@@ -58,7 +58,7 @@ void PagePool::drop_expired(Instant now) {
   }
 }
 
-void PagePool::begin(Instant now) {
+void PrefetchPool::begin(Instant now) {
   while (reading_ < limits::fetches_begun_a_shard) {
     auto* queue = next_queue();
     if (queue == nullptr) return;
@@ -77,13 +77,13 @@ void PagePool::begin(Instant now) {
 
 /// Returns the queue from which to take the next read, or null. Single-key reads have priority, but
 /// one range read may always run, so that range reads do not starve.
-PagePool::Queue* PagePool::next_queue() {
+PrefetchPool::Queue* PrefetchPool::next_queue() {
   const std::size_t ranges = singles_.empty() ? limits::fetch_ranges_begun : 1;
   if (!ranges_.empty() && reading_ranges_ < ranges) return &ranges_;
   return singles_.empty() ? nullptr : &singles_;
 }
 
-void PagePool::read(const std::shared_ptr<Job>& job) {
+void PrefetchPool::read(const std::shared_ptr<Job>& job) {
   parts_.worker.submit(
       [job, &table = parts_.table, &clock = parts_.clock, faults = parts_.faults,
        is_over = is_over_] {
@@ -95,7 +95,7 @@ void PagePool::read(const std::shared_ptr<Job>& job) {
       [this, job] { on_read(job); });
 }
 
-void PagePool::Job::read_part(const Table& table) {
+void PrefetchPool::Job::read_part(const Table& table) {
   std::size_t part = limits::fetch_reader_bytes;
   for (std::size_t i = 0; i < limits::fetch_reader_records && part > 0 && !is_done(); ++i) {
     const std::size_t allowed = wanted[next].bytes;
@@ -109,7 +109,7 @@ void PagePool::Job::read_part(const Table& table) {
   }
 }
 
-void PagePool::on_read(const std::shared_ptr<Job>& job) {
+void PrefetchPool::on_read(const std::shared_ptr<Job>& job) {
   const Instant now = parts_.clock.now();
   --reading_;
   if (job->is_range) --reading_ranges_;
@@ -125,7 +125,7 @@ void PagePool::on_read(const std::shared_ptr<Job>& job) {
   if (is_done) job->done();
 }
 
-void PagePool::measure(Instant now) {
+void PrefetchPool::measure(Instant now) {
   ++window_reads_;
   const Duration mean = (now - window_since_) / window_reads_;
   if (now - window_since_ >= limits::fetch_rate_window) {
@@ -139,7 +139,7 @@ void PagePool::measure(Instant now) {
   }
 }
 
-Duration PagePool::time_a_read(Instant now) const {
+Duration PrefetchPool::time_a_read(Instant now) const {
   const Duration passed = now - window_since_;
   if (reading_ == 0 || passed < limits::fetch_rate_window) return known_time_a_read_;
   // No read has completed for a while, so the disk may be stalled. The longer this lasts, the

@@ -19,7 +19,7 @@ namespace coterie {
 /// This is needed only while is_cold() returns true. Single keys have priority over ranges. A range
 /// is read in parts, so that other reads can run in between. All methods are called on the loop's
 /// thread.
-class PagePool {
+class PrefetchPool {
  public:
   struct Parts {
     const Table& table;
@@ -31,12 +31,12 @@ class PagePool {
     std::function<std::uint64_t()> faults;
   };
 
-  explicit PagePool(const Parts& parts) : parts_(parts), known_faults_(parts.faults()) {}
+  explicit PrefetchPool(const Parts& parts) : parts_(parts), known_faults_(parts.faults()) {}
 
-  PagePool(const PagePool&) = delete;
-  PagePool& operator=(const PagePool&) = delete;
+  PrefetchPool(const PrefetchPool&) = delete;
+  PrefetchPool& operator=(const PrefetchPool&) = delete;
   /// Cancels the reads that have not started yet.
-  ~PagePool() { *is_over_ = true; }
+  ~PrefetchPool() { *is_over_ = true; }
 
   /// True if the loop or a worker thread recently had to wait for a page to be read from disk.
   [[nodiscard]] bool is_cold() const { return is_cold_; }

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/utf8.h"
 #include "client/tool/files/sizes.h"
-#include "client/tool/utf8.h"
 
 namespace coterie::tool {
 void CsvRows::end_row() {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "client/tool/utf8.h"
+#include "base/utf8.h"
 
 namespace coterie::tool {
 

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/base64.h"
-#include "client/tool/utf8.h"
+#include "base/utf8.h"
 
 namespace coterie::tool {
 namespace {

@@ -1,8 +1,8 @@
 #include "client/tool/files/json_objects.h"
 
+#include "base/utf8.h"
 #include "client/tool/files/excerpt.h"
 #include "client/tool/files/sizes.h"
-#include "client/tool/utf8.h"
 
 namespace coterie::tool {
 

@@ -2,10 +2,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/utf8.h"
 #include "client/tool/files/excerpt.h"
 #include "client/tool/files/json.h"
 #include "client/tool/files/json_objects.h"
-#include "client/tool/utf8.h"
 
 namespace coterie::tool {
 namespace {

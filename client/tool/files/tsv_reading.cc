@@ -5,10 +5,10 @@
 #include <string_view>
 #include <utility>
 
+#include "base/utf8.h"
 #include "client/tool/files/excerpt.h"
 #include "client/tool/files/lines.h"
 #include "client/tool/files/tsv.h"
-#include "client/tool/utf8.h"
 
 namespace coterie::tool {
 namespace {

@@ -252,7 +252,8 @@ httplib::Server::HandlerResponse screen(const HostRules& rules, const httplib::R
   return httplib::Server::HandlerResponse::Handled;
 }
 
-void add_handlers(httplib::Server& http, const HttpDoor::Handler& handler, const HostRules& rules) {
+void add_handlers(httplib::Server& http, const HttpServer::Handler& handler,
+                  const HostRules& rules) {
   using httplib::Request;
   using httplib::Response;
   const auto get = [handler](const Request& request, Response& response) {
@@ -295,14 +296,14 @@ void set_socket_options(int socket) {
 
 }  // namespace
 
-std::function<void(int)> http_socket_server(const HttpDoor::Handler& handler,
+std::function<void(int)> http_socket_server(const HttpServer::Handler& handler,
                                             const HostRules& rules) {
   const auto server = std::make_shared<BoundedServer>(nullptr);
   add_handlers(*server, handler, rules);
   return [server](int socket) { server->serve(socket, {}); };
 }
 
-struct HttpDoor::Server {
+struct HttpServer::Server {
   explicit Server(std::shared_ptr<Tls> tls) : http(std::move(tls)) {}
 
   BoundedServer http;
@@ -325,24 +326,25 @@ struct HttpDoor::Server {
 };
 
 /// Waits until the server is running. Before that, httplib's stop() would have no effect.
-void HttpDoor::wait_until_running(const Server& server) {
+void HttpServer::wait_until_running(const Server& server) {
   while (!server.http.is_running() && !server.has_ended) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
 }
 
-HttpDoor::HttpDoor(std::unique_ptr<Server> server, Address address)
+HttpServer::HttpServer(std::unique_ptr<Server> server, Address address)
     : server_(std::move(server)), address_(std::move(address)) {}
 
-HttpDoor::~HttpDoor() {
+HttpServer::~HttpServer() {
   server_->is_stopping = true;
   wait_until_running(*server_);
   server_->http.stop();
   server_->thread.join();
 }
 
-Result<std::unique_ptr<HttpDoor>> HttpDoor::open(const Address& address, const Handler& handler,
-                                                 const HostRules& rules, std::shared_ptr<Tls> tls) {
+Result<std::unique_ptr<HttpServer>> HttpServer::open(const Address& address, const Handler& handler,
+                                                     const HostRules& rules,
+                                                     std::shared_ptr<Tls> tls) {
   auto server = std::make_unique<Server>(std::move(tls));
   auto& http = server->http;
   http.new_task_queue = [] { return new BoundedPool; };
@@ -366,7 +368,7 @@ Result<std::unique_ptr<HttpDoor>> HttpDoor::open(const Address& address, const H
   }
   server->thread = std::thread([serving = server.get(), bound] { serving->serve(bound); });
   wait_until_running(*server);
-  return std::unique_ptr<HttpDoor>(new HttpDoor(std::move(server), std::move(bound)));
+  return std::unique_ptr<HttpServer>(new HttpServer(std::move(server), std::move(bound)));
 }
 
 }  // namespace coterie::admin

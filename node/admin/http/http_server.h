@@ -47,7 +47,7 @@ struct HttpAnswer {
 /// request. If all threads are busy and the short queue is full, further connections wait in the
 /// kernel. Range headers are ignored, so answers are always complete. Only this class uses
 /// cpp-httplib.
-class HttpDoor {
+class HttpServer {
  public:
   /// Answers a request. Several of the door's threads may call it at the same time. It must not
   /// throw, and must return within seconds.
@@ -56,21 +56,20 @@ class HttpDoor {
   /// Starts listening on `address`; with port 0, the system chooses a free port. If `tls` is set,
   /// the door serves HTTPS. Requests that `rules` reject never reach the handler. If listening
   /// fails, returns an `io` error that explains the cause and how to fix it.
-  [[nodiscard]] static Result<std::unique_ptr<HttpDoor>> open(const Address& address,
-                                                              const Handler& handler,
-                                                              const HostRules& rules = HostRules(),
-                                                              std::shared_ptr<Tls> tls = {});
-  HttpDoor(const HttpDoor&) = delete;
-  HttpDoor& operator=(const HttpDoor&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<HttpServer>> open(
+      const Address& address, const Handler& handler, const HostRules& rules = HostRules(),
+      std::shared_ptr<Tls> tls = {});
+  HttpServer(const HttpServer&) = delete;
+  HttpServer& operator=(const HttpServer&) = delete;
   /// Closes the door, after the requests in progress have been answered.
-  ~HttpDoor();
+  ~HttpServer();
 
   [[nodiscard]] const Address& address() const { return address_; }
 
  private:
   struct Server;
   static void wait_until_running(const Server& server);
-  HttpDoor(std::unique_ptr<Server> server, Address address);
+  HttpServer(std::unique_ptr<Server> server, Address address);
 
   std::unique_ptr<Server> server_;
   Address address_;

@@ -28,7 +28,7 @@ class Founding {
     Log& log;
     Calls& calls;
     const EpochLog& epochs;
-    const DoorQuestions& questions;
+    const TcpProbes& questions;
     /// Returns true if this node may become one of the first members of a new cluster.
     std::function<bool()> is_empty;
     /// Stores an epoch and makes it the newest one.

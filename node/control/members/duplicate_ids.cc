@@ -27,7 +27,7 @@ constexpr auto remembered = std::chrono::minutes(2);
 /// Finds out whether another process with this node's id answers at `at`. The probe is an
 /// EpochFetch, because every node answers it and the reply identifies the process. The probe claims
 /// the highest epoch number, so that no epoch is sent back.
-void Doubles::ask(const Address& at, std::function<void(Found)> done) {
+void DuplicateIds::ask(const Address& at, std::function<void(Found)> done) {
   const auto make = [](std::uint64_t id) {
     return wire::encode(wire::EpochFetch{.have = {.lineage = UINT32_MAX, .number = UINT64_MAX}},
                         {.request_id = id});
@@ -39,14 +39,14 @@ void Doubles::ask(const Address& at, std::function<void(Found)> done) {
   });
 }
 
-void Doubles::begin(const Address& known_at, std::function<void()> go_on) {
+void DuplicateIds::begin(const Address& known_at, std::function<void()> go_on) {
   is_known_here_ = known_at == self_.door;
   if (is_known_here_ && self_.is_bound_there) return go_on();
   started_ = seams_.clock.now();
   wait_for_end(known_at, std::move(go_on));
 }
 
-void Doubles::wait_for_end(const Address& known_at, std::function<void()> go_on) {
+void DuplicateIds::wait_for_end(const Address& known_at, std::function<void()> go_on) {
   ask(known_at, [this, known_at, go_on = std::move(go_on)](Found found) mutable {
     const Instant now = seams_.clock.now();
     if (found == Found::no_other_process) return go_on();
@@ -70,7 +70,7 @@ void Doubles::wait_for_end(const Address& known_at, std::function<void()> go_on)
   });
 }
 
-void Doubles::end_as_copy_of(const Address& original) {
+void DuplicateIds::end_as_copy_of(const Address& original) {
   const auto end = [this, original](const auto& /*answer*/) {
     seams_.on_copy("another process runs with this node's id, " + to_hex(self_.node) + ", at " +
                    original.text() +
@@ -83,13 +83,13 @@ void Doubles::end_as_copy_of(const Address& original) {
   seams_.calls.call(original, seams_.introduction, answer_patience, end);
 }
 
-void Doubles::met(const Address& at) {
+void DuplicateIds::met(const Address& at) {
   const bool is_news = !trouble() || met_->at != at;
   met_ = {.at = at, .when = seams_.clock.now()};
   if (is_news) seams_.log.error("node", *trouble());
 }
 
-void Doubles::heard_of(const Address& at) {
+void DuplicateIds::heard_of(const Address& at) {
   if (is_asking_ || at == self_.door) return;
   is_asking_ = true;
   ask(at, [this, at](Found found) {
@@ -101,7 +101,7 @@ void Doubles::heard_of(const Address& at) {
   });
 }
 
-std::optional<std::string> Doubles::trouble() const {
+std::optional<std::string> DuplicateIds::trouble() const {
   if (!met_ || seams_.clock.now() - met_->when > remembered) return std::nullopt;
   // The other process with this node's id may be using a copy of this node's configuration file. In
   // that case it advertises this node's address, and its real address is unknown.

@@ -18,7 +18,7 @@ namespace coterie {
 /// directory or the whole machine and runs both the original and the clone. Each would lack the
 /// writes that the other acknowledges, so only the older process may serve requests. The clone must
 /// stop before other nodes mistake it for the original.
-class Doubles {
+class DuplicateIds {
  public:
   struct Seams {
     const Clock& clock;
@@ -41,10 +41,10 @@ class Doubles {
     bool is_bound_there = false;
   };
 
-  Doubles(Seams seams, Self self) : seams_(std::move(seams)), self_(std::move(self)) {}
-  Doubles(const Doubles&) = delete;
-  Doubles& operator=(const Doubles&) = delete;
-  ~Doubles() { seams_.timers.cancel(timer_); }
+  DuplicateIds(Seams seams, Self self) : seams_(std::move(seams)), self_(std::move(self)) {}
+  DuplicateIds(const DuplicateIds&) = delete;
+  DuplicateIds& operator=(const DuplicateIds&) = delete;
+  ~DuplicateIds() { seams_.timers.cancel(timer_); }
 
   /// Checks whether another process with this node's id answers at `known_at`, this node's address
   /// in the epoch. Calls `go_on` if there is no such process or once it has exited. If the other

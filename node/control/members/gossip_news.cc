@@ -25,7 +25,7 @@ void GossipNews::take(const gossip::Event& event) {
     case gossip::EventKind::conflict:
       return report_conflict(member, who);
     case gossip::EventKind::elsewhere:
-      return seams_.strangers.doubles().heard_of(member.address);
+      return seams_.unheard_nodes.duplicate_ids().heard_of(member.address);
     case gossip::EventKind::epoch_ahead:
       return seams_.fetcher.fetch(member.address);
     case gossip::EventKind::epoch_differs:
@@ -38,7 +38,7 @@ void GossipNews::take(const gossip::Event& event) {
 }
 
 void GossipNews::report_conflict(const gossip::Member& member, const std::string& who) {
-  if (member.id == self_) return seams_.strangers.doubles().met(member.address);
+  if (member.id == self_) return seams_.unheard_nodes.duplicate_ids().met(member.address);
   seams_.log.warn("gossip",
                   who +
                       " has or had the same address as this node; if it still runs, give one of "
@@ -48,7 +48,7 @@ void GossipNews::report_conflict(const gossip::Member& member, const std::string
 /// Logs that a node uses a different cluster name or gossip key, unless SilentNodes has already
 /// logged it. `address` is empty if that node made contact over TCP.
 void GossipNews::report_stranger(const Address& address) const {
-  const auto& silences = seams_.strangers.silent_nodes().known();
+  const auto& silences = seams_.unheard_nodes.silent_nodes().known();
   const bool is_known = address.host.empty() ? !silences.empty() : silences.contains(address);
   if (is_known) return;
   seams_.log.warn("gossip",

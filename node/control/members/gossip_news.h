@@ -17,7 +17,7 @@ class GossipNews {
  public:
   struct Seams {
     Log& log;
-    Strangers& strangers;
+    UnheardNodes& unheard_nodes;
     EpochFetcher& fetcher;
   };
   GossipNews(Seams seams, NodeId self) : seams_(seams), self_(self) {}

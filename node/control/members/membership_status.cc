@@ -19,7 +19,7 @@ std::string wiped(const Member& member) {
 
 }  // namespace
 
-wire::NodeStanding Standing::get() const {
+wire::NodeStanding MembershipStatus::get() const {
   if (seams_.members.epoch() != nullptr) {
     return seams_.members.is_member() ? wire::NodeStanding::member : wire::NodeStanding::former;
   }
@@ -27,7 +27,7 @@ wire::NodeStanding Standing::get() const {
   return options_.has_initial_members ? wire::NodeStanding::forming : wire::NodeStanding::waiting;
 }
 
-std::vector<std::string> Standing::blockers() const {
+std::vector<std::string> MembershipStatus::blockers() const {
   if (const auto& restored = seams_.restore.restored()) return {*restored};
   const auto& own = seams_.restore.own();
   const bool is_refused = seams_.members.is_named() && !seams_.members.is_member();
@@ -64,7 +64,7 @@ std::vector<std::string> Standing::blockers() const {
 
 /// Returns a message for the operator if this node has left the cluster, was removed, or is being
 /// removed. Otherwise returns an empty list. Call this only once the node has an epoch.
-std::vector<std::string> Standing::blockers_of_member() const {
+std::vector<std::string> MembershipStatus::blockers_of_member() const {
   if (seams_.members.is_member()) return {};
   const auto epoch = std::to_string(seams_.members.epoch()->number().number);
   if (seams_.members.is_named()) {
@@ -80,7 +80,7 @@ std::vector<std::string> Standing::blockers_of_member() const {
 
 /// Returns the reasons why the cluster has not formed yet. The list starts with one line for each
 /// node that is running but whose gossip does not arrive.
-std::vector<std::string> Standing::missing_founders() const {
+std::vector<std::string> MembershipStatus::missing_founders() const {
   std::vector<std::string> out;
   for (const auto& [door, why] : seams_.silent_nodes.known()) {
     out.push_back(words(why, {door.text()}));
@@ -92,14 +92,14 @@ std::vector<std::string> Standing::missing_founders() const {
   return out;
 }
 
-void Standing::report() {
+void MembershipStatus::report() {
   auto lines = blockers();
   if (lines == reported_) return;
   for (const auto& line : lines) seams_.log.info("cluster", line);
   reported_ = std::move(lines);
 }
 
-void Standing::note_foreign(const std::shared_ptr<const Epoch>& epoch) {
+void MembershipStatus::note_foreign(const std::shared_ptr<const Epoch>& epoch) {
   if (foreign_ == nullptr || epoch->number() > foreign_->number()) foreign_ = epoch;
   report();
 }

@@ -15,7 +15,7 @@
 namespace coterie {
 
 /// Reports whether this node belongs to a cluster and, if not, why and what the operator can do.
-class Standing {
+class MembershipStatus {
  public:
   struct Seams {
     Log& log;
@@ -31,7 +31,7 @@ class Standing {
     /// True if the setting cluster.initial_members lists the nodes that form a new cluster.
     bool has_initial_members = false;
   };
-  Standing(Seams seams, Options options) : seams_(seams), options_(std::move(options)) {}
+  MembershipStatus(Seams seams, Options options) : seams_(seams), options_(std::move(options)) {}
 
   [[nodiscard]] wire::NodeStanding get() const;
   /// Says why this node does not belong to a cluster and what to do. Returns an empty list for a

@@ -13,7 +13,7 @@ namespace coterie {
 /// Returns a gossip header with an empty sender. This node may happen to send the message to
 /// itself. If it then saw its own id as the sender, it would think that another process uses that
 /// id.
-gossip::Header DoorQuestions::header() const {
+gossip::Header TcpProbes::header() const {
   const auto& epoch = seams_.epochs.newest();
   const bool is_born = epoch != nullptr && !epoch->cluster().is_zero();
   return {.cluster = {.name_hash = hash64(cluster_name_),
@@ -23,13 +23,13 @@ gossip::Header DoorQuestions::header() const {
           .epoch = {}};
 }
 
-Bytes DoorQuestions::seal_question(std::uint64_t request_id) const {
+Bytes TcpProbes::seal_question(std::uint64_t request_id) const {
   const Bytes state = gossip::exchange_to_check_seal(header(), seams_.seal);
   return wire::encode(wire::PushPull{.state = state}, wire::Kind::push_pull,
                       {.request_id = request_id});
 }
 
-Bytes DoorQuestions::introduction(std::uint64_t request_id) const {
+Bytes TcpProbes::introduction(std::uint64_t request_id) const {
   const auto& self = seams_.gossip.self();
   auto named = header();
   named.sender = self.id;
@@ -46,8 +46,8 @@ Bytes DoorQuestions::introduction(std::uint64_t request_id) const {
                       {.request_id = request_id});
 }
 
-void DoorQuestions::check_seal(const Address& door, Duration patience,
-                               std::function<void(std::optional<Silence>)> done) const {
+void TcpProbes::check_seal(const Address& door, Duration patience,
+                           std::function<void(std::optional<Silence>)> done) const {
   const auto make = [this](std::uint64_t id) { return seal_question(id); };
   seams_.calls.call(door, make, patience, [done = std::move(done)](auto reply) {
     done(reply ? std::nullopt : silence_in(reply.error()));

@@ -18,7 +18,7 @@ namespace coterie {
 
 /// Contacts another node's gossip door over TCP, for cases in which gossip packets may not get
 /// through. For example, it asks whether that node would accept this node's gossip at all.
-class DoorQuestions {
+class TcpProbes {
  public:
   struct Seams {
     Calls& calls;
@@ -26,7 +26,7 @@ class DoorQuestions {
     const gossip::Gossip& gossip;
     const gossip::PacketSeal& seal;
   };
-  DoorQuestions(Seams seams, std::string cluster_name, RunId run)
+  TcpProbes(Seams seams, std::string cluster_name, RunId run)
       : seams_(seams), cluster_name_(std::move(cluster_name)), run_(run) {}
 
   /// Asks the node at the door whether it would accept this node's gossip. If the node refuses,

@@ -8,7 +8,7 @@
 
 namespace coterie {
 
-Strangers::Strangers(const Seams& seams, const Options& options)
+UnheardNodes::UnheardNodes(const Seams& seams, const Options& options)
     : members_(seams.members),
       gossip_(seams.gossip.gossip()),
       initial_members_(options.initial_members),
@@ -22,20 +22,20 @@ Strangers::Strangers(const Seams& seams, const Options& options)
                      .calls = seams.calls,
                      .silent = [this] { return unheard(); },
                      .question = [this](auto id) { return questions_.seal_question(id); }}),
-      doubles_({.clock = seams.clock,
-                .timers = seams.timers,
-                .log = seams.log,
-                .calls = seams.calls,
-                .introduction = [this](auto id) { return questions_.introduction(id); },
-                .on_copy = seams.on_copy},
-               {.node = members_.self(),
-                .run = options.run,
-                .door = gossip_.self().address,
-                .is_bound_there = options.is_bound_at_door}) {}
+      duplicate_ids_({.clock = seams.clock,
+                      .timers = seams.timers,
+                      .log = seams.log,
+                      .calls = seams.calls,
+                      .introduction = [this](auto id) { return questions_.introduction(id); },
+                      .on_copy = seams.on_copy},
+                     {.node = members_.self(),
+                      .run = options.run,
+                      .door = gossip_.self().address,
+                      .is_bound_there = options.is_bound_at_door}) {}
 
 /// Returns the nodes from which gossip is expected but does not arrive. Gossip is expected from all
 /// members or, before the first epoch, from the nodes that are to form the new cluster.
-std::vector<SilentNodes::Door> Strangers::unheard() const {
+std::vector<SilentNodes::Door> UnheardNodes::unheard() const {
   std::set<Address> heard = {gossip_.self().address};
   for (const auto* member : gossip_.members()) {
     if (members_.is_heard(member->id)) heard.insert(member->address);

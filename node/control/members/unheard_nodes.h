@@ -21,7 +21,7 @@ namespace coterie {
 
 /// Handles two problems: nodes whose gossip does not reach this node, and other processes that use
 /// this node's id.
-class Strangers {
+class UnheardNodes {
  public:
   struct Seams {
     const Clock& clock;
@@ -43,13 +43,13 @@ class Strangers {
     /// No other process can then listen there.
     bool is_bound_at_door = false;
   };
-  Strangers(const Seams& seams, const Options& options);
+  UnheardNodes(const Seams& seams, const Options& options);
 
-  [[nodiscard]] const DoorQuestions& questions() const { return questions_; }
+  [[nodiscard]] const TcpProbes& questions() const { return questions_; }
   [[nodiscard]] SilentNodes& silent_nodes() { return silent_nodes_; }
   [[nodiscard]] const SilentNodes& silent_nodes() const { return silent_nodes_; }
-  [[nodiscard]] Doubles& doubles() { return doubles_; }
-  [[nodiscard]] const Doubles& doubles() const { return doubles_; }
+  [[nodiscard]] DuplicateIds& duplicate_ids() { return duplicate_ids_; }
+  [[nodiscard]] const DuplicateIds& duplicate_ids() const { return duplicate_ids_; }
 
  private:
   [[nodiscard]] std::vector<SilentNodes::Door> unheard() const;
@@ -57,9 +57,9 @@ class Strangers {
   const Membership& members_;
   const gossip::Gossip& gossip_;
   std::vector<Address> initial_members_;
-  DoorQuestions questions_;
+  TcpProbes questions_;
   SilentNodes silent_nodes_;
-  Doubles doubles_;
+  DuplicateIds duplicate_ids_;
 };
 
 }  // namespace coterie

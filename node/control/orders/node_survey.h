@@ -30,7 +30,7 @@ class NodeSurvey {
     Calls& calls;
     FileSystem& files;
     const EpochLog& epochs;
-    const DoorQuestions& questions;
+    const TcpProbes& questions;
     std::function<wire::NodeStanding()> standing;
     /// Measures how much data this node holds. See Control::Environment::sizes.
     std::function<void(bool with_partitions, std::function<void(NodeSizes)>)> sizes;

@@ -182,7 +182,7 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
               .floor = replica::register_floor(active.generation),
               .now = now.wall,
               .local = local ? std::move(local->record) : Bytes(),
-              .last = leases_.of(active.key),
+              .last = last_ballots_.of(active.key),
               .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); }}),
          now);
 }
@@ -197,7 +197,7 @@ void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
     orders = carry_out(id, active, orders, now);
   }
   if (!active.proposer.is_idle()) return;
-  if (!active.proposer.chosen().is_none()) leases_.note(active.key, active.proposer.chosen());
+  if (!active.proposer.chosen().is_none()) last_ballots_.note(active.key, active.proposer.chosen());
   active.rounds_lost = 0;
   active.asked = Ask::nothing;
   if (!active.proposer.has_work()) return release(id, active);
@@ -210,7 +210,7 @@ Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Order
                                    const Now& now) {
   forget_orders(active);
   active.asked = orders.ask;
-  if (orders.ask == Ask::accept) leases_.forget(active.key);
+  if (orders.ask == Ask::accept) last_ballots_.forget(active.key);
   active.late_at = now.time + patience;
   parts_.timers.add(active.late_at,
                     make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::hedge}));

@@ -142,7 +142,7 @@ class Applies {
   Slab<Active> actives_;
   Slab<Order> orders_;
   std::unordered_map<Bytes, std::uint64_t> by_key_;
-  Leases leases_;
+  LastBallots last_ballots_;
   Watches watches_;
   registers::RequestNumber next_request_ = 1;
   std::size_t calls_ = 0;

@@ -12,7 +12,7 @@ namespace coterie::coordinator {
 /// Remembers the registers that this coordinator changed recently, with the ballot of each change.
 /// The coordinator may change such a register again without first asking the owners for Paxos
 /// promises. Memory use is bounded: a key is forgotten when another key hashes to the same slot.
-class Leases {
+class LastBallots {
  public:
   /// Returns the ballot of this key's last change, or an empty Ballot if it is not known.
   [[nodiscard]] Ballot of(BytesView key) const {

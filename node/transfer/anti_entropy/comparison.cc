@@ -257,9 +257,9 @@ void Comparison::ask_digests(PartitionId partition, KeyRange keys) {
   const bool is_short = !is_wide_ && ours->entries.size() <= limits::range_hashes_few;
   for (const auto& entry : ours->entries) {
     if (is_short) {
-      message.short_hashes.push_back(folded_short(entry.leaf_hash, salt_));
+      message.short_hashes.push_back(short_hash16(entry.leaf_hash, salt_));
     } else {
-      message.hashes.push_back(folded(entry.leaf_hash, salt_));
+      message.hashes.push_back(short_hash32(entry.leaf_hash, salt_));
     }
   }
   ask<wire::RangeDigestsReply>(partition, message,

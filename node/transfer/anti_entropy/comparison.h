@@ -36,7 +36,8 @@ struct Compared {
 ///
 /// The caller drives the comparison with step(). Only a few requests are in flight at a time, and
 /// no data is modified. A concurrent write may look like a difference. A collision of shortened
-/// hashes (folded.h) may hide a difference, but the next comparison finds it. Used by one thread.
+/// hashes (short_hash.h) may hide a difference, but the next comparison finds it. Used by one
+/// thread.
 class Comparison {
  public:
   struct Events {

@@ -29,7 +29,7 @@ std::vector<std::uint32_t> folded_level(const PartitionTree* tree, unsigned leve
                                         std::uint64_t salt) {
   if (tree == nullptr) return std::vector<std::uint32_t>(std::size_t{1} << (4 * level));
   std::vector<std::uint32_t> out;
-  for (const auto& cell : tree->level(level)) out.push_back(folded(cell.hash, salt));
+  for (const auto& cell : tree->level(level)) out.push_back(short_hash32(cell.hash, salt));
   return out;
 }
 
@@ -145,8 +145,8 @@ Result<Bytes> ComparisonAnswers::answer(const wire::RangeDigests& message,
   if (!contents) return std::unexpected(contents.error());
   const bool is_short = !message.short_hashes.empty();
   const auto fold = [&](const RangeContents::Entry& entry) -> std::uint32_t {
-    return is_short ? folded_short(entry.leaf_hash, message.salt)
-                    : folded(entry.leaf_hash, message.salt);
+    return is_short ? short_hash16(entry.leaf_hash, message.salt)
+                    : short_hash32(entry.leaf_hash, message.salt);
   };
   std::vector<std::uint32_t> sent = message.hashes;
   if (is_short) sent.assign(message.short_hashes.begin(), message.short_hashes.end());

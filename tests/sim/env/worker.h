@@ -50,7 +50,8 @@ class SimPool final : public Worker {
   SimPool(SimWorld& world, NodeIndex node, SimFileSystem& disk);
 
   void submit(std::move_only_function<void()> work, std::move_only_function<void()> done) override;
-  /// Returns a function that counts page faults, for PagePool::Parts. The count grows now and then.
+  /// Returns a function that counts page faults, for PrefetchPool::Parts. The count grows now and
+  /// then.
   [[nodiscard]] std::function<std::uint64_t()> faults();
 
  private:

@@ -79,15 +79,15 @@ class SimTable final : public Table {
   std::optional<Pending> pending_;
 };
 
-/// The PagePool through which a shard reads its table. Sometimes a page is not in memory, and the
-/// read must wait.
+/// The PrefetchPool through which a shard reads its table. Sometimes a page is not in memory, and
+/// the read must wait.
 struct SimPages {
   SimPages(SimWorld& world, NodeIndex node, SimTable& table, const Clock& clock)
       : threads(world, node, table.disk()),
         pool({.table = table, .worker = threads, .clock = clock, .faults = threads.faults()}) {}
 
   SimPool threads;
-  PagePool pool;
+  PrefetchPool pool;
 };
 
 }  // namespace coterie::sim

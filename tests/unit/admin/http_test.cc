@@ -275,14 +275,14 @@ TEST_CASE("who connects and says nothing keeps nobody else waiting") {
 TEST_CASE("a taken port is said at the start, with what to do") {
   Door door;
   const auto second =
-      HttpDoor::open(door.http->address(), [](const HttpRequest&) { return HttpAnswer{}; });
+      HttpServer::open(door.http->address(), [](const HttpRequest&) { return HttpAnswer{}; });
   REQUIRE_FALSE(second);
   CHECK(second.error().code == ErrorCode::io);
   CHECK(
       second.error().message ==
       "doors.admin: cannot listen on " + door.http->address().text() +
           ": Address already in use; stop the process that uses this address, or set another one");
-  CHECK_FALSE(HttpDoor::open({.host = "256.1.1.1", .port = 1}, [](const HttpRequest&) {
+  CHECK_FALSE(HttpServer::open({.host = "256.1.1.1", .port = 1}, [](const HttpRequest&) {
                 return HttpAnswer{};
               }).has_value());
 }
@@ -291,7 +291,7 @@ TEST_CASE("more requests than threads all get their answer; closing waits for th
   std::atomic<int> running = 0;
   std::promise<void> may_end;
   const auto ended = may_end.get_future().share();
-  auto door = HttpDoor::open(any_port, [&](const HttpRequest&) {
+  auto door = HttpServer::open(any_port, [&](const HttpRequest&) {
     ++running;
     running.notify_all();
     ended.wait();

@@ -25,10 +25,10 @@ struct AnyDoor {
   std::vector<topology::Order> orders;
   Result<topology::Answer> answer = topology::Answer{.epoch = epoch_of(3)};
   int stops = 0;
-  std::unique_ptr<admin::HttpDoor> http;
+  std::unique_ptr<admin::HttpServer> http;
 
   AnyDoor() {
-    auto opened = admin::HttpDoor::open(
+    auto opened = admin::HttpServer::open(
         any_port,
         admin::routes(
             {.status =

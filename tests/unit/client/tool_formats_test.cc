@@ -3,9 +3,9 @@
 #include <string>
 
 #include "base/random.h"
+#include "base/utf8.h"
 #include "client/tool/files/json.h"
 #include "client/tool/files/tsv.h"
-#include "client/tool/utf8.h"
 
 using namespace coterie;
 using namespace coterie::tool;

@@ -40,7 +40,7 @@ struct Rig {
   WorkerByHand commit;
   WorkerByHand checkpoint;
   TimersByHand timers;
-  PagePool* pages = nullptr;
+  PrefetchPool* pages = nullptr;
   LogStoreOptions options = small_options();
   std::unique_ptr<LogStore> store;
 

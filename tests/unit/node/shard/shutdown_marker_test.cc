@@ -90,21 +90,22 @@ TEST_CASE("on a full disk a run begins, and leaves no note that speaks for an ea
 }
 
 TEST_CASE("the note has the bytes it always had; damage and newer formats are told apart") {
-  const RunNote note{.boot = "ab", .has_ended = true, .doubt = 0x0102030405060708};
-  const Bytes bytes = encode_run_note(note);
+  const ShutdownMarker note{.boot = "ab", .has_ended = true, .doubt = 0x0102030405060708};
+  const Bytes bytes = encode_shutdown_marker(note);
   const std::string_view before(
       "\x01\x00\x01\x08\x07\x06\x05\x04\x03\x02\x01\x02\x00"
       "ab",
       15);
   CHECK(BytesView(bytes).substr(0, bytes.size() - 8) == before);
-  CHECK(decode_run_note(bytes) == note);
-  CHECK(decode_run_note(damaged(bytes)).error().code == ErrorCode::corrupt);
+  CHECK(decode_shutdown_marker(bytes) == note);
+  CHECK(decode_shutdown_marker(damaged(bytes)).error().code == ErrorCode::corrupt);
   for (std::size_t size = 0; size < bytes.size(); ++size) {
-    CHECK(decode_run_note(BytesView(bytes).substr(0, size)).error().code == ErrorCode::corrupt);
+    CHECK(decode_shutdown_marker(BytesView(bytes).substr(0, size)).error().code ==
+          ErrorCode::corrupt);
   }
   Bytes newer = bytes;
   newer[0] = 2;
-  CHECK(decode_run_note(newer).error().code == ErrorCode::unsupported_version);
+  CHECK(decode_shutdown_marker(newer).error().code == ErrorCode::unsupported_version);
   World world;
   REQUIRE(replace_file(world.disk, path, newer));
   const auto refused = begin_run(world.disk, path, {.boot = "a", .fresh_doubt = 1});

@@ -97,10 +97,10 @@ TEST_CASE("a new node needs room for its log, whole segments a shard, however li
   CHECK_FALSE(report.problems.empty());
   // The new owner gets a terabyte. The log needs far less room, because its segments are used again
   // and again.
-  const auto much = room_for(1ULL << 40, 1, false);
+  const auto much = disk_need(1ULL << 40, 1, false);
   CHECK(much.log_bytes < 3 * limits::overlay_bytes);
-  CHECK(room_for(1ULL << 40, 1, true).log_bytes < much.log_bytes);
-  CHECK(room_for(0, 8, false).bytes() == 0);
+  CHECK(disk_need(1ULL << 40, 1, true).log_bytes < much.log_bytes);
+  CHECK(disk_need(0, 8, false).bytes() == 0);
 }
 
 TEST_CASE("the time is what was measured, but never less than the rate allows") {

@@ -145,7 +145,7 @@ TEST_CASE("while memory is short the loop takes none that it may have to make ro
   Rig rig;
   WorkerByHand readers;
   std::uint64_t faults = 0;
-  PagePool pool(
+  PrefetchPool pool(
       {.table = rig.memory_table, .worker = readers, .clock = rig.timers, .faults = [&faults] {
          return faults;
        }});

@@ -259,7 +259,7 @@ TEST_CASE("what a tree that deepens would wait for is read beside the loop") {
   Rig rig;
   WorkerByHand readers;
   std::uint64_t faults = 0;
-  PagePool pool(
+  PrefetchPool pool(
       {.table = rig.memory_table, .worker = readers, .clock = rig.timers, .faults = [&faults] {
          return faults;
        }});

@@ -25,7 +25,7 @@ struct PoolRig {
   WorkerByHand worker;
   TimersByHand timers;
   std::uint64_t faults = 0;
-  PagePool pool{
+  PrefetchPool pool{
       {.table = table, .worker = worker, .clock = timers, .faults = [this] { return faults; }}};
 
   void pass(Duration time) {
@@ -113,7 +113,7 @@ TEST_CASE("as many fetches as may wait, and no more") {
 TEST_CASE("a store sends reads of what is in its overlay nowhere") {
   Rig rig;
   std::uint64_t faults = 0;
-  PagePool pool(
+  PrefetchPool pool(
       {.table = *rig.table, .worker = rig.checkpoint, .clock = rig.timers, .faults = [&faults] {
          return faults;
        }});

@@ -17,7 +17,7 @@ constexpr std::uint64_t keys = 300;
 
 std::uint16_t short_hash(BytesView key, std::uint64_t version) {
   const Bytes record = RepairWorld::version(key, version);
-  return folded_short(leaf_hash(key, *peek_digest(key, record)), salt);
+  return short_hash16(leaf_hash(key, *peek_digest(key, record)), salt);
 }
 
 /// Compares one partition of side 0 with side 1. Returns the keys that differ.
