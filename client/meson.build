@@ -1,7 +1,8 @@
 client_lib = static_library('coterie_client',
-  'client.cc', 'core/core.cc', 'core/core_tries.cc', 'election.cc', 'core/exchange.cc', 'core/links.cc', 'lock.cc',
-  'core/lock_rules.cc', 'options.cc', 'results.cc',
-  'core/retry_rules.cc', 'core/ring.cc', 'core/ring_source.cc', 'core/node_health.cc', 'core/window.cc', 'core/log_in.cc', 'core/client_tls.cc',
+  'client.cc', 'election.cc', 'lock.cc', 'options.cc', 'results.cc',
+  'core/client_tls.cc', 'core/core.cc', 'core/exchange.cc', 'core/links.cc', 'core/lock_rules.cc',
+  'core/log_in.cc', 'core/node_health.cc', 'core/retry_rules.cc', 'core/ring.cc',
+  'core/ring_source.cc', 'core/window.cc',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [base, wire, env, ring, threads])
 client = declare_dependency(link_with: client_lib, include_directories: root,

@@ -4,7 +4,9 @@
 #include <string>
 #include <utility>
 
+#include <tuple>
 #include "base/limits.h"
+#include "client/core/backoff.h"
 
 namespace coterie::client {
 namespace {
@@ -17,6 +19,29 @@ RequestId draw_request_id(Random& random) {
   RequestId id;
   while (id.is_zero()) id = {.high = random.next(), .low = random.next()};
   return id;
+}
+
+using namespace std::chrono_literals;
+
+/// The maximum safety margin that is subtracted from the deadline sent to a node. It leaves time
+/// for the answer to reach the client before the call times out.
+constexpr std::chrono::milliseconds answer_margin_most = 100ms;
+
+/// A node counts as silent if it has not answered for `slow_answers` times its recent average
+/// latency. The client waits at least RetryOptions::read_attempt before it concludes that.
+constexpr int slow_answers = 4;
+
+std::uint32_t wire_deadline_ms(Duration left) {
+  const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left);
+  const auto margin = std::min(left_ms / 10, answer_margin_most);
+  return static_cast<std::uint32_t>(std::max<std::int64_t>(1, (left_ms - margin).count()));
+}
+
+Error unknown_bucket(const std::string& name, const Epoch& epoch) {
+  std::string known;
+  for (const auto& bucket : epoch.buckets()) known += (known.empty() ? "" : ", ") + bucket.name;
+  return {.code = ErrorCode::unknown_bucket,
+          .message = "there is no bucket \"" + name + "\"; the cluster has: " + known};
 }
 
 }  // namespace
@@ -359,6 +384,365 @@ void ClientCore::on_frame(ConnectionId connection, const wire::FrameHeader& head
 void ClientCore::on_closed(ConnectionId connection, const Error& why) {
   const Event event(*this);
   if (!source_.on_closed(connection, why)) links_.on_closed(connection, why);
+}
+
+void ClientCore::route(Call& call) {
+  const Epoch& epoch = *source_.ring().epoch;
+  ++call.tries;
+  const std::string& name = bucket_of(call.request);
+  const auto* bucket = epoch.bucket(name);
+  // The bucket may be so new that this client's epoch does not list it yet. A retry may succeed
+  // with a newer epoch.
+  if (bucket == nullptr) return on_failure(call, unknown_bucket(name, epoch), false);
+  const PartitionId partition = partition_of(call.request, epoch, bucket->id);
+  if (partition.value >= epoch.partitions()) {
+    return finish(call, {.code = ErrorCode::invalid_argument,
+                         .message = "the bucket has partitions 0 to " +
+                                    std::to_string(epoch.partitions() - 1)});
+  }
+  if (const auto target = choose(call, *bucket, partition)) return wait_for(call, *target);
+  source_.refresh();
+  on_failure(call,
+             {.code = ErrorCode::unavailable,
+              .message = "no owner can be reached: the asked node hears nothing from any of them"},
+             false);
+}
+
+/// Chooses the node to ask, normally an owner. The preferences are, in this order:
+/// 1. owners without signs of a failure
+/// 2. owners that this call has not asked yet
+/// 3. the owner with the fewest requests on its link (in a linearizable bucket: the first owner)
+///
+/// Ties are broken at random. If every owner seems dead and the bucket is sloppy, it takes the
+/// first fallback that seems alive.
+std::optional<Target> ClientCore::choose(const Call& call, const Bucket& bucket,
+                                         PartitionId partition) {
+  const Ring& ring = source_.ring();
+  const Instant now = env_.clock.now();
+  const auto owners = ring.epoch->owners(partition);
+  std::optional<Target> best;
+  std::tuple<int, bool, std::size_t> best_rank;
+  // In a linearizable bucket, all clients prefer the owners in the same order. Changes are fastest
+  // if the same node coordinates all changes of a partition key.
+  const std::size_t first = bucket.is_linearizable() ? 0 : random_.below(owners.size());
+  for (std::size_t i = 0; i < owners.size(); ++i) {
+    const NodeId owner = owners[(first + i) % owners.size()];
+    const Ring::Node* node = ring.node(owner);
+    const auto target = node == nullptr ? std::nullopt : node->target(partition);
+    if (!target) continue;
+    const auto prospect = links_.prospect(*target, now);
+    const int doubt = health_.doubt(owner, node->liveness, prospect.is_usable, now);
+    const bool was_asked = std::ranges::find(call.asked, owner) != call.asked.end();
+    const std::tuple rank{doubt, was_asked, bucket.is_linearizable() ? i : prospect.load};
+    if (best && rank >= best_rank) continue;
+    best = target;
+    best_rank = rank;
+  }
+  const bool is_hopeless = !best || std::get<0>(best_rank) == NodeHealth::doubt_most;
+  if (!is_hopeless || !bucket.sloppy) return best;
+  for (const NodeId id : ring.epoch->preference_list(partition, 2 * owners.size())) {
+    const Ring::Node* node = ring.node(id);
+    const auto target = node == nullptr ? std::nullopt : node->target(partition);
+    if (!target || std::ranges::find(owners, id) != owners.end()) continue;
+    const int doubt =
+        health_.doubt(id, node->liveness, links_.prospect(*target, now).is_usable, now);
+    if (doubt < NodeHealth::doubt_most) return target;
+  }
+  return best;
+}
+
+void ClientCore::wait_for(Call& call, const Target& target) {
+  call.state = Call::State::waiting;
+  call.target = target;
+  const Instant now = env_.clock.now();
+  arm(call, std::min(call.deadline, now + options_.retry.read_attempt), now);
+  links_.enqueue(target, call.id);
+}
+
+bool ClientCore::drop_late(CallId id) {
+  Call* call = find(id);
+  if (call == nullptr || !comes_too_late(*call, env_.clock.now())) return false;
+  // The link has already taken this call out of its queue. Leave the state `waiting`, so that
+  // ending the call does not try to take it out again.
+  call->state = Call::State::pausing;
+  shed(*call);
+  return true;
+}
+
+std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) {
+  Call* call = find(id);
+  if (call == nullptr || call->state != Call::State::waiting) return std::nullopt;
+  // The link has already taken this call out of its queue. Leave the state `waiting`, so that
+  // ending the call does not try to take it out again.
+  call->state = Call::State::pausing;
+  const Instant now = env_.clock.now();
+  const Epoch& epoch = *source_.ring().epoch;
+  if (call->is_in_doubt && call->is_bound() &&
+      (run != call->run || epoch.number() != call->epoch)) {
+    std::string before = call->last_sent_error ? call->last_sent_error->message : "no answer";
+    finish(*call, {.code = ErrorCode::unknown_outcome,
+                   .message = std::move(before) +
+                              "; the client cannot try it again, because the asked node has "
+                              "restarted or the ring has changed"});
+    return std::nullopt;
+  }
+  if (now >= call->deadline) {
+    expire(*call);
+    return std::nullopt;
+  }
+  const auto* bucket = epoch.bucket(bucket_of(call->request));
+  if (bucket == nullptr) {
+    finish(*call, unknown_bucket(bucket_of(call->request), epoch));
+    return std::nullopt;
+  }
+  call->state = Call::State::sent;
+  call->sent = now;
+  call->current = try_id;
+  call->run = run;
+  call->epoch = epoch.number();
+  call->asked.push_back(call->target.node);
+  // Call frame_of() before is_bound(), because it gives a linearizable write its sequence number. A
+  // write without that number counts as bound: it cannot be retried at another node.
+  Bytes frame = frame_of(*call, *bucket, try_id, now);
+  call->next_step = call->is_bound() || call->is_watch()
+                        ? call->deadline
+                        : std::min(call->deadline, now + options_.retry.read_attempt);
+  arm(*call, call->next_step, now);
+  ++counters_.tries;
+  return frame;
+}
+
+Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Instant now) {
+  const wire::Envelope envelope{.request_id = try_id.value,
+                                .deadline_ms = wire_deadline_ms(call.deadline - now)};
+  const auto* scan = std::get_if<ScanCall>(&call.request);
+  if (!bucket.is_linearizable() || (scan != nullptr && scan->range.partition_key.empty())) {
+    return encode(call.request, bucket.id, envelope);
+  }
+  const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
+  if (!call.is_write()) {
+    return encode_apply(call.request, bucket.id, {.id = {}, .follows_silence = follows_silence},
+                        envelope);
+  }
+  if (call.change == 0) {
+    call.change = changes_.begin();
+    call.first_sent = now;
+  }
+  const auto age = std::chrono::ceil<std::chrono::milliseconds>(now - call.first_sent).count();
+  const bool is_first = call.asked.size() == 1;
+  return encode_apply(
+      call.request, bucket.id,
+      {.id = changes_.id(call.change),
+       .answered_through = changes_.answered_through(),
+       .age_ms = is_first ? 0 : static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1)),
+       .follows_silence = follows_silence},
+      envelope);
+}
+
+/// Reports how long this call has waited without an answer, so that its link can lower the limit on
+/// requests in flight. Scans are ignored, because their latency depends on how much they read.
+void ClientCore::note_silence(const Call& call, Instant now) {
+  if (std::holds_alternative<ScanCall>(call.request)) return;
+  links_.on_silence(call.target, call.is_write(), now - call.sent, now);
+}
+
+/// If the error may come from a timeout at the node, tells the link how long the reply took, so
+/// that it can lower its limit on requests in flight. A successful reply would have taken even
+/// longer. Other errors are ignored: a node sends them at once, so they say nothing about its
+/// latency.
+void ClientCore::note_late_error(const Call& call, ErrorCode code, Instant now) {
+  const bool is_late = code == ErrorCode::expired || code == ErrorCode::unavailable ||
+                       code == ErrorCode::unknown_outcome;
+  if (!is_late || std::holds_alternative<ScanCall>(call.request)) return;
+  links_.on_late_error(call.target, call.is_write(), now - call.sent, now);
+}
+
+/// Returns true if an unsent call has used more than half of its timeout, and its answer would
+/// probably arrive after its deadline. Such a call is not sent, because it would only delay other
+/// calls.
+bool ClientCore::comes_too_late(const Call& call, Instant now) const {
+  const Duration left = call.deadline - now;
+  return call.asked.empty() && now - call.began > left && left < 2 * links_.latency(call.target);
+}
+
+void ClientCore::on_not_sent(CallId id, const Error& why) {
+  Call* call = find(id);
+  if (call == nullptr || call->state != Call::State::waiting) return;
+  call->state = Call::State::pausing;
+  on_failure(*call, why, false);
+}
+
+void ClientCore::on_lost(CallId id, TryId try_id, const Error& why) {
+  Call* call = find(id);
+  if (call == nullptr || call->state != Call::State::sent || call->current != try_id) return;
+  on_failure(*call, {.code = ErrorCode::closed, .message = why.message}, true);
+}
+
+void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& header, BytesView body,
+                          Instant now) {
+  Call* call = find(sent.call);
+  const bool is_error = header.kind == wire::Kind::error;
+  const bool is_current =
+      call != nullptr && call->state == Call::State::sent && call->current == sent.id;
+  // The reply may belong to an earlier attempt of the call. Such a late reply is still used if it
+  // reports success, and ignored if it is an error.
+  if (call == nullptr || (is_error && !is_current)) {
+    ++counters_.replies_late;
+    return;
+  }
+  if (is_error) {
+    if (const auto error = wire::decode<wire::ErrorReply>(body)) {
+      note_late_error(*call, error->code, now);
+      return on_failure(*call,
+                        {.code = error->code,
+                         .message = std::string(error->message),
+                         .retry_after_ms = error->retry_after_ms},
+                        true);
+    }
+  } else if (auto reply =
+                 read_reply(call->request, header.kind, body, source_.ring().epoch->partitions());
+             reply || reply.error().code == ErrorCode::condition_failed) {
+    health_.on_answer(sent.target.node, now);
+    const bool is_scan = std::holds_alternative<ScanCall>(call->request);
+    if (is_current) {
+      links_.on_done(sent.target, is_scan, call->is_write(), now - call->sent, now);
+    }
+    if (!reply) return finish(*call, std::move(reply).error());
+    ++counters_.succeeded;
+    return succeed(take_out(*call), std::move(*reply));
+  }
+  ++counters_.replies_malformed;
+  if (!is_current) return;
+  on_failure(*call, {.code = ErrorCode::io, .message = "the node's answer cannot be read"}, true);
+}
+
+void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
+  if (was_sent) health_.on_failure(call.target.node, error.code, env_.clock.now());
+  if (was_sent && error.code == ErrorCode::overloaded) {
+    links_.on_refusal(call.target, std::chrono::milliseconds(error.retry_after_ms));
+  }
+  const TryFailure failure{.code = error.code, .was_sent = was_sent};
+  NextTry next = next_try(call.is_bound(), call.is_in_doubt, failure);
+  // Do not repeat a write at a fallback. The fallback may forward it to an owner that does not know
+  // the request id, and that owner would store the write a second time.
+  if (next == NextTry::same_node && !is_owner(call)) next = NextTry::none;
+  if (call.is_write() && leaves_in_doubt(failure)) call.is_in_doubt = true;
+  if (error.code == ErrorCode::not_owner || error.code == ErrorCode::stale_configuration ||
+      error.code == ErrorCode::unknown_bucket) {
+    source_.refresh();
+  }
+  call.was_last_sent = was_sent;
+  if (was_sent) call.last_sent_error = error;
+  call.last_error = std::move(error);
+  if (next == NextTry::none) return finish(call, reason(call));
+  try_again(call, next, was_sent);
+}
+
+/// Returns the error to report to the caller, normally that of the last attempt. If that attempt
+/// was never sent but an earlier one was, the earlier error says more. It is then returned instead,
+/// with the last error appended to its message.
+Error ClientCore::reason(const Call& call) {
+  if (call.was_last_sent || !call.last_sent_error) return *call.last_error;
+  Error told = *call.last_sent_error;
+  told.message += " (tried again elsewhere: " + call.last_error->message + ")";
+  return told;
+}
+
+bool ClientCore::is_owner(const Call& call) const {
+  const Epoch& epoch = *source_.ring().epoch;
+  const auto* bucket = epoch.bucket(bucket_of(call.request));
+  return bucket != nullptr &&
+         epoch.owns(call.target.node, partition_of(call.request, epoch, bucket->id));
+}
+
+void ClientCore::try_again(Call& call, NextTry where, bool was_sent) {
+  const auto pause = next_pause(call, was_sent);
+  if (!pause) return finish(call, reason(call));
+  if (was_sent) ++counters_.retries;
+  // Count the attempt here only if it must go to the same node. Other attempts are counted when
+  // route() chooses their node.
+  if (where == NextTry::same_node) ++call.tries;
+  try_after(call, *pause);
+}
+
+void ClientCore::try_after(Call& call, Duration pause) {
+  if (pause == Duration::zero()) return route(call);
+  call.state = Call::State::pausing;
+  const Instant now = env_.clock.now();
+  call.next_step = now + pause;
+  arm(call, call.next_step, now);
+}
+
+/// Returns true if the link has been waiting for an answer much longer than it usually does.
+bool ClientCore::is_silent(const Target& target, Instant now) const {
+  const Duration patience =
+      std::max<Duration>(options_.retry.read_attempt, slow_answers * links_.latency(target));
+  return links_.is_silent(target, patience, now);
+}
+
+/// Handles a call that has been queued on its link for too long. If the link is unresponsive, moves
+/// the call to another owner that is responding.
+void ClientCore::look_for_other(Call& call, Instant now) {
+  arm(call, std::min(call.deadline, now + options_.retry.read_attempt), now);
+  const bool is_fixed = call.is_in_doubt && call.is_bound();
+  if (is_fixed || !is_silent(call.target, now)) return;
+  health_.on_failure(call.target.node, ErrorCode::unavailable, now);
+  const Epoch& epoch = *source_.ring().epoch;
+  const auto* bucket = epoch.bucket(bucket_of(call.request));
+  if (bucket == nullptr) return;
+  const PartitionId partition = partition_of(call.request, epoch, bucket->id);
+  const auto other = choose(call, *bucket, partition);
+  if (!other || *other == call.target || is_silent(*other, now)) return;
+  links_.withdraw(call.target, call.id);
+  wait_for(call, *other);
+}
+
+/// Handles the timeout of one attempt. Retries the call if that is allowed. Otherwise the call
+/// keeps waiting until its deadline, because the answer may still arrive.
+void ClientCore::on_silence(Call& call) {
+  call.last_error = Error{.code = ErrorCode::io, .message = "the node did not answer in time"};
+  call.last_sent_error = call.last_error;
+  call.was_last_sent = true;
+  if (call.is_write()) call.is_in_doubt = true;
+  const Instant now = env_.clock.now();
+  if (now - call.sent >= slow_answers * links_.latency(call.target)) {
+    health_.on_failure(call.target.node, call.last_error->code, now);
+  }
+  note_silence(call, now);
+  const auto pause = next_pause(call, true);
+  if (!pause) {
+    call.next_step = call.deadline;
+    return;
+  }
+  ++counters_.retries;
+  try_after(call, *pause);
+}
+
+/// Returns the backoff before the next attempt, or nullopt if the call must not be retried.
+std::optional<Duration> ClientCore::next_pause(const Call& call, bool was_sent) {
+  if (call.tries >= options_.retry.attempts) return std::nullopt;
+  const Duration pause = pause_before(call, was_sent);
+  // Do not retry if the deadline would pass during the backoff.
+  if (env_.clock.now() + pause >= call.deadline) return std::nullopt;
+  // A retry after `overloaded` does not use the retry budget, because this error already lowers the
+  // client's limit on requests in flight to that shard (see Window).
+  const bool has_price = was_sent && call.last_error->code != ErrorCode::overloaded;
+  if (has_price && !budget_.take()) {
+    ++counters_.retries_denied;
+    return std::nullopt;
+  }
+  return pause;
+}
+
+/// Returns the backoff before the next attempt. It is zero if the first attempt failed with a
+/// connection error, because the other owners are probably reachable. A write that may have been
+/// executed always backs off.
+Duration ClientCore::pause_before(const Call& call, bool was_sent) {
+  const bool is_link_lost = !was_sent || call.last_error->code == ErrorCode::closed;
+  if (call.tries == 1 && is_link_lost && !call.is_in_doubt) return Duration::zero();
+  const Backoff backoff{.least = options_.retry.backoff_least, .most = options_.retry.backoff_most};
+  return std::max<Duration>(backoff.pause(std::max(call.tries, 1U), random_),
+                            std::chrono::milliseconds(call.last_error->retry_after_ms));
 }
 
 }  // namespace coterie::client

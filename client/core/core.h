@@ -117,7 +117,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   [[nodiscard]] Call::Request take_out(Call& call);
   [[nodiscard]] Call* find(CallId id) { return calls_.find(id); }
 
-  // The following functions handle the individual attempts of a call. Defined in core_tries.cc.
+  // The following functions handle the individual attempts of a call.
   void route(Call& call);
   [[nodiscard]] std::optional<Target> choose(const Call& call, const Bucket& bucket,
                                              PartitionId partition);

@@ -14,11 +14,14 @@ tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'c
   dependencies: [client, command_line, cli11])
 # Millions of records pass through this library, so it is compiled with the optimization of the build.
 tool_lib = static_library('coterie_tool',
-  'bulk/bulk.cc', 'bulk/export.cc', 'bulk/import.cc', 'interruption.cc', 'files/json.cc', 'one_key.cc', 'output.cc', 'progress.cc', 'bulk/record_flow.cc',
-  'guarded_program.cc', 'run_changes.cc', 'bulk/run_export.cc', 'run_lock.cc', 'bulk/summary.cc', 'files/tsv.cc',
-  'files/byte_source.cc', 'files/columns.cc', 'files/csv_rows.cc', 'files/csv_shape.cc', 'files/json_objects.cc',
-  'files/json_record.cc', 'files/lines.cc', 'files/record_file.cc', 'files/text.cc',
-  'files/tsv_reading.cc', 'files/tsv_rows.cc',
+  'guarded_program.cc', 'interruption.cc', 'one_key.cc', 'output.cc', 'progress.cc',
+  'run_changes.cc', 'run_lock.cc',
+  'bulk/bulk.cc', 'bulk/export.cc', 'bulk/import.cc', 'bulk/record_flow.cc', 'bulk/run_export.cc',
+  'bulk/summary.cc',
+  'files/byte_source.cc', 'files/columns.cc', 'files/csv_rows.cc', 'files/csv_shape.cc',
+  'files/json.cc', 'files/json_objects.cc', 'files/json_record.cc', 'files/lines.cc',
+  'files/record_file.cc', 'files/text.cc', 'files/tsv.cc', 'files/tsv_reading.cc',
+  'files/tsv_rows.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: get_option('b_sanitize') == 'none' ? [] : unhurried,
   link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library])

@@ -1,6 +1,5 @@
 explore_lib = static_library('coterie_explore',
-  'records.cc', 'world.cc', 'world_actions.cc', 'world_key.cc', 'world_oracles.cc',
-  'world_purge.cc',
+  'records.cc', 'world.cc', 'world_key.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, storage, replica, transfer])
 explore_all = [unit_main, base, storage, replica, transfer]
@@ -76,7 +75,7 @@ foreach plant : [
 endforeach
 
 # Changes and reads of linearizable partition keys.
-explore_registers_lib = static_library('coterie_explore_registers', 'registers/judge.cc', 'registers/resize.cc', 'registers/world.cc',
+explore_registers_lib = static_library('coterie_explore_registers', 'registers/world.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, storage, ring, replica, registers])
 explore_registers = executable('explore_registers', 'registers_test.cc',

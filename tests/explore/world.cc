@@ -4,9 +4,12 @@
 #include <bit>
 #include <optional>
 
+#include <string_view>
 #include "base/check.h"
+#include "base/codec.h"
 #include "node/replica/rules/merge.h"
 #include "node/replica/rules/mint.h"
+#include "node/replica/rules/purge.h"
 #include "storage/records/versions.h"
 #include "tests/explore/world_key.h"
 
@@ -22,6 +25,52 @@ std::uint8_t narrow(Generation generation) {
 ActorId actor_of(std::size_t owner, std::uint8_t drawn) {
   return ActorId{(owner + 1) * 256 + drawn};
 }
+
+constexpr std::array<std::string_view, 13> act_names = {"put",
+                                                        "put over what was read",
+                                                        "delete blindly",
+                                                        "delete what was read",
+                                                        "read first",
+                                                        "read next",
+                                                        "deliver",
+                                                        "deliver twice",
+                                                        "time out",
+                                                        "snapshot",
+                                                        "restore",
+                                                        "wipe",
+                                                        "refill"};
+
+void add_message(ByteWriter& writer, const Message& message) {
+  writer.u8(static_cast<std::uint8_t>(message.kind));
+  writer.u8(message.owner);
+  writer.u8(message.op);
+  writer.u8(message.generation);
+  writer.u8(message.known);
+  writer.u16(message.record);
+  writer.u8(message.round);
+  writer.u8(message.id);
+  writer.u8(message.purged);
+  writer.u16(message.actor);
+  writer.u8(message.has_failed ? 1 : 0);
+}
+
+std::string describe(const Message& message) {
+  const auto owner = std::to_string(message.owner);
+  if (message.kind == Message::Kind::write) {
+    const auto what = message.op == ops_most ? "a read's repair"
+                                             : "the record of write " + std::to_string(message.op);
+    return what + " of generation " + std::to_string(message.generation) + " to owner " + owner;
+  }
+  const auto step = message.id <= owners ? "list" : message.id <= 2 * owners ? "raise" : "apply";
+  const auto way = message.kind == Message::Kind::question ? " to owner " : " answered by owner ";
+  return std::string(step) + " of round " + std::to_string(message.round) + way + owner;
+}
+
+constexpr std::uint64_t other_digest = 7;
+/// A purge round of one page asks each owner three questions: list, raise and apply. Questions are
+/// numbered in this order. These are the first numbers of `raise` and of `apply`.
+constexpr std::uint8_t first_raise = owners + 1;
+constexpr std::uint8_t first_apply = 2 * owners + 1;
 
 }  // namespace
 
@@ -295,6 +344,296 @@ void World::refill() {
   }
   owner.copy.set_state(replica::CopyState::full);
   owner.is_lacking = false;
+}
+
+std::string describe(const Action& action) {
+  const std::string act(act_names[static_cast<std::size_t>(action.act)]);
+  const bool is_of_message = action.act == Act::deliver || action.act == Act::deliver_doubled ||
+                             action.act == Act::time_out;
+  if (is_of_message) return act + ": " + describe(action.message);
+  return act + ", owner " + std::to_string(action.owner);
+}
+
+std::vector<Action> World::actions() const {
+  std::vector<Action> out;
+  add_writes(out);
+  add_messages(out);
+  add_faults(out);
+  return out;
+}
+
+void World::add_writes(std::vector<Action>& out) const {
+  for (std::uint8_t owner = 0; owner < owners; ++owner) {
+    if (!may_read(owner)) continue;
+    // Owners 0 and 1 are equal until one of them has written. So it is enough to try the first
+    // write at owner 0.
+    const bool is_like_first = owner == 1 && ops_.empty();
+    if (ops_.size() < scope_->ops && owner < scope_->writers && !is_like_first) {
+      out.push_back({.act = Act::put, .owner = owner});
+      // A delete without a context deletes nothing, so it is not tried.
+      if (context_ != 0) out.push_back({.act = Act::put_seen, .owner = owner});
+      if (context_ != 0) out.push_back({.act = Act::remove_seen, .owner = owner});
+    }
+    if (ops_.empty()) continue;
+    if (!read_.is_given && reads_ < scope_->reads && ops_.size() < scope_->ops) {
+      out.push_back({.act = Act::begin_read, .owner = owner});
+    }
+    if (read_.is_given && read_.owner != owner) {
+      out.push_back({.act = Act::end_read, .owner = owner});
+    }
+  }
+}
+
+void World::add_messages(std::vector<Action>& out) const {
+  for (std::size_t i = 0; i < flight_.size(); ++i) {
+    const Message& message = flight_[i];
+    if (i > 0 && flight_[i - 1] == message) continue;
+    out.push_back({.act = Act::deliver, .message = message});
+    if (doubled_ < scope_->doubled) {
+      out.push_back({.act = Act::deliver_doubled, .message = message});
+    }
+    if (message.kind != Message::Kind::question || timeouts_ >= scope_->timeouts) continue;
+    if (rounds_[message.round].heard[message.id].kind == Message::Kind::answer) continue;
+    out.push_back({.act = Act::time_out, .message = message});
+  }
+}
+
+void World::add_faults(std::vector<Action>& out) const {
+  const Owner& owner = owners_[restored_owner];
+  if (restores_ < scope_->restores) {
+    if (!snapshot_.is_taken) out.push_back({.act = Act::snapshot, .owner = restored_owner});
+    const bool is_old = owner.record != snapshot_.record || owner.minted != 0 ||
+                        owner.copy.generation().value != snapshot_.generation;
+    if (is_old) out.push_back({.act = Act::restore, .owner = restored_owner});
+  }
+  if (wipes_ < scope_->wipes) out.push_back({.act = Act::wipe, .owner = restored_owner});
+  if (owner.is_lacking) out.push_back({.act = Act::refill, .owner = restored_owner});
+}
+
+Bytes World::fingerprint() const {
+  Bytes out;
+  ByteWriter writer(out);
+  for (const Owner& owner : owners_) {
+    writer.u64(owner.copy.actor().value);
+    writer.u8(static_cast<std::uint8_t>(owner.copy.generation().value));
+    writer.u8(static_cast<std::uint8_t>(owner.copy.purged().value));
+    writer.u8(static_cast<std::uint8_t>(owner.copy.state()));
+    writer.u16(owner.record);
+    writer.u8(owner.known);
+    writer.u8(owner.drawn);
+    writer.u8(owner.minted);
+    writer.u8(owner.runs);
+    writer.u8(owner.is_lacking ? 1 : 0);
+  }
+  for (const Op& op : ops_) {
+    writer.u64(op.dot.actor.value);
+    writer.u8(static_cast<std::uint8_t>(op.dot.sequence));
+    writer.u8(op.owner);
+    writer.u8(op.run);
+    writer.u8(op.holders);
+    writer.u8(op.sent_again);
+    writer.u8(op.seen);
+    writer.u8(static_cast<std::uint8_t>((op.is_delete ? 2 : 0) | (op.is_acknowledged ? 1 : 0)));
+  }
+  writer.u8(static_cast<std::uint8_t>(flight_.size()));
+  for (const Message& message : flight_) add_message(writer, message);
+  for (const Round& round : rounds_) {
+    for (const Message& heard : round.heard) add_message(writer, heard);
+  }
+  writer.u16(context_);
+  writer.u8(context_known_);
+  for (const auto part :
+       {read_.is_given ? read_.owner + 1 : 0, +read_.generation, +read_.purged, +read_.known,
+        +snapshot_.known, +snapshot_.generation, +snapshot_.purged, snapshot_.is_taken ? 1 : 0,
+        +reads_, +doubled_, +timeouts_, +restores_, +wipes_, was_one_behind_ ? 1 : 0}) {
+    writer.u8(static_cast<std::uint8_t>(part));
+  }
+  writer.u16(read_.record);
+  writer.u16(snapshot_.record);
+  return out;
+}
+
+void World::take_questions(std::size_t round) {
+  auto next = std::make_shared<transfer::PurgeRound>(*rounds_[round].state);
+  for (const auto& question : next->take_questions()) {
+    check(question.id < rounds_[round].heard.size(), "a round of one page asks three questions");
+    send({.kind = Message::Kind::question,
+          .owner = static_cast<std::uint8_t>(question.owner),
+          .round = static_cast<std::uint8_t>(round),
+          .id = static_cast<std::uint8_t>(question.id)});
+  }
+  rounds_[round].state = std::move(next);
+}
+
+void World::answer_question(const Message& question) {
+  Message answer = question;
+  answer.kind = Message::Kind::answer;
+  if (question.id < first_raise) {
+    list(question, answer);
+  } else if (question.id < first_apply) {
+    raise(question, answer);
+  } else {
+    apply(question, answer);
+  }
+  if (scope_->has_late_answers) return send(answer);
+  take_answer(answer);
+}
+
+/// Lets an owner list its purgeable records, as CopyPurges::list does in a node. The answer
+/// only has the owner's record, and take_answer() derives the list from that.
+void World::list(const Message& question, Message& answer) const {
+  const Owner& owner = owners_[question.owner];
+  answer.has_failed = !may_read(question.owner);
+  if (answer.has_failed) return;
+  answer.record = owner.record;
+  answer.generation = static_cast<std::uint8_t>(owner.copy.generation().value);
+  answer.purged = static_cast<std::uint8_t>(owner.copy.purged().value);
+  answer.actor = static_cast<std::uint16_t>(owner.copy.actor().value);
+}
+
+/// Lets an owner raise its generation, as CopyPurges::raise does in a node.
+void World::raise(const Message& question, Message& answer) {
+  const auto& round = *rounds_[question.round].state;
+  heard_of_purge(question.owner, round.purged());
+  auto& copy = owners_[question.owner].copy;
+  answer.has_failed = !may_read(question.owner) ||
+                      !replica::check_listed(copy, round.actor(question.owner)).has_value();
+  if (answer.has_failed) return;
+  if (round.generation() > copy.generation()) copy.raise_generation(round.generation());
+  answer.generation = static_cast<std::uint8_t>(copy.generation().value);
+}
+
+/// Lets an owner purge the listed records, as CopyPurges::apply does in a node.
+void World::apply(const Message& question, Message& answer) {
+  const auto& round = *rounds_[question.round].state;
+  Owner& owner = owners_[question.owner];
+  answer.has_failed = true;
+  if (!may_read(question.owner)) return;
+  if (owner.copy.generation() < round.generation()) {
+    return heard_of_purge(question.owner, round.generation());
+  }
+  answer.has_failed = false;
+  if (owner.copy.purged() < round.generation()) owner.copy.raise_purged(round.generation());
+  for (const auto& entry : round.batch()) {
+    if (entry.key != key() || owner.record == 0) continue;
+    const auto done = replica::purge({.key = entry.key, .digest = entry.digest, .what = entry.what},
+                                     records_->bytes(owner.record), Resolver::siblings, wall_now);
+    check(done.has_value(), "an undamaged record can be purged");
+    if (done->outcome == replica::PurgeOutcome::unchanged) continue;
+    owner.record = records_->id_of(done->record);
+    if (owner.record == 0) owner.known = 0;
+  }
+}
+
+void World::take_answer(const Message& answer) {
+  Round& round = rounds_[answer.round];
+  auto& heard = round.heard[answer.id];
+  if (heard.kind == Message::Kind::answer) return;
+  auto next = std::make_shared<transfer::PurgeRound>(*round.state);
+  if (answer.has_failed) {
+    next->on_failed(answer.id, Error{.code = ErrorCode::unsure, .message = "it failed"});
+  } else if (answer.id < first_raise) {
+    transfer::PurgeListing listing{.generation = Generation{answer.generation},
+                                   .purged = Generation{answer.purged},
+                                   .actor = ActorId{answer.actor}};
+    const auto& bytes = records_->bytes(answer.record);
+    if (answer.record != 0) {
+      const auto record = decode_record(key(), bytes);
+      check(record.has_value(), "what was encoded decodes");
+      const auto what = replica::purgeable(*record, Resolver::siblings, wall_now);
+      if (what) {
+        listing.entries.push_back({.key = key(), .digest = digest(*record), .what = *what});
+      }
+    }
+    if (scope_->has_other_key) {
+      listing.entries.push_back({.key = other_key(), .digest = other_digest});
+    }
+    next->on_listed(answer.id, std::move(listing));
+  } else if (answer.id < first_apply) {
+    next->on_raised(answer.id, Generation{answer.generation});
+  } else {
+    next->on_applied(answer.id);
+  }
+  heard = answer;
+  round.state = std::move(next);
+  take_questions(answer.round);
+}
+
+std::string World::violation() const {
+  if (was_one_behind_) return "an owner that forgot nothing was found behind a purge";
+  for (const Owner& one : owners_) {
+    for (const Owner& other : owners_) {
+      if (other.runs == 0 && other.copy.generation() < one.copy.purged()) {
+        return "an owner that forgot nothing stands behind a purge";
+      }
+    }
+  }
+  for (std::size_t owner = 0; owner < owners; ++owner) {
+    const auto one = owners_[owner].record;
+    const auto next = owners_[(owner + 1) % owners].record;
+    if (merged_of(*records_, one, next) != merged_of(*records_, next, one)) {
+      return "what two owners hold merges to different records";
+    }
+  }
+  std::vector<std::size_t> whole;
+  std::vector<std::size_t> all;
+  for (std::size_t owner = 0; owner < owners; ++owner) {
+    if (!may_read(owner)) continue;
+    all.push_back(owner);
+    // An owner may have lost acknowledged writes without anybody knowing. A read of that owner and
+    // one other may miss these writes, so such reads are not checked.
+    if (!owners_[owner].is_lacking) whole.push_back(owner);
+  }
+  for (std::size_t i = 0; i < whole.size(); ++i) {
+    for (std::size_t j = i + 1; j < whole.size(); ++j) {
+      if (auto wrong = read_violation({whole[i], whole[j]}); !wrong.empty()) return wrong;
+    }
+  }
+  return read_violation(all);
+}
+
+/// Checks a strict read of these owners. As in node/coordinator/reads/gets.cc, owners that
+/// are behind a purge do not count. If fewer than R are left, there is no read to check.
+std::string World::read_violation(const std::vector<std::size_t>& asked) const {
+  Generation purged;
+  bool differs = false;
+  for (const auto owner : asked) {
+    purged = std::max(purged, owners_[owner].copy.purged());
+    differs = differs || owners_[owner].record != owners_[asked.front()].record;
+  }
+  std::size_t answered = 0;
+  Records::Id merged = 0;
+  for (const auto owner : asked) {
+    if (differs && owners_[owner].copy.generation() < purged) continue;
+    ++answered;
+    merged = merged_of(*records_, merged, owners_[owner].record);
+  }
+  if (answered < quorum) return {};
+  std::string by = "read of owners";
+  for (const auto owner : asked) by += " " + std::to_string(owner);
+  Ops shown = 0;
+  if (merged != 0) {
+    const auto record = decode_record(key(), records_->bytes(merged));
+    check(record.has_value(), "what was encoded decodes");
+    for (const Sibling& sibling : record->siblings) {
+      const auto op = static_cast<std::size_t>(sibling.value.front() - 'a');
+      const bool is_known = op < ops_.size() && !ops_[op].is_delete && ops_[op].dot == sibling.dot;
+      if (!is_known) return "a value was invented: " + by;
+      if ((shown & (1U << op)) != 0) return "a value is shown twice: " + by;
+      shown = static_cast<Ops>(shown | (1U << op));
+    }
+  }
+  Ops overwritten = 0;
+  for (const Op& op : ops_) overwritten = overwritten | op.seen;
+  for (std::size_t op = 0; op < ops_.size(); ++op) {
+    if (!ops_[op].is_acknowledged) continue;
+    const auto bit = 1U << op;
+    const auto number = std::to_string(op);
+    if ((shown & ops_[op].seen) != 0) return "what write " + number + " replaced is back: " + by;
+    if (ops_[op].is_delete || ((shown | overwritten) & bit) != 0) continue;
+    return "the acknowledged write " + number + " is gone: " + by;
+  }
+  return {};
 }
 
 }  // namespace coterie::explore

@@ -148,7 +148,7 @@ class World {
     std::array<Message, 3 * owners + 1> heard{};
   };
 
-  // These functions are defined in world_actions.cc.
+  // The actions that are possible in a state.
   void add_writes(std::vector<Action>& out) const;
   void add_messages(std::vector<Action>& out) const;
   void add_faults(std::vector<Action>& out) const;
@@ -170,7 +170,7 @@ class World {
   void refill();
   void redraw(Owner& owner);
 
-  // These functions are defined in world_purge.cc.
+  // The effects of purge rounds.
   void take_questions(std::size_t round);
   void answer_question(const Message& question);
   void list(const Message& question, Message& answer) const;
@@ -178,7 +178,6 @@ class World {
   void apply(const Message& question, Message& answer);
   void take_answer(const Message& answer);
 
-  // This function is defined in world_oracles.cc.
   [[nodiscard]] std::string read_violation(const std::vector<std::size_t>& asked) const;
 
   const Scope* scope_;

@@ -38,11 +38,11 @@ class Puts {
   void on_refusal(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   /// Resumes the puts that owners refused for an outdated configuration, using the new
-  /// configuration. Call it when the ring has changed. Defined in puts_moves.cc.
+  /// configuration. Call it when the ring has changed.
   void on_ring(const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
   /// Lets fallbacks stand in for the owners that have not answered a put. Call it
-  /// limits::stand_in_patience after the put was sent to the owners. Defined in puts_stand_ins.cc.
+  /// limits::stand_in_patience after the put was sent to the owners.
   void on_late(std::uint64_t id, const Now& now);
 
   [[nodiscard]] std::size_t size() const { return operations_.size(); }
@@ -112,8 +112,7 @@ class Puts {
   void replicate(std::uint64_t id, const Message& message, const Now& now);
   [[nodiscard]] bool send_current(const TagParts& tag, Operation& operation, Generation purged);
   [[nodiscard]] bool send_record(const TagParts& tag, Operation& operation, Generation least);
-  // The functions from here to drop() continue a put under a later configuration. They are defined
-  // in puts_moves.cc.
+  // The functions from here to drop() continue a put under a later configuration.
   [[nodiscard]] bool wait_for_ring(const TagParts& tag, Operation& operation, const Error& error,
                                    const Now& now);
   [[nodiscard]] bool has_left(const Operation& operation) const;
@@ -121,8 +120,7 @@ class Puts {
   void renew_w(Operation& operation, const Owners& owners) const;
   void send_moved(std::uint64_t id, Operation& operation, bool has_left, const Now& now);
   void drop(std::uint64_t id, Operation& operation);
-  // The next three functions let fallbacks stand in for owners. They are defined in
-  // puts_stand_ins.cc.
+  // The next three functions let fallbacks stand in for owners.
   [[nodiscard]] bool can_reach_w(std::uint64_t id, Operation& operation);
   [[nodiscard]] bool stand_in(std::uint64_t id, Operation& operation);
   void add_late_timer(std::uint64_t id, const Operation& operation, const Now& now);

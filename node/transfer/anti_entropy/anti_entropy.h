@@ -154,7 +154,7 @@ class AntiEntropy {
   void on_refilled_from(const RoundResult& result);
   void spread(const RoundResult& result);
 
-  // The functions from here to end_command_if_done() are defined in anti_entropy_command.cc.
+  // The functions from here to end_command_if_done() carry out operators' commands.
   [[nodiscard]] bool is_in(const RepairScope& scope, PartitionId partition) const;
   [[nodiscard]] static bool is_command(const Job& job) {
     return job.reason == RepairReason::command;

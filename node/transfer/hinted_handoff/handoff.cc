@@ -4,6 +4,10 @@
 #include <set>
 #include <span>
 #include <utility>
+#include "ring/transition/entries.h"
+#include "ring/transition/place_quorum.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
 
 namespace coterie::transfer {
 namespace {
@@ -16,6 +20,18 @@ constexpr auto first_wait = std::chrono::milliseconds(100);
 constexpr std::uint64_t busy_cost = 8;
 /// The retry delay after the store has returned an error.
 constexpr auto store_wait = std::chrono::seconds(1);
+
+constexpr std::size_t page_hints = 256;
+/// The maximum number of hints that handoff examines per node in one turn of the loop.
+constexpr std::size_t hints_a_turn = 256;
+/// While clients are waiting, handoff divides its maximum number of records in flight by this
+/// factor.
+constexpr std::size_t yield_factor = 8;
+/// After handoff has tried all hints for a node, it waits this long before it retries those that
+/// remain.
+constexpr auto pass_wait = std::chrono::milliseconds(20);
+/// How long to wait before an unreachable target is tried again.
+constexpr auto reach_wait = std::chrono::milliseconds(200);
 
 }  // namespace
 
@@ -291,6 +307,379 @@ HandoffStatus::Target Handoff::status_of(NodeId target, HintKind kind, Instant n
     entry.why = stream->second.why;
   }
   return entry;
+}
+
+void Handoff::replay(NodeId target, Stream& stream, Instant now) {
+  if (is_blocked(target, stream, now)) return;
+  const std::size_t window = std::max<std::size_t>(
+      1, env_.port.is_busy() ? options_.window / yield_factor : options_.window);
+  for (std::size_t step = 0; stream.in_flight.size() < window; ++step) {
+    if (stream.bytes_in_flight >= limits::handoff_window_bytes) return;
+    if (step == hints_a_turn) return wake_at(now);
+    if (const Instant ready = throttle_.ready(now); ready > now) return wake_at(ready);
+    if (stream.queue.empty() && !fill(target, stream)) return end_pass(target, stream, now);
+    send_next(target, stream, now);
+    if (stream.retry_at > now) return wake_at(stream.retry_at);
+  }
+}
+
+/// Returns true if nothing can be sent for this target now. Even if the target is unreachable,
+/// hints that hold records may still be sent to other owners.
+bool Handoff::is_blocked(NodeId target, Stream& stream, Instant now) {
+  if (is_paused_ || epoch_ == nullptr) return true;
+  const auto reach = env_.port.reach(target);
+  const bool is_ready = reach == HandoffPort::Reach::ready;
+  if (is_ready == stream.is_detour && stream.in_flight.empty()) {
+    // The target has just become reachable or unreachable. Restart from its first hint immediately,
+    // ignoring any backoff from earlier failures.
+    stream.is_detour = !is_ready;
+    stream.retry_at = now;
+    stream.failures = 0;
+    begin_pass(stream);
+  }
+  if (!is_ready && !env_.records.counts().targets().contains(target)) {
+    if (reach == HandoffPort::Reach::unreachable) wake_at(now + reach_wait);
+    return true;
+  }
+  // The target's reachability has changed, but records sent earlier are still in flight. Handoff
+  // continues when the last of them has been answered.
+  if (is_ready == stream.is_detour) return true;
+  if (now >= stream.retry_at) return false;
+  wake_at(stream.retry_at);
+  return true;
+}
+
+void Handoff::begin_pass(Stream& stream) {
+  stream.kind = HintKind::record;
+  stream.queue.clear();
+  stream.cursor.clear();
+  stream.refused.clear();
+}
+
+/// Reads the next hints for `target` into the queue. Returns false if there are no more hints to
+/// read.
+bool Handoff::fill(NodeId target, Stream& stream) {
+  for (;;) {
+    const bool is_strict = stream.kind == HintKind::strict;
+    const auto page = is_strict ? book_.counts().page(target, stream.cursor, page_hints)
+                                : env_.records.counts().page(target, stream.cursor, page_hints);
+    if (!page) return false;
+    if (page->empty()) {
+      if (is_strict || stream.is_detour) return false;
+      stream.kind = HintKind::strict;
+      stream.cursor.clear();
+      continue;
+    }
+    for (const auto& hint : *page) {
+      const PartitionId partition = decode_hint_key(hint)->partition;
+      if (stream.refused.contains(partition) ||
+          (is_strict && book_.is_dropping(target, partition))) {
+        stream.cursor = hints_of(stream.kind, target, partition).to;
+        break;
+      }
+      stream.cursor = hint + '\0';
+      if (!stream.in_flight.contains(hint)) stream.queue.push_back(hint);
+    }
+    if (!stream.queue.empty()) return true;
+  }
+}
+
+void Handoff::end_pass(NodeId target, Stream& stream, Instant now) {
+  // Some records are still in flight. Handoff continues when the target has answered the last one.
+  if (!stream.in_flight.empty()) return;
+  begin_pass(stream);
+  const bool has_failed = std::exchange(stream.has_failed, false);
+  if (!has_hints(target)) return;
+  if (has_failed) return back_off(stream, now);
+  wake_at(now + pass_wait);
+  stream.retry_at = now + pass_wait;
+}
+
+void Handoff::send_next(NodeId target, Stream& stream, Instant now) {
+  const Bytes hint = std::move(stream.queue.front());
+  stream.queue.pop_front();
+  const auto parts = *decode_hint_key(hint);
+  if (stream.refused.contains(parts.partition)) return;
+  if (parts.kind == HintKind::record) return send_record(target, stream, hint);
+  const auto refuse = [&](std::string why) {
+    stream.refused.insert(parts.partition);
+    stream.has_failed = true;
+    stream.why = std::move(why);
+  };
+  const auto current = are_owners(target, parts.partition)
+                           ? env_.port.current(parts.partition, parts.key)
+                           : Result<HandoffPort::Current>();
+  if (!current) return refuse("this node cannot read its copy: " + current.error().message);
+  if (current->record.empty()) {
+    ++counts_.forgotten;
+    return erase(hint);
+  }
+  const std::size_t bytes = parts.key.size() + current->record.size() + frame_overhead_bytes;
+  if (bytes + frame_overhead_most > limits::frame_bytes)
+    return refuse("the record is too large to send");
+  const bool was_sent = env_.port.send(
+      target, {.scope = current->scope, .key = parts.key, .record = current->record},
+      limits::handoff_patience,
+      [this, target, hint](const Result<void>& answer) { on_answer(target, hint, answer); });
+  if (!was_sent) {
+    stream.queue.push_front(hint);
+    stream.why = "the connection to the target does not accept more data";
+    return back_off(stream, now);
+  }
+  charge(now, bytes);
+  stream.in_flight.emplace(
+      hint, Stream::InFlight{.bytes = bytes, .value = {}, .asked = {}, .held_by = {}});
+  stream.bytes_in_flight += bytes;
+#ifdef COTERIE_PLANT_DROP_HINT  // A bug planted on purpose that a test must find.
+  erase(hint);
+#endif
+}
+
+void Handoff::on_answer(NodeId target, const Bytes& hint, const Result<void>& answer) {
+  const auto at = streams_.find(target);
+  if (at == streams_.end()) return;
+  Stream& stream = at->second;
+  const auto sent = stream.in_flight.extract(hint);
+  if (sent.empty()) return;
+  stream.bytes_in_flight -= sent.mapped().bytes;
+  const Instant now = env_.clock.now();
+  if (answer) {
+    stream.failures = 0;
+    stream.rate.count(now, sent.mapped().bytes);
+    ++stream.replayed;
+    ++counts_.replayed;
+    counts_.replayed_bytes += sent.mapped().bytes;
+    // If the target has missed another write of this key since the record was sent, the hint is
+    // still needed.
+    if (!sent.mapped().is_needed_again) erase(hint);
+  } else {
+    ++counts_.failures;
+    stream.why = answer.error().message;
+    stream.has_failed = true;
+    if (concerns_partition(answer.error().code)) {
+      stream.refused.insert(decode_hint_key(hint)->partition);
+    } else if (now >= stream.retry_at) {
+      back_off(stream, now);
+    }
+  }
+  replay(target, stream, now);
+}
+
+void Handoff::back_off(Stream& stream, Instant now) {
+  const auto doubled = limits::handoff_back_off_least * (1U << std::min(stream.failures, 8U));
+  const Duration most = std::min<Duration>(doubled, limits::handoff_back_off_most);
+  ++stream.failures;
+  const auto half = static_cast<std::uint64_t>(most.count() / 2);
+  stream.retry_at = now + Duration{static_cast<std::int64_t>(half + random_.below(half))};
+  wake_at(stream.retry_at);
+}
+
+void Handoff::erase(const Bytes& hint) {
+  const auto parts = *decode_hint_key(hint);
+  book_.erase(parts.target, parts.partition, parts.key);
+}
+
+bool Handoff::discard(const Bytes& hint) {
+  if (!book_.is_counted() || !env_.records.is_counted()) return false;
+  if (decode_hint_key(hint)->kind == HintKind::strict) {
+    erase(hint);
+  } else {
+    env_.records.erase(hint, RecordHints::Why::outdated);
+  }
+  return true;
+}
+
+void Handoff::send_record(NodeId target, Stream& stream, const Bytes& hint) {
+  const auto parts = *decode_hint_key(hint);
+  const auto refuse = [&](std::string why) {
+    stream.refused.insert(parts.partition);
+    stream.has_failed = true;
+    stream.why = std::move(why);
+  };
+  auto value = env_.records.get(hint);
+  if (!value) return refuse("this node cannot read its hint: " + value.error().message);
+  if (value->empty()) return;
+  const auto kept = decode_record_hint(*value);
+  const auto readable = kept ? peek_digest(parts.key, kept->record) : std::unexpected(kept.error());
+  if (!readable) {
+    if (readable.error().code == ErrorCode::corrupt) return drop_damaged(hint);
+    return refuse("this node cannot read its hint: " + readable.error().message);
+  }
+  // The hint is for a node that no longer owns the partition. It will soon be readdressed to an
+  // owner.
+  if (!epoch_->holds(target, parts.partition))
+    return refuse("the target does not own the partition any more");
+  const std::size_t bytes = parts.key.size() + kept->record.size() + frame_overhead_bytes;
+  if (bytes + frame_overhead_most > limits::frame_bytes) {
+    return refuse("the record is too large to send");
+  }
+  Stream::InFlight sent{.bytes = bytes,
+                        .value = *value,
+                        .configuration = epoch_->configuration(parts.partition),
+                        .asked = {},
+                        .held_by = {}};
+  const std::size_t away = lacking(hint, kept->owners, owners_ready(target, parts.partition));
+  if (stream.is_detour && away > 0) {
+    return refuse("the target and " + std::to_string(away) +
+                  " other owners that need the record are away");
+  }
+  const bool was_sent =
+      stream.is_detour ? send_on(target, hint, sent) : send_to(target, target, hint, sent);
+  if (!was_sent) {
+    stream.queue.push_front(hint);
+    stream.why = "the connection to the target does not accept more data";
+    return back_off(stream, env_.clock.now());
+  }
+  stream.bytes_in_flight += bytes;
+  stream.in_flight.emplace(hint, std::move(sent));
+}
+
+bool Handoff::send_to(NodeId owner, NodeId target, const Bytes& hint,
+                      HandoffStream::InFlight& sent) {
+  const auto parts = *decode_hint_key(hint);
+  const auto kept = *decode_record_hint(sent.value);
+  sent.asked.push_back(owner);
+  const bool was_sent = env_.port.send(
+      owner,
+      {.scope = {.partition = parts.partition,
+                 .configuration = epoch_->configuration(parts.partition),
+                 .generation = kept.generation},
+       .key = parts.key,
+       .record = kept.record},
+      limits::handoff_patience, [this, target, hint, owner](const Result<void>& answer) {
+        on_record_answer(target, hint, owner, answer);
+      });
+  if (was_sent) charge(env_.clock.now(), sent.bytes);
+  return was_sent;
+}
+
+/// Returns the partition's old and new owners that are reachable, except this node and `target`,
+/// the owner that the hint is for.
+std::vector<NodeId> Handoff::owners_ready(NodeId target, PartitionId partition) const {
+  auto owners = epoch_->holders(partition);
+  std::erase_if(owners, [&](NodeId owner) {
+    return owner == target || owner == options_.self ||
+           env_.port.reach(owner) != HandoffPort::Reach::ready;
+  });
+  return owners;
+}
+
+/// Returns how many owners must still confirm a record, besides those in `held_by`. During a
+/// change, W of the old owners and W of the new ones must hold it. This node does not count, even
+/// if it has become an owner, because it holds the record only as a hint.
+std::size_t Handoff::lacking(const Bytes& hint, std::uint32_t w,
+                             const std::vector<NodeId>& held_by) const {
+  const auto lacking_of = [&](std::span<const NodeId> group, std::uint32_t of_bucket) {
+    const auto others =
+        group.size() - static_cast<std::size_t>(std::ranges::count(group, options_.self));
+    const auto holders = static_cast<std::size_t>(std::ranges::count_if(
+        group, [&](NodeId owner) { return std::ranges::count(held_by, owner) != 0; }));
+    const auto enough = std::min<std::size_t>(std::max(w, of_bucket), others);
+    return enough - std::min(enough, holders);
+  };
+  const auto parts = *decode_hint_key(hint);
+  // A resize may have raised the bucket's W since the hint was stored.
+  transition::Needed least;
+  const auto key = decode_key(parts.key);
+  if (const Bucket* bucket = key ? epoch_->bucket(key->bucket) : nullptr) {
+    least = {bucket->lowest_w(), transition::among_new(*epoch_, *bucket).lowest_w()};
+  }
+  const auto configuration = epoch_->at(parts.partition);
+  return std::max(lacking_of(configuration.old_owners, least.of_old),
+                  lacking_of(configuration.new_owners, least.of_new));
+}
+
+/// Sends a hint's record to the next reachable owner that has not been asked yet. Returns false if
+/// no such owner is left.
+bool Handoff::send_on(NodeId target, const Bytes& hint, HandoffStream::InFlight& sent) {
+  for (const auto owner : epoch_->holders(decode_hint_key(hint)->partition)) {
+    if (std::ranges::find(sent.asked, owner) != sent.asked.end()) continue;
+    if (owner == options_.self || env_.port.reach(owner) != HandoffPort::Reach::ready) continue;
+    if (send_to(owner, target, hint, sent)) return true;
+  }
+  return false;
+}
+
+void Handoff::on_record_answer(NodeId target, const Bytes& hint, NodeId owner,
+                               const Result<void>& answer) {
+  const auto at = streams_.find(target);
+  if (at == streams_.end()) return;
+  Stream& stream = at->second;
+  const auto found = stream.in_flight.find(hint);
+  if (found == stream.in_flight.end()) return;
+  auto& sent = found->second;
+  const Instant now = env_.clock.now();
+  const auto kept = *decode_record_hint(sent.value);
+  const PartitionId partition = decode_hint_key(hint)->partition;
+  if (answer) {
+    stream.failures = 0;
+    sent.held_by.push_back(owner);
+    const auto away = lacking(hint, kept.owners, sent.held_by);
+    if (sent.configuration != epoch_->configuration(partition)) {
+      // The owners have changed since the record was sent, so delivery must start over.
+      stream.has_failed = true;
+      settle_record(stream, hint, false);
+    } else if (away == 0) {
+      settle_record(stream, hint, true);
+    } else if (!send_on(target, hint, sent)) {
+      stream.why = "only " + std::to_string(sent.held_by.size()) + " of the " +
+                   std::to_string(sent.held_by.size() + away) +
+                   " owners that need the record can be reached";
+      stream.has_failed = true;
+      settle_record(stream, hint, false);
+    }
+    return replay(target, stream, now);
+  }
+  ++counts_.failures;
+  stream.why = answer.error().message;
+  const bool is_outdated = answer.error().code == ErrorCode::stale_configuration &&
+                           answer.error().generation > kept.generation.value;
+  if (is_outdated) {
+    // The owner has applied a purge that is newer than this hint, so drop the hint. Before that
+    // purge, this node had delivered and erased all hints of the partition. The hint exists again
+    // only because this node's disk was restored from an old state.
+    settle_record(stream, hint, false);
+    env_.records.erase(hint, RecordHints::Why::outdated);
+  } else if (answer.error().code == ErrorCode::unknown_bucket) {
+    // The bucket was deleted, so the hint is no longer needed.
+    settle_record(stream, hint, false);
+    env_.records.erase(hint, RecordHints::Why::outdated);
+  } else if (owner != target && send_on(target, hint, sent)) {
+    return;
+  } else {
+    stream.has_failed = true;
+    if (owner == target && concerns_partition(answer.error().code)) {
+      stream.refused.insert(partition);
+    } else if (now >= stream.retry_at) {
+      back_off(stream, now);
+    }
+    settle_record(stream, hint, false);
+  }
+  replay(target, stream, now);
+}
+
+/// Ends the attempt to deliver a hint's record, once no more answers are expected. If enough owners
+/// hold the record (`is_held`), erases the hint, unless another write was merged into the hint
+/// after the record was sent.
+void Handoff::settle_record(Stream& stream, const Bytes& hint, bool is_held) {
+  const auto sent = stream.in_flight.extract(hint);
+  stream.bytes_in_flight -= sent.mapped().bytes;
+  if (!is_held) return;
+  stream.record_rate.count(env_.clock.now(), sent.mapped().bytes);
+  ++stream.replayed;
+  ++counts_.replayed;
+  counts_.replayed_bytes += sent.mapped().bytes;
+  const auto now_kept = env_.records.get(hint);
+  if (now_kept && *now_kept == sent.mapped().value) {
+    env_.records.erase(hint, RecordHints::Why::held);
+  }
+}
+
+void Handoff::drop_damaged(const Bytes& hint) {
+  env_.log.error("handoff", "a hint with a write for node " +
+                                short_name(decode_hint_key(hint)->target) +
+                                " is damaged, so one copy of this write is lost");
+  env_.records.erase(hint, RecordHints::Why::damaged);
 }
 
 }  // namespace coterie::transfer

@@ -160,7 +160,7 @@ class Handoff {
   [[nodiscard]] std::optional<NodeId> successor(PartitionId partition, const Epoch* before) const;
   void tell_of_marks();
 
-  // The functions from here to erase() are defined in handoff_replay.cc.
+  // The functions from here to erase() replay hints.
   void replay(NodeId target, Stream& stream, Instant now);
   [[nodiscard]] bool is_blocked(NodeId target, Stream& stream, Instant now);
   static void begin_pass(Stream& stream);
@@ -170,7 +170,8 @@ class Handoff {
   void on_answer(NodeId target, const Bytes& hint, const Result<void>& answer);
   void back_off(Stream& stream, Instant now);
   void erase(const Bytes& hint);
-  // The next functions are defined in handoff_records.cc.
+  // The next functions deliver hints that hold records. Such a hint is dropped once enough
+  // owners hold its record.
   void send_record(NodeId target, Stream& stream, const Bytes& hint);
   [[nodiscard]] bool send_to(NodeId owner, NodeId target, const Bytes& hint,
                              HandoffStream::InFlight& sent);

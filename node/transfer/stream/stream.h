@@ -142,7 +142,6 @@ class Streams {
   void on_failed(Incoming& incoming, const Error& error);
   void hold_here(Incoming& incoming, const Error& error);
   [[nodiscard]] Result<void> save(PartitionId partition, NodeId source, const StreamState& state);
-  // The next function is defined in stream_status.cc.
   [[nodiscard]] StreamStatus status_of(PartitionId partition, const Incoming& incoming,
                                        const StoreStatus& store) const;
 

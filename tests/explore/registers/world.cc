@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "base/wire/batch.h"
+#include "ring/transition/step.h"
 #include "storage/records/record.h"
 
 namespace coterie::explore::registers {
@@ -47,6 +48,14 @@ std::string_view name(Ask ask) {
     default:
       return "";
   }
+}
+
+std::vector<NodeId> nodes_in(transition::Places places) {
+  std::vector<NodeId> out;
+  for (std::uint64_t node = 0; node < 3; ++node) {
+    if ((places >> node & 1) != 0) out.push_back({.high = 1, .low = node});
+  }
+  return out;
 }
 
 }  // namespace
@@ -472,6 +481,97 @@ Bytes World::fingerprint() const {
   for (const std::uint8_t sources : sources_) writer.u8(sources);
   writer.sized(failed_);
   return out;
+}
+
+void World::judge(const coterie::registers::Answer& answer) {
+  const Plan& plan = scope_->plans[answer.request];
+  Client& client = clients_[answer.request];
+  if (!answer.result && answer.result.error().code == ErrorCode::closed) return;  // nobody waits
+  client.is_answered = true;
+  const std::string who = std::string("the answer to ") + plan.letter;
+  if (!answer.result) {
+    violation_ = who + " is an error: " + answer.result.error().message;
+    return;
+  }
+  const auto reply = wire::decode_batch_reply(*answer.result);
+  const Bytes value(reply->results[0].value);
+  const bool changes = plan.letter != '?' && reply->is_applied && plan.letter != '-';
+  const bool is_retry = plan.retries >= 0;
+  if (plan.letter != '?' && !reply->is_applied) failed_ += plan.letter;
+  const auto is_in = [&value](char letter) { return std::ranges::count(value, letter) != 0; };
+  if (std::ranges::any_of(failed_, is_in)) violation_ = who + " shows a change that had failed";
+  for (const char letter : value) {
+    if (std::ranges::count(value, letter) > 1) violation_ = who + " shows a change twice";
+  }
+  if (is_retry) return;
+  if (answer.revision < client.seen_revision) violation_ = who + " is older than an earlier one";
+  if (changes && answer.revision == client.seen_revision) {
+    violation_ = who + " has a revision that was given before";
+  }
+  const bool has_removal = std::ranges::count(scope_->plans, '-', &Plan::letter) != 0;
+  const bool is_put = plan.letter >= 'A' && plan.letter <= 'Z' && reply->is_applied;
+  if (!has_removal && !is_put && !value.starts_with(client.seen)) {
+    violation_ = who + " lacks an acknowledged change: " + value + " after " + client.seen;
+  }
+  if (is_put) return;  // the answer has no value
+  const auto at = std::ranges::lower_bound(seen_, answer.revision, {}, &Seen::revision);
+  if (at == seen_.end() || at->revision != answer.revision) {
+    seen_.insert(at, {.revision = answer.revision, .value = value});
+  } else if (at->value != value) {
+    violation_ = who + " differs from another answer of the same revision";
+  }
+}
+
+void World::add_streams(std::vector<Action>& out) const {
+  if (configuration_ != 1) return;
+  const auto is_open = [this](NodeId node) {
+    return owners_[node.low].copy.configuration().value == 2;
+  };
+  for (const NodeId to : nodes_in(scope_->to)) {
+    for (const NodeId from : nodes_in(scope_->from ^ sources_[to.low])) {
+      if (!is_open(from) || !is_open(to)) continue;
+      out.push_back({.act = Action::Act::stream,
+                     .who = static_cast<std::uint8_t>(to.low),
+                     .from = static_cast<std::uint8_t>(from.low),
+                     .what = "owner " + std::to_string(from.low) + " streams to owner " +
+                             std::to_string(to.low)});
+    }
+  }
+}
+
+void World::stream(std::size_t from, std::size_t to) {
+  Owner& owner = owners_[to];
+  if (const Owner& source = owners_[from]; from != to) {
+    if (source.record) {
+      const auto taken = replica::take_register(owner.copy, key, owner.record, *source.record,
+                                                replica::Source::owner);
+      if (!taken && !scope_->skips_outbid) return;
+      store(owner, taken, *source.record);
+    }
+    for (const auto& [name, page] : source.pages) store_page(owner, name, page);
+  }
+  sources_[to] |= static_cast<std::uint8_t>(1U << from);
+}
+
+bool World::may_advance_resize() const {
+  if (configuration_ == 0 || configuration_ == 3) return configuration_ == 0;
+  transition::Evidence evidence;
+  for (const NodeId node : nodes_in(scope_->from | scope_->to)) {
+    if (owners_[node.low].copy.configuration().value > configuration_)
+      evidence.fenced.push_back(node);
+    for (const NodeId source : nodes_in(sources_[node.low])) {
+      evidence.covered.push_back({.new_owner = node, .source = source});
+    }
+  }
+  const auto from = nodes_in(scope_->from);
+  const auto to = nodes_in(scope_->to);
+  const auto of_old = static_cast<std::uint32_t>(from.size() / 2 + 1);
+  const auto of_new = static_cast<std::uint32_t>(to.size() / 2 + 1);
+  const auto step = configuration_ == 1 ? transition::Step::cut_over : transition::Step::finish;
+  return transition::missing_for(
+             step, {.stage = groups(configuration_).stage, .old_owners = from, .new_owners = to},
+             evidence, {of_old, of_old, of_new, of_new})
+      .is_nothing();
 }
 
 }  // namespace coterie::explore::registers

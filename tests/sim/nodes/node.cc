@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include <chrono>
 #include "base/check.h"
 #include "node/common/identity.h"
+#include "node/process/recover_as.h"
 
 namespace coterie::sim {
 namespace {
@@ -256,6 +258,120 @@ bool SimNode::has_unsynced() const {
 
 ShardStatus SimNode::status(ShardIndex shard) const {
   return running_->shards.shard(shard)->status();
+}
+
+void SimNode::crash(Crash how) {
+  check(running_ != nullptr, "only what runs can crash");
+  log_.info("node", how == Crash::process ? "is killed" : "loses power");
+  if (how != Crash::process) ++boot_;
+  world_.crash(index_, how);
+  end_run();
+}
+
+SimNode::Copy SimNode::copy() const {
+  Copy out{.disk = disk_.snapshot(), .tables = {}};
+  for (const auto& table : tables_) out.tables.push_back(table->snapshot());
+  return out;
+}
+
+void SimNode::restore(const Copy& copy) {
+  check(running_ == nullptr, "only what is down is restored");
+  disk_.restore(*copy.disk);
+  for (std::size_t i = 0; i < tables_.size(); ++i) tables_[i]->restore(copy.tables[i]);
+}
+
+void SimNode::wipe() {
+  check(running_ == nullptr, "only what is down is wiped");
+  disk_.restore({});
+  for (const auto& table : tables_) table->clear();
+  is_gone_ = true;
+}
+
+Result<void> SimNode::begin_anew(NodeId as) {
+  check(running_ == nullptr, "only what is down begins anew");
+  log_.info("node", "begins anew as " + short_name(as));
+  disk_.restore({});
+  for (const auto& table : tables_) table->clear();
+  is_gone_ = false;
+  const auto begun = coterie::begin_anew(disk_, {.node = as, .shards = settings_.shards});
+  if (!begun) return std::unexpected(begun.error());
+  is_restored_ = false;
+  ++begun_anew_;
+  return {};
+}
+
+/// Starts the node again after a while. An operator would do the same after reading the node's log.
+void SimNode::start_later() {
+  world_.schedule(world_.life(NodeIndex{0}), std::chrono::milliseconds(500), "begin anew", [this] {
+    if (running_ != nullptr || !is_restored_) return;
+    if (const auto started = start(); !started) log_.error("node", started.error().message);
+  });
+}
+
+bool SimNode::is_sure(PartitionId partition) const {
+  const auto* copy = std::as_const(shard_of(partition)).copies().copy(partition);
+  return copy != nullptr && copy->state() == replica::CopyState::full;
+}
+
+bool SimNode::is_in_doubt(PartitionId partition) const {
+  const auto* copy = std::as_const(shard_of(partition)).copies().copy(partition);
+  return copy != nullptr && copy->is_in_doubt();
+}
+
+bool SimNode::has_copy(PartitionId partition) const {
+  return shard_of(partition).copies().copy(partition) != nullptr;
+}
+
+ConfigurationNumber SimNode::heard(PartitionId partition) const {
+  const auto* copy = std::as_const(shard_of(partition)).copies().copy(partition);
+  return copy == nullptr ? ConfigurationNumber{0} : copy->configuration();
+}
+
+ConfigurationNumber SimNode::fenced(PartitionId partition) const {
+  return shard_of(partition).copies().fenced(partition);
+}
+
+std::vector<NodeId> SimNode::covered(PartitionId partition) const {
+  return shard_of(partition).streams().covered(partition);
+}
+
+ConfigurationNumber SimNode::covered_at(PartitionId partition) const {
+  return shard_of(partition).streams().opened(partition);
+}
+
+bool SimNode::accept_doubts() {
+  check(is_ready(), "people speak to those who listen");
+  bool is_any = false;
+  for (const auto partition : view()->epoch->partitions_of(id_)) {
+    if (!is_in_doubt(partition)) continue;
+    (void)shard_of(partition).anti_entropy().accept_loss(partition);
+    is_any = true;
+  }
+  return is_any;
+}
+
+void SimNode::pause_purges(bool is_paused) {
+  check(is_ready(), "purges are paused where shards run");
+  for (std::uint32_t shard = 0; shard < settings_.shards; ++shard) {
+    auto& purge = shard_of(PartitionId{shard}).purge();
+    is_paused ? purge.pause() : purge.resume();
+  }
+}
+
+void SimNode::start_scrubs() {
+  check(is_ready(), "what is walked over is open");
+  for (std::uint32_t shard = 0; shard < settings_.shards; ++shard) {
+    (void)shard_of(PartitionId{shard}).scrub().start();
+  }
+}
+
+bool SimNode::is_scrubbed() const {
+  if (!is_ready()) return false;
+  for (std::uint16_t shard = 0; shard < settings_.shards; ++shard) {
+    const auto now = status(ShardIndex{shard});
+    if (now.scrub.walk || now.anti_entropy.damaged_waiting > 0) return false;
+  }
+  return true;
 }
 
 }  // namespace coterie::sim

@@ -1,5 +1,5 @@
 # Programs with planted bugs share the object files of this library.
-change_tests = static_library('coterie_change_tests', 'change_test.cc', 'cluster.cc', 'cluster_registers.cc',
+change_tests = static_library('coterie_change_tests', 'change_test.cc', 'cluster.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, base, wire, ring, storage, coordinator, replica])
 unit_coordinator = executable('unit_coordinator',
@@ -14,7 +14,7 @@ test('unit coordinator', unit_coordinator)
 # so it replaces the library's version.
 foreach plant : [
   ['w plus pending', '../../../node/coordinator/writes/puts.cc'],
-  ['carried votes', '../../../node/coordinator/writes/puts_moves.cc'],
+  ['carried votes', '../../../node/coordinator/writes/puts.cc'],
 ]
   name = plant[0].underscorify()
   test('unit coordinator sees ' + plant[0], executable('unit_coordinator_' + name,

@@ -1,46 +1,37 @@
 test('unit node', executable('unit_node',
-  'control/epochs/birth_test.cc', 'control/members/cluster_clock_test.cc',
-  'control/epochs/change_driver_test.cc',
+  'common/cluster_name_test.cc', 'common/identity_test.cc', 'common/ring_view_test.cc',
+  'config/cluster_settings_test.cc', 'config/config_test.cc',
   'control/control_test.cc',
-  'control/orders/joining_test.cc', 'control/orders/node_facts_test.cc', 'control/orders/orders_test.cc', 'control/orders/staging_test.cc',
-  'control/orders/linearizable_support_test.cc', 'control/orders/deletion_support_test.cc', 'control/recovery/life_marks_test.cc', 'control/members/moved_test.cc', 'control/recovery/restored_test.cc', 'control/members/unheard_nodes_test.cc',
-  'control/epochs/voting_test.cc',
-  'common/cluster_name_test.cc',
-  'config/cluster_settings_test.cc',
-  'config/config_test.cc', 'replica/copy_purges_test.cc',
-  'process/descriptor_watch_test.cc',
-  'replica/durable_gate_test.cc',
-  'replica/fallback_copies_test.cc',
-  'service/forwards_test.cc', 'replica/held_copies_test.cc',
-  'control/epochs/epoch_log_test.cc',
-  'common/identity_test.cc',
-  'replica/local_copies_test.cc',
-  'native/native_protocol_test.cc', 'peers/peer_links_test.cc',
-  'process/recover_as_test.cc',
-  'common/ring_view_test.cc',
-  'shard/shutdown_marker_test.cc',
-  'shard/shard_changes_test.cc',
-  'shard/shard_handoff_test.cc',
-  'shard/shard_lifecycle_test.cc',
-  'shard/shard_parking_test.cc',
-  'shard/shard_test.cc',
-  'process/signals_test.cc', 'replica/vote_pauses_test.cc',
+  'control/epochs/birth_test.cc', 'control/epochs/change_driver_test.cc',
+  'control/epochs/epoch_log_test.cc', 'control/epochs/voting_test.cc',
+  'control/members/cluster_clock_test.cc', 'control/members/gossip_keys_test.cc',
+  'control/members/moved_test.cc', 'control/members/unheard_nodes_test.cc',
+  'control/orders/deletion_support_test.cc', 'control/orders/joining_test.cc',
+  'control/orders/linearizable_support_test.cc', 'control/orders/node_facts_test.cc',
+  'control/orders/orders_test.cc', 'control/orders/staging_test.cc',
+  'control/recovery/life_marks_test.cc', 'control/recovery/restored_test.cc',
+  'native/native_protocol_test.cc',
+  'peers/peer_links_test.cc',
+  'process/descriptor_watch_test.cc', 'process/recover_as_test.cc', 'process/signals_test.cc',
+  'replica/copy_purges_test.cc', 'replica/durable_gate_test.cc', 'replica/fallback_copies_test.cc',
+  'replica/held_copies_test.cc', 'replica/local_copies_test.cc', 'replica/vote_pauses_test.cc',
+  'service/activity_test.cc', 'service/forwards_test.cc',
+  'shard/shard_changes_test.cc', 'shard/shard_handoff_test.cc', 'shard/shard_lifecycle_test.cc',
+  'shard/shard_parking_test.cc', 'shard/shard_test.cc', 'shard/shutdown_marker_test.cc',
   'shard/waiting_requests_test.cc',
-  'service/activity_test.cc',
-  'control/members/gossip_keys_test.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, node, sim_env]), suite: 'unit')
+  dependencies: [unit_main, node, sim_env, storage_fakes]), suite: 'unit')
 
 # This test has threads, for the thread sanitizer.
 test('unit node threads', executable('unit_node_threads', 'process/shard_thread_test.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, node, sim_env]), suite: 'unit')
+  dependencies: [unit_main, node, sim_env, storage_fakes]), suite: 'unit')
 
 # These tests have a program of their own, so that planted bugs can be tried with it. The file with
 # the bug is linked before the library, so it replaces the library's version.
 unit_changes = executable('unit_changes', 'replica/copy_change_test.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, node, sim_env])
+  dependencies: [unit_main, node, sim_env, storage_fakes])
 test('unit changes', unit_changes, suite: 'unit')
 foreach plant : [
   ['early fence', '../../../node/replica/copies/copy_fences.cc'],
@@ -53,5 +44,5 @@ foreach plant : [
     link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(),
     objects: unit_changes.extract_objects('replica/copy_change_test.cc'),
     implicit_include_directories: false, override_options: unit_options,
-    dependencies: [unit_main, node, sim_env]), suite: 'planted', should_fail: true)
+    dependencies: [unit_main, node, sim_env, storage_fakes]), suite: 'planted', should_fail: true)
 endforeach

@@ -2,3 +2,9 @@ test('unit redis port', executable('unit_redis_port',
   'server/limits_test.cc', 'server/placement_test.cc', 'server/session_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, redis]), suite: 'unit')
+test('unit redis', executable('unit_redis',
+  'commands/run_test.cc', 'commands/data_test.cc', 'commands/document_test.cc',
+  'commands/paged_test.cc', 'commands/scripts_test.cc',
+  cpp_args: '-DCOTERIE_REDIS_DOCUMENT="' + meson.project_source_root() / 'docs/guides/redis.md' + '"',
+  implicit_include_directories: false, override_options: unit_options,
+  dependencies: [unit_main, base, wire, storage, registers]))
