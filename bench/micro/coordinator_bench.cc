@@ -11,10 +11,10 @@
 #include "base/hlc.h"
 #include "base/limits.h"
 #include "node/coordinator/coordinator.h"
-#include "node/replica/rules/merge.h"
-#include "node/replica/rules/mint.h"
-#include "node/replica/rules/minted_keys.h"
-#include "node/replica/rules/read.h"
+#include "node/replica/merge.h"
+#include "node/replica/mint.h"
+#include "node/replica/minted_keys.h"
+#include "node/replica/read.h"
 #include "storage/records/key.h"
 
 namespace {

@@ -13,7 +13,7 @@
 #include "base/limits.h"
 #include "base/random.h"
 #include "base/wire/codec.h"
-#include "node/replica/rules/merge.h"
+#include "node/replica/merge.h"
 #include "node/transfer/anti_entropy/comparison_answers.h"
 #include "node/transfer/anti_entropy/repair_round.h"
 #include "ring/token.h"

@@ -6,7 +6,7 @@
 
 #include "base/wire/codec.h"
 #include "node/peers/peer_calls.h"
-#include "node/replica/copies/local_copies.h"
+#include "node/shard/copies/local_copies.h"
 #include "ring/epoch.h"
 
 namespace coterie {

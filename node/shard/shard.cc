@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/wire/feature_bits.h"
-#include "node/replica/copies/key_bucket.h"
+#include "node/shard/copies/key_bucket.h"
 
 namespace coterie {
 

@@ -14,10 +14,10 @@ round = 'every order of a purge round*'
 writes = 'every order of writes*'
 foreach plant : [
   ['purge away', '../../node/transfer/purge/purge_round.cc', round],
-  ['purge ungenerated', '../../node/replica/rules/partition_copy.cc', round],
-  ['purge unlisted', '../../node/replica/rules/partition_copy.cc', round],
+  ['purge ungenerated', '../../node/replica/partition_copy.cc', round],
+  ['purge unlisted', '../../node/replica/partition_copy.cc', round],
   ['keep covered', '../../storage/records/versions.cc', writes],
-  ['kept actor', 'world.cc', writes, '../../node/replica/rules/mint.cc'],
+  ['kept actor', 'world.cc', writes, '../../node/replica/mint.cc'],
 ]
   name = plant[0].underscorify()
   test('unit explore sees ' + plant[0], executable('explore_' + name,
@@ -84,9 +84,9 @@ explore_registers = executable('explore_registers', 'registers_test.cc',
 test('unit explore registers', explore_registers, timeout: 900)
 replaced = 'an owner is replaced*'
 foreach plant : [
-  ['forgotten promise', '../../node/replica/rules/register_votes.cc', replaced],
-  ['streams keep promises', '../../node/replica/rules/register_votes.cc', 'records in pages*'],
-  ['no floor', '../../node/replica/rules/register_votes.cc', '*purge*'],
+  ['forgotten promise', '../../node/replica/register_votes.cc', replaced],
+  ['streams keep promises', '../../node/replica/register_votes.cc', 'records in pages*'],
+  ['no floor', '../../node/replica/register_votes.cc', '*purge*'],
   ['one group', '../../node/registers/proposer.cc', replaced],
   ['old votes', '../../node/registers/proposer.cc', replaced],
   ['forgotten failure', '../../node/registers/calls.cc', '*answered as failed*'],

@@ -7,9 +7,9 @@
 #include <string_view>
 #include "base/check.h"
 #include "base/codec.h"
-#include "node/replica/rules/merge.h"
-#include "node/replica/rules/mint.h"
-#include "node/replica/rules/purge.h"
+#include "node/replica/merge.h"
+#include "node/replica/mint.h"
+#include "node/replica/purge.h"
 #include "storage/records/versions.h"
 #include "tests/explore/world_key.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "node/replica/rules/partition_copy.h"
+#include "node/replica/partition_copy.h"
 #include "node/transfer/purge/purge_round.h"
 #include "storage/records/record.h"
 #include "tests/explore/records.h"

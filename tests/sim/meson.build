@@ -39,18 +39,18 @@ test('sim cluster corpus', sim_cluster, args: ['--corpus', files('corpus')],
 near = {'aged hint': '216', 'early noop': '78', 'early parked': '68', 'old batch': '36',
         'purge ungenerated': '352'}
 foreach plant : [
-  ['early answer', '../../node/replica/copies/durable_gate.cc'],
+  ['early answer', '../../node/shard/copies/durable_gate.cc'],
   ['vote twice', '../../node/coordinator/writes/puts.cc'],
   ['no merge', '../../node/coordinator/reads/merged_record.cc'],
   ['keep covered', '../../storage/records/versions.cc'],
-  ['lone dot', '../../node/replica/copies/local_copies.cc'],
-  ['kept actor', '../../node/replica/copies/held_copies.cc', '../../node/replica/rules/mint.cc'],
-  ['early noop', '../../node/replica/copies/local_copies.cc'],
+  ['lone dot', '../../node/shard/copies/local_copies.cc'],
+  ['kept actor', '../../node/shard/copies/held_copies.cc', '../../node/replica/mint.cc'],
+  ['early noop', '../../node/shard/copies/local_copies.cc'],
   ['early parked', '../../node/shard/peer_requests.cc'],
   ['old batch', '../../storage/log/log_reader.cc', '../../storage/log/log_writer.cc'],
   ['purge away', '../../node/transfer/purge/purge.cc', '../../node/transfer/purge/purge_round.cc'],
   ['aged hint', '../../node/transfer/hinted_handoff/record_hints.cc', '../../node/transfer/hinted_handoff/handoff.cc'],
-  ['purge ungenerated', '../../node/replica/rules/partition_copy.cc'],
+  ['purge ungenerated', '../../node/replica/partition_copy.cc'],
 ]
   name = plant[0].underscorify()
   test('sim cluster sees ' + plant[0], executable('sim_cluster_' + name,
@@ -68,7 +68,7 @@ sim_clock = executable('sim_clock', 'programs/clock_main.cc', override_options: 
   link_with: sim_cluster_lib, dependencies: [node, sim_env])
 test('sim clock', sim_clock, args: ['--seeds', '40', '--small', '3'], suite: 'sim', timeout: 300)
 foreach name, file : {'lone clock': '../../node/control/members/cluster_clock.cc',
-                      'lww loser': '../../node/replica/rules/mint.cc'}
+                      'lww loser': '../../node/replica/mint.cc'}
   test('sim clock sees ' + name, executable('sim_clock_' + name.underscorify(), files(file),
     objects: sim_clock.extract_objects('programs/clock_main.cc'),
     link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.underscorify().to_upper(),
@@ -134,8 +134,8 @@ foreach plant : [
   ['skipped fence', '../../ring/transition/step.cc'],
   ['fences by w', '../../ring/transition/step.cc'],
   ['early delete', '../../ring/transition/configuration.cc'],
-  ['kept actor', '../../node/replica/copies/held_copies.cc', '../../node/replica/rules/mint.cc'],
-  ['unfenced replica', '../../node/replica/rules/partition_copy.cc'],
+  ['kept actor', '../../node/shard/copies/held_copies.cc', '../../node/replica/mint.cc'],
+  ['unfenced replica', '../../node/replica/partition_copy.cc'],
   ['unnoticed restore', '../../node/control/recovery/life_marks.cc'],
 ]
   name = plant[0].underscorify()

@@ -106,7 +106,7 @@ class LocalReplica {
   [[nodiscard]] virtual Result<LocalScan> scan(const wire::ReplicaScan& message, Tag tag) = 0;
   /// This node's own vote in the Paxos prepare phase of a change to a register. promise() casts
   /// this vote, and accept() casts the vote of the second phase
-  /// (node/replica/rules/register_votes.h).
+  /// (node/replica/register_votes.h).
   struct Promised {
     bool is_granted = false;
     std::uint64_t promised = 0;

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "node/replica/rules/register_votes.h"
+#include "node/replica/register_votes.h"
 
 namespace coterie::coordinator {
 namespace {

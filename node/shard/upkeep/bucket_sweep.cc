@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/codec.h"
-#include "node/replica/copies/key_bucket.h"
+#include "node/shard/copies/key_bucket.h"
 #include "storage/records/record.h"
 
 namespace coterie {

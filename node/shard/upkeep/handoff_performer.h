@@ -6,7 +6,7 @@
 #include "node/coordinator/admission.h"
 #include "node/peers/peer_calls.h"
 #include "node/peers/peer_links.h"
-#include "node/replica/copies/local_copies.h"
+#include "node/shard/copies/local_copies.h"
 #include "node/transfer/hinted_handoff/handoff_port.h"
 
 namespace coterie {

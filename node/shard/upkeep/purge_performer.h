@@ -5,9 +5,9 @@
 #include "base/env/clock.h"
 #include "node/common/ring_view.h"
 #include "node/peers/peer_calls.h"
-#include "node/replica/copies/copy_purges.h"
-#include "node/replica/copies/durable_gate.h"
 #include "node/service/parked_frames.h"
+#include "node/shard/copies/copy_purges.h"
+#include "node/shard/copies/durable_gate.h"
 #include "node/transfer/purge/purge.h"
 
 namespace coterie {

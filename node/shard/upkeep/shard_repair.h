@@ -11,7 +11,7 @@
 #include "base/env/timers.h"
 #include "node/common/ring_view.h"
 #include "node/peers/peer_calls.h"
-#include "node/replica/copies/local_copies.h"
+#include "node/shard/copies/local_copies.h"
 #include "node/transfer/anti_entropy/anti_entropy.h"
 #include "node/transfer/anti_entropy/comparison_answers.h"
 #include "node/transfer/hinted_handoff/repair_marks.h"

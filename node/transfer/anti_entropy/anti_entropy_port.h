@@ -9,7 +9,7 @@
 #include "base/ids.h"
 #include "base/policy.h"
 #include "base/wire/messages.h"
-#include "node/replica/rules/partition_copy.h"
+#include "node/replica/partition_copy.h"
 
 namespace coterie::transfer {
 

@@ -10,8 +10,8 @@
 
 #include "base/bytes.h"
 #include "node/registers/proposer.h"
-#include "node/replica/rules/partition_copy.h"
-#include "node/replica/rules/register_votes.h"
+#include "node/replica/partition_copy.h"
+#include "node/replica/register_votes.h"
 
 namespace coterie::explore::registers {
 

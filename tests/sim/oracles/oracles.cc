@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "node/replica/rules/purge.h"
+#include "node/replica/purge.h"
 #include "storage/engine/shard_trees.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"

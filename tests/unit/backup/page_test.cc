@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 
 #include "node/coordinator/reads/backup_page.h"
-#include "node/replica/rules/mint.h"
-#include "node/replica/rules/register_votes.h"
+#include "node/replica/mint.h"
+#include "node/replica/register_votes.h"
 #include "storage/records/key.h"
 #include "storage/records/versions.h"
 

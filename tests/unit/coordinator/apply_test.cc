@@ -5,7 +5,7 @@
 
 #include "base/random.h"
 #include "base/wire/batch.h"
-#include "node/replica/rules/register_votes.h"
+#include "node/replica/register_votes.h"
 #include "tests/unit/coordinator/cluster.h"
 
 using namespace coterie;

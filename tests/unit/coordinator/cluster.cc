@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "node/replica/rules/merge.h"
-#include "node/replica/rules/mint.h"
-#include "node/replica/rules/read.h"
-#include "node/replica/rules/register_votes.h"
+#include "node/replica/merge.h"
+#include "node/replica/mint.h"
+#include "node/replica/read.h"
+#include "node/replica/register_votes.h"
 #include "storage/records/key.h"
 
 namespace coterie::test {

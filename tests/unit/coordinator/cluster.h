@@ -15,7 +15,7 @@
 #include "base/limits.h"
 #include "base/wire/batch.h"
 #include "node/coordinator/coordinator.h"
-#include "node/replica/rules/partition_copy.h"
+#include "node/replica/partition_copy.h"
 #include "ring/bucket.h"
 
 /// A few nodes that own one partition. Each has a coordinator and a copy in memory. Their messages

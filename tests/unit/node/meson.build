@@ -13,12 +13,13 @@ test('unit node', executable('unit_node',
   'native/native_protocol_test.cc',
   'peers/peer_links_test.cc',
   'process/descriptor_watch_test.cc', 'process/recover_as_test.cc', 'process/signals_test.cc',
-  'replica/copy_purges_test.cc', 'replica/durable_gate_test.cc', 'replica/fallback_copies_test.cc',
-  'replica/held_copies_test.cc', 'replica/local_copies_test.cc', 'replica/vote_pauses_test.cc',
   'service/activity_test.cc', 'service/forwards_test.cc',
   'shard/shard_changes_test.cc', 'shard/shard_handoff_test.cc', 'shard/shard_lifecycle_test.cc',
   'shard/shard_parking_test.cc', 'shard/shard_test.cc', 'shard/shutdown_marker_test.cc',
   'shard/waiting_requests_test.cc',
+  'shard/copies/copy_purges_test.cc', 'shard/copies/durable_gate_test.cc',
+  'shard/copies/fallback_copies_test.cc', 'shard/copies/held_copies_test.cc',
+  'shard/copies/local_copies_test.cc', 'shard/copies/vote_pauses_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, node, sim_env, storage_fakes]), suite: 'unit')
 
@@ -29,20 +30,20 @@ test('unit node threads', executable('unit_node_threads', 'process/shard_thread_
 
 # These tests have a program of their own, so that planted bugs can be tried with it. The file with
 # the bug is linked before the library, so it replaces the library's version.
-unit_changes = executable('unit_changes', 'replica/copy_change_test.cc',
+unit_changes = executable('unit_changes', 'shard/copies/copy_change_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, node, sim_env, storage_fakes])
 test('unit changes', unit_changes, suite: 'unit')
 foreach plant : [
-  ['early fence', '../../../node/replica/copies/copy_fences.cc'],
-  ['kept actor', '../../../node/replica/copies/held_copies.cc'],
-  ['unfenced replica', '../../../node/replica/rules/partition_copy.cc'],
+  ['early fence', '../../../node/shard/copies/copy_fences.cc'],
+  ['kept actor', '../../../node/shard/copies/held_copies.cc'],
+  ['unfenced replica', '../../../node/replica/partition_copy.cc'],
   ['early delete', '../../../ring/transition/configuration.cc'],
 ]
   name = plant[0].underscorify()
   test('unit changes see ' + plant[0], executable('unit_changes_' + name, files(plant[1]),
     link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(),
-    objects: unit_changes.extract_objects('replica/copy_change_test.cc'),
+    objects: unit_changes.extract_objects('shard/copies/copy_change_test.cc'),
     implicit_include_directories: false, override_options: unit_options,
     dependencies: [unit_main, node, sim_env, storage_fakes]), suite: 'planted', should_fail: true)
 endforeach

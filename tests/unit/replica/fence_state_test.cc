@@ -1,4 +1,4 @@
-#include "node/replica/rules/fence_state.h"
+#include "node/replica/fence_state.h"
 
 #include <doctest/doctest.h>
 

@@ -1,9 +1,9 @@
-#include "node/replica/rules/merge.h"
+#include "node/replica/merge.h"
 
 #include <doctest/doctest.h>
 
 #include "base/limits.h"
-#include "node/replica/rules/read.h"
+#include "node/replica/read.h"
 #include "storage/records/key.h"
 #include "storage/records/versions.h"
 

@@ -1,4 +1,4 @@
-#include "node/replica/rules/mint.h"
+#include "node/replica/mint.h"
 
 #include <doctest/doctest.h>
 

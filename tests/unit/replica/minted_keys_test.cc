@@ -1,4 +1,4 @@
-#include "node/replica/rules/minted_keys.h"
+#include "node/replica/minted_keys.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "node/replica/rules/partition_copy.h"
+#include "node/replica/partition_copy.h"
 
 #include <doctest/doctest.h>
 

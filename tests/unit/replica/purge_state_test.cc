@@ -1,4 +1,4 @@
-#include "node/replica/rules/purge_state.h"
+#include "node/replica/purge_state.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "node/replica/rules/purge.h"
+#include "node/replica/purge.h"
 
 #include <doctest/doctest.h>
 

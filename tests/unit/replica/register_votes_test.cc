@@ -1,4 +1,4 @@
-#include "node/replica/rules/register_votes.h"
+#include "node/replica/register_votes.h"
 
 #include <doctest/doctest.h>
 

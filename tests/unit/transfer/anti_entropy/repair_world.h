@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/wire/codec.h"
-#include "node/replica/copies/local_copies.h"
+#include "node/shard/copies/local_copies.h"
 #include "node/shard/upkeep/shard_repair.h"
 #include "node/transfer/anti_entropy/anti_entropy.h"
 #include "node/transfer/anti_entropy/comparison_answers.h"

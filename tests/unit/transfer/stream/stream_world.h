@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "base/wire/codec.h"
-#include "node/replica/copies/local_copies.h"
-#include "node/replica/rules/merge.h"
+#include "node/replica/merge.h"
+#include "node/shard/copies/local_copies.h"
 #include "node/shard/upkeep/shard_repair.h"
 #include "node/transfer/stream/stream.h"
 #include "node/transfer/stream/stream_source.h"

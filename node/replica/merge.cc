@@ -1,0 +1,76 @@
+#include "node/replica/merge.h"
+
+#include "node/replica/register_votes.h"
+#include "storage/records/record.h"
+#include "storage/records/versions.h"
+
+namespace coterie::replica {
+
+namespace {
+
+/// Returns true if the copy has lost one of its own writes: `incoming` has seen a dot of the copy's
+/// actor that `local` has not seen. This should never happen, because a copy stores each dot that
+/// it mints before sending it to other nodes.
+bool shows_forgotten_dot(const PartitionCopy& copy, const Record& incoming, const Record& local) {
+  for (const auto& [actor, sequence] : incoming.context.entries()) {
+    if (actor == copy.actor()) {
+      return !local.context.covers(Dot{.actor = actor, .sequence = sequence});
+    }
+  }
+  return false;
+}
+
+Merged taken(BytesView key, BytesView incoming) {
+  const std::uint64_t version = digest_of_encoded(incoming);
+  return {.outcome = MergeOutcome::take_incoming,
+          .digest = version,
+          .new_leaf_hash = leaf_hash(key, version)};
+}
+
+}  // namespace
+
+Result<Merged> merge(const PartitionCopy& copy, BytesView key, std::optional<BytesView> local,
+                     BytesView incoming, const MergeOptions& options) {
+  if (is_register(incoming)) {
+    return take_register(copy, key, local, incoming,
+                         options.replaces_damaged ? Source::owner_for_damaged : Source::owner);
+  }
+  const Result<Record> theirs = decode_record(key, incoming);
+  if (!theirs) return std::unexpected(theirs.error());
+  if (!local) {
+    Merged merged = taken(key, incoming);
+    merged.forgot_own_dot = shows_forgotten_dot(copy, *theirs, Record{});
+    return merged;
+  }
+
+  const Result<Record> ours = decode_record(key, *local);
+  if (!ours) {
+    if (options.replaces_damaged) {
+      Merged merged = taken(key, incoming);
+      merged.replaced_damaged = true;
+      return merged;
+    }
+    return fail(ErrorCode::unsure, "the record on this node is damaged: " + ours.error().message);
+  }
+  Merged merged;
+  const std::uint64_t our_version = digest_of_encoded(*local);
+  if (descends(*ours, *theirs)) {
+    merged.digest = our_version;
+  } else if (descends(*theirs, *ours)) {
+    merged = taken(key, incoming);
+  } else {
+    if (auto admitted = admits_sync(*ours, *theirs); !admitted) {
+      return std::unexpected(admitted.error());
+    }
+    const Record both = sync(*ours, *theirs, options.resolver);
+    merged.outcome = MergeOutcome::take_merged;
+    merged.record = encode_record(key, both);
+    merged.digest = digest_of_encoded(merged.record);
+  }
+  merged.old_leaf_hash = leaf_hash(key, our_version);
+  merged.new_leaf_hash = leaf_hash(key, merged.digest);
+  merged.forgot_own_dot = shows_forgotten_dot(copy, *theirs, *ours);
+  return merged;
+}
+
+}  // namespace coterie::replica

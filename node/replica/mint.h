@@ -1,0 +1,67 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/hlc.h"
+#include "base/ids.h"
+#include "base/instant.h"
+#include "base/policy.h"
+#include "node/replica/partition_copy.h"
+#include "storage/records/record.h"
+
+namespace coterie::replica {
+
+/// A client's put or delete, as passed to the owner that mints its dot.
+struct MintRequest {
+  RequestId id;       ///< identifies retries of this request; if zero, retries are not detected
+  BytesView context;  ///< the context that the client sent; empty if it sent none
+  BytesView value;
+  bool is_delete = false;
+  /// The expiry time in wall-clock milliseconds; 0 if the value never expires.
+  std::uint64_t expires_ms = 0;
+  Resolver resolver = Resolver::siblings;
+  WallTime now;
+  /// The sequence number of the last dot that this copy is known to have minted for the key. It is
+  /// a safety check: if the stored record has forgotten that dot, mint() stops the process.
+  std::uint64_t minted_before = 0;
+  /// True if the value comes from a backup. `context` is then a wire::RestoredSibling.
+  bool is_restore = false;
+};
+
+struct Minted {
+  /// The record to store, and to send to the other owners unchanged. Empty for a retry of a write
+  /// that already has a dot (`is_known`), because the local record then stays as it is.
+  Bytes record;
+  /// The context for the client's next put of this key. Normally it covers the new value. But if
+  /// the key has other siblings, the client just gets back the context that it sent.
+  /// context_after() in storage/records/versions.h explains why.
+  Bytes context;
+  Dot dot;
+  Timestamp timestamp;
+  std::uint64_t digest = 0;
+  /// The hashes of the record before and after the write. The store needs them to update its hash
+  /// tree.
+  std::uint64_t old_leaf_hash = 0;
+  std::uint64_t new_leaf_hash = 0;
+  /// Number of siblings in the record, including the new one.
+  std::uint16_t siblings = 0;
+  /// True if this is a retry of a request that already got a dot, here or at another owner. `dot`
+  /// is then the original dot.
+  bool is_known = false;
+};
+
+/// Applies a client's put to the local record, using a new dot from `copy`. `local` is the encoded
+/// record, or empty if there is none. Call check_scope(Use::mint) first. Append the returned record
+/// to the store before minting or merging anything else for this key. If the append fails, send
+/// nothing and give the copy a new actor.
+/// Errors:
+/// - wrong_context, invalid_argument (context), too_many_siblings, too_large.
+/// - corrupt: the local record is damaged. The caller must report it, give the copy a new actor,
+///   and answer `unsure` for this record from now on.
+[[nodiscard]] Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
+                                  std::optional<BytesView> local, const MintRequest& request);
+
+}  // namespace coterie::replica

@@ -1,0 +1,150 @@
+#include "node/replica/register_votes.h"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+
+#include "base/limits.h"
+#include "storage/records/record.h"
+
+namespace coterie::replica {
+namespace {
+
+/// Returns the highest possible ballot of a configuration. When an owner replaces a damaged
+/// register, it no longer knows what it promised. It stores this ballot as its promise, and so
+/// refuses all ballots of that configuration.
+Ballot no_votes_in(ConfigurationNumber configuration) {
+  return {.configuration = configuration, .counter = std::numeric_limits<std::uint64_t>::max()};
+}
+
+Result<Register> read_local(BytesView key, std::optional<BytesView> local) {
+  if (!local) return Register{};
+  auto ours = decode_register(key, *local);
+  if (!ours) return fail(ErrorCode::unsure, "the local record is damaged: " + ours.error().message);
+  return ours;
+}
+
+/// Returns true if this owner must not vote on the register, because it replaced a damaged version
+/// and so may have forgotten a promise made in the current configuration.
+bool is_mute(const PartitionCopy& copy, const Register& ours) {
+  return ours.promised == no_votes_in(copy.configuration());
+}
+
+std::unexpected<Error> mute() {
+  return fail(
+      ErrorCode::outbid,
+      "this copy of the key was damaged, and votes again after the next change of the ring");
+}
+
+std::unexpected<Error> outbid(const Ballot& promised) {
+  return fail(ErrorCode::outbid,
+              "this owner has promised attempt " + std::to_string(promised.counter));
+}
+
+/// Returns the lowest ballot that the owner may still accept.
+Ballot promised_by(const Register& ours) {
+#ifdef COTERIE_PLANT_FORGOTTEN_PROMISE  // a bug planted on purpose, which a test must find
+  return {};
+#endif
+  return std::max(ours.promised, ours.accepted.successor());
+}
+
+/// Returns true if this owner may have promised a ballot above `ballot`, and then lost that promise
+/// when a purge erased the register.
+bool is_forgotten(const PartitionCopy& copy, std::optional<BytesView> local, const Ballot& ballot) {
+#ifdef COTERIE_PLANT_NO_FLOOR  // a bug planted on purpose, which a test must find
+  return false;
+#endif
+  return !local && ballot.counter <= register_floor(copy.purged());
+}
+
+}  // namespace
+
+Result<Promise> promise(const PartitionCopy& copy, BytesView key, std::optional<BytesView> local,
+                        const Ballot& ballot) {
+  auto ours = read_local(key, local);
+  if (!ours) return std::unexpected(ours.error());
+  if (is_mute(copy, *ours)) return mute();
+  const Ballot promised = promised_by(*ours);
+  if (ballot <= promised) return Promise{.promised = promised};
+  if (is_forgotten(copy, local, ballot)) {
+    return Promise{.promised = {.configuration = ballot.configuration,
+                                .counter = register_floor(copy.purged())}};
+  }
+  ours->promised = ballot;
+  return Promise{.is_granted = true, .promised = ballot, .record = encode_register(key, *ours)};
+}
+
+Result<std::uint64_t> vote_on_read(const PartitionCopy& copy, BytesView key, BytesView local) {
+  const auto ours = read_local(key, local);
+  if (!ours) return std::unexpected(ours.error());
+  if (is_mute(copy, *ours)) return mute();
+  return digest_of_encoded(local);
+}
+
+bool may_erase(const Register& value, Generation generation, WallTime now,
+               std::uint64_t revision_base) {
+  const std::uint64_t floor = register_floor(generation);
+  const auto is_old = [now](const RegisterClient& client) {
+    return WallTime(std::chrono::milliseconds(client.time_ms)) +
+               2 * std::chrono::milliseconds(limits::register_outcome_kept) <
+           now;
+  };
+  const bool has_pages = !value.links.empty() || !value.held.empty() || !value.dropped.empty();
+  return value.entries.empty() && !has_pages && value.page_counter < floor &&
+         std::ranges::all_of(value.clients, is_old) && value.revision < revision_base + floor &&
+         value.accepted.counter < floor && value.promised.counter < floor;
+}
+
+Result<Merged> take_register(const PartitionCopy& copy, BytesView key,
+                             std::optional<BytesView> local, BytesView incoming, Source source) {
+  auto theirs = decode_register(key, incoming);
+  if (!theirs) return std::unexpected(theirs.error());
+  // The other owner has only promised a ballot and has accepted no contents, so there is nothing to
+  // merge.
+  if (theirs->accepted.is_none()) return Merged{};
+  Merged merged{.outcome = MergeOutcome::take_incoming, .digest = digest_of_encoded(incoming)};
+  merged.new_leaf_hash = leaf_hash(key, merged.digest);
+
+  auto ours = read_local(key, local);
+  if (!ours) {
+    if (source != Source::owner_for_damaged) return std::unexpected(ours.error());
+    if (!is_page(*theirs)) theirs->promised = no_votes_in(copy.configuration());
+    merged.outcome = MergeOutcome::take_merged;
+    merged.record = encode_register(key, *theirs);
+    merged.replaced_damaged = true;
+    return merged;
+  }
+  const bool votes = !is_mute(copy, *ours);
+  if (!votes && source == Source::proposal) return mute();
+  const std::uint64_t our_digest = local ? digest_of_encoded(*local) : 0;
+  merged.old_leaf_hash = leaf_hash(key, our_digest);
+  if (theirs->accepted <= ours->accepted) {
+    if (source == Source::proposal && theirs->accepted < ours->accepted && !is_page(*theirs)) {
+      return outbid(promised_by(*ours));
+    }
+    return Merged{.digest = our_digest,
+                  .old_leaf_hash = merged.old_leaf_hash,
+                  .new_leaf_hash = merged.old_leaf_hash};
+  }
+  // A promise applies only to votes in the current configuration. Contents accepted in an earlier
+  // configuration may already have been chosen by a majority, so this owner stores them even if it
+  // has since promised a higher ballot.
+  bool is_vote = votes && theirs->accepted.configuration == copy.configuration();
+#ifdef COTERIE_PLANT_STREAMS_KEEP_PROMISES  // a bug planted on purpose, which a test must find
+  is_vote = true;
+#endif
+  if (is_vote &&
+      (theirs->accepted < promised_by(*ours) || is_forgotten(copy, local, theirs->accepted))) {
+    return outbid(promised_by(*ours));
+  }
+  const Ballot kept = ours->promised > theirs->accepted.successor() ? ours->promised : Ballot{};
+  if (theirs->promised != kept) {
+    theirs->promised = kept;
+    merged.outcome = MergeOutcome::take_merged;
+    merged.record = encode_register(key, *theirs);
+  }
+  return merged;
+}
+
+}  // namespace coterie::replica

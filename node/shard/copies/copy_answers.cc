@@ -1,0 +1,64 @@
+#include "node/shard/copies/copy_answers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie {
+
+Result<coordinator::LocalRead> to_coordinator(Result<CopyRead> answer,
+                                              std::optional<Durability> durability,
+                                              coordinator::Tag tag, DurableGate& gate) {
+  if (!answer) return std::unexpected(std::move(answer.error()));
+  const RestsOn& rests = answer->rests;
+  return coordinator::LocalRead{.digest = answer->digest,
+                                .record = std::move(answer->record),
+                                .generation = rests.generation,
+                                .purged = rests.purged,
+                                .is_durable = gate.durable_or_vote(
+                                    rests.position, durability.value_or(rests.durability), tag)};
+}
+
+Result<coordinator::LocalScan> to_coordinator(Result<CopyPage> answer, coordinator::Tag tag,
+                                              DurableGate& gate) {
+  if (!answer) return std::unexpected(std::move(answer.error()));
+  const RestsOn& rests = answer->rests;
+  return coordinator::LocalScan{
+      .entries = std::move(answer->entries),
+      .is_truncated = answer->is_truncated,
+      .generation = rests.generation,
+      .purged = rests.purged,
+      .is_durable = gate.durable_or_vote(rests.position, rests.durability, tag)};
+}
+
+replica::MintRequest mint_request(const coordinator::LocalPut& put, std::uint64_t minted_before) {
+  return {.id = put.put.id,
+          .context = put.put.context,
+          .value = put.put.value,
+          .is_delete = put.put.is_delete,
+          .expires_ms = put.expires_ms,
+          .resolver = put.resolver,
+          .now = put.now,
+          .minted_before = minted_before,
+          .is_restore = put.is_restore};
+}
+
+Result<void> check_backlog(const Store& store) {
+  if (store.backlog() != Backlog::replicas_wait) return {};
+  return std::unexpected(
+      Error{.code = ErrorCode::overloaded,
+            .message = "the disk of this node is too slow for the writes; try again later",
+            .retry_after_ms = 100});
+}
+
+Durability acknowledged_when(wire::Durability durability) {
+  return durability == wire::Durability::interval ? Durability::interval : Durability::commit;
+}
+
+std::size_t page_records(std::uint32_t limit_records) {
+  if (limit_records == 0) return limits::scan_page_records;
+  return std::min<std::size_t>(limit_records, limits::scan_page_records);
+}
+
+}  // namespace coterie

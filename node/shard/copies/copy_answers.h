@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "node/coordinator/common/local_replica.h"
+#include "node/replica/mint.h"
+#include "node/shard/copies/durable_gate.h"
+#include "storage/store.h"
+
+// Types and helper functions for the answers that this node's copies give to coordinators. Shared
+// by LocalCopies and FallbackCopies.
+
+namespace coterie {
+
+/// The state of a copy at the moment when it produced an answer. The answer must not be sent until
+/// the log is durable up to `position`.
+struct RestsOn {
+  LogPosition position;
+  Durability durability = Durability::commit;
+  Generation generation;
+  Generation purged;
+};
+
+/// A copy's answer to a request for one record (ReplicaRead).
+struct CopyRead {
+  std::uint64_t digest = 0;
+  Bytes record;
+  RestsOn rests;
+};
+
+/// One page of records with which a copy answers a scan request (ReplicaScan).
+struct CopyPage {
+  std::vector<coordinator::LocalScan::Entry> entries;
+  bool is_truncated = false;
+  RestsOn rests;
+};
+
+/// These functions convert a local copy's answer to the type that the local coordinator expects. If
+/// the data in the answer is not durable yet, `gate` notifies the coordinator once it is.
+[[nodiscard]] Result<coordinator::LocalRead> to_coordinator(Result<CopyRead> answer,
+                                                            std::optional<Durability> durability,
+                                                            coordinator::Tag tag,
+                                                            DurableGate& gate);
+[[nodiscard]] Result<coordinator::LocalScan> to_coordinator(Result<CopyPage> answer,
+                                                            coordinator::Tag tag,
+                                                            DurableGate& gate);
+
+/// Converts a put to the arguments for creating its dot with replica::mint(). `minted_before` is
+/// the last sequence number that the copy's actor is known to have used for the key.
+[[nodiscard]] replica::MintRequest mint_request(const coordinator::LocalPut& put,
+                                                std::uint64_t minted_before);
+
+/// Returns `overloaded` if too many writes are already waiting for the disk.
+[[nodiscard]] Result<void> check_backlog(const Store& store);
+
+/// Returns the durability that a write must reach before this node acknowledges it.
+/// `bucket_default` is treated as `commit`.
+[[nodiscard]] Durability acknowledged_when(wire::Durability durability);
+
+/// Returns the maximum number of records in one scan reply. `limit_records` is the request's own
+/// limit, or 0 if it has none.
+[[nodiscard]] std::size_t page_records(std::uint32_t limit_records);
+
+}  // namespace coterie

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/error.h"
+#include "base/instant.h"
+#include "base/wire/messages.h"
+#include "node/shard/copies/copy_answers.h"
+#include "node/shard/copies/held_copies.h"
+#include "node/shard/copies/local_copies.h"
+#include "node/transfer/purge/purge_round.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// Executes the steps of a purge round on the copies of one shard (docs/architecture.md, Deletes
+/// and expiry). The owner that leads the round asks every owner to execute each step. Not
+/// thread-safe.
+class CopyPurges {
+ public:
+  struct Counters {
+    std::uint64_t purged_records = 0;
+    std::uint64_t trimmed_records = 0;
+  };
+
+  CopyPurges(HeldCopies& held, LocalCopies& records, Store& store)
+      : held_(held), records_(records), store_(store) {}
+
+  [[nodiscard]] const Counters& counters() const { return counters_; }
+
+  struct Listed {
+    transfer::PurgeListing listing;
+    RestsOn rests;
+    /// The keys of registers that need cleaning up: they hold expired records, unused pages, or
+    /// nothing but a promised ballot. A purge cannot clean them, because the owners must vote on
+    /// any change of a register.
+    std::vector<Bytes> untidy;
+  };
+  /// Lists records that can be purged. Skips damaged records, because their content is unknown.
+  [[nodiscard]] Result<Listed> list(const wire::PurgeList& message, WallTime now);
+  /// Raises the copy's generation to that of the message, unless it is at least that high already.
+  [[nodiscard]] Result<RestsOn> raise(const wire::PurgeRaise& message);
+  struct Applied {
+    std::uint32_t purged = 0;
+    std::uint32_t trimmed = 0;
+    RestsOn rests;
+  };
+  /// Purges the records that the message lists, except those that have changed since they were
+  /// listed. Each record is either erased or trimmed. Trimming shortens the record's context by
+  /// removing the actors that no longer have a value in it.
+  [[nodiscard]] Result<Applied> apply(const wire::PurgeApply& message, WallTime now);
+
+ private:
+  HeldCopies& held_;
+  LocalCopies& records_;
+  Store& store_;
+  Counters counters_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,388 @@
+#include "node/shard/copies/held_copies.h"
+
+#include <algorithm>
+
+#include "ring/bucket_kinds.h"
+#include "ring/transition/configuration.h"
+
+namespace coterie {
+
+HeldCopies::HeldCopies(Store& store, DurableGate& gate, Random random, std::uint64_t power_loss)
+    : store_(store),
+      random_(random),
+      fences_(store, gate,
+              [this](PartitionId partition, ConfigurationNumber configuration) {
+                on_fence_durable(partition, configuration);
+              }),
+      doubt_(store, power_loss),
+      purges_(store),
+      votes_(store),
+      left_(store, fences_) {}
+
+void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, ShardIndex shard,
+                           std::uint16_t shards) {
+  const bool has_shrunk = epoch_ != nullptr && epoch->replicas() < epoch_->replicas();
+  epoch_ = std::move(epoch);
+  const bool is_start = by_partition_.empty();
+  by_partition_.resize(epoch_->partitions());
+  self_ = self;
+  const auto damaged = store_.status().damaged;
+  for (const auto partition : epoch_->partitions_held_by(self)) {
+    if (partition.value % shards == shard.value) hold(partition, damaged);
+  }
+  if (is_start && doubt_.exists(*epoch_)) {
+    for (auto& [partition, copy] : copies_) copy.set_doubt(!doubt_.has_ended(partition));
+  }
+  let_go(shard, shards);
+  for (auto& [partition, copy] : copies_) {
+    // After a power loss, a copy is normally compared with the other copies first. A sole owner
+    // cannot do that, so it serves the records that it has.
+    const auto readers = epoch_->readers(partition);
+    if (copy.is_in_doubt() && readers.size() == 1 && readers.front() == self)
+      (void)doubt_.end(copy);
+    // After the number of copies was lowered, ask anti-entropy to compare the remaining ones. They
+    // may have missed writes for which only a former owner had hints.
+    if (has_shrunk && on_gained_) on_gained_(partition);
+  }
+  const bool has_work = !purges_.emptying().empty() || left_.next_to_erase();
+  if (has_work && on_work_) on_work_();
+}
+
+Result<void> HeldCopies::check_serving() const {
+  if (stopped_) return fail(ErrorCode::unavailable, *stopped_);
+  return {};
+}
+
+Result<replica::PartitionCopy*> HeldCopies::find(const wire::ReplicaScope& scope, replica::Use use,
+                                                 Durability of) {
+  if (stopped_) return fail(ErrorCode::unavailable, *stopped_);
+  auto* copy = find(scope.partition);
+  if (auto checked = replica::check_scope(copy, scope, use, of); !checked) {
+    return std::unexpected(std::move(checked.error()));
+  }
+  return copy;
+}
+
+Result<replica::PartitionCopy*> HeldCopies::find_voter(const wire::ReplicaScope& scope,
+                                                       replica::Use use) {
+  auto copy = find(scope, use);
+  if (!copy) return copy;
+  if (auto fine = votes_.check(**copy); !fine) return std::unexpected(std::move(fine.error()));
+  return copy;
+}
+
+replica::PartitionCopy* HeldCopies::unsure(const wire::ReplicaScope& scope) {
+  auto* copy = find(scope.partition);
+  return !stopped_ && copy != nullptr && replica::may_keep(*copy, scope) ? copy : nullptr;
+}
+
+std::vector<PartitionId> HeldCopies::unsure_partitions() const {
+  std::vector<PartitionId> out;
+  for (const auto& [partition, copy] : copies_) {
+    if (copy.state() == replica::CopyState::unsure) out.push_back(partition);
+  }
+  return out;
+}
+
+std::size_t HeldCopies::copies_in_doubt() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(copies_, [](const auto& entry) { return entry.second.is_in_doubt(); }));
+}
+
+std::size_t HeldCopies::copies_without_votes() const {
+  if (epoch_ == nullptr || !has_linearizable(epoch_->buckets())) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(copies_, [this](const auto& entry) {
+    return entry.second.state() == replica::CopyState::full && !votes_.check(entry.second);
+  }));
+}
+
+/// Pauses voting for an unsure copy, which may have forgotten a ballot that it promised. The pause
+/// is stored on disk. Call this before the copy leaves the `unsure` state.
+Result<void> HeldCopies::pause_votes(const replica::PartitionCopy& copy) {
+  const bool may_have_promised = copy.state() == replica::CopyState::unsure &&
+                                 (epoch_->replicas() > 1 || epoch_->is_resizing()) &&
+                                 has_linearizable(epoch_->buckets());
+  return may_have_promised ? votes_.begin(copy) : Result<void>();
+}
+
+void HeldCopies::redraw(replica::PartitionCopy& copy) {
+  copy.redraw(ActorId{random_.next()});
+  ++counters_.actors_redrawn;
+}
+
+std::unexpected<Error> HeldCopies::damaged(replica::PartitionCopy& copy, BytesView key,
+                                           const Error& error) {
+  if (error.code == ErrorCode::corrupt || error.code == ErrorCode::unsure) {
+    ++counters_.damaged_records;
+    redraw(copy);
+    if (on_damage_) on_damage_(copy.partition(), key);
+    return fail(ErrorCode::unsure, "this copy of the record is damaged: " + error.message);
+  }
+  return std::unexpected(error);
+}
+
+void HeldCopies::note_damaged(PartitionId partition, BytesView key) {
+  if (auto* copy = find(partition)) {
+    (void)damaged(*copy, key, {.code = ErrorCode::corrupt, .message = "its checksum is bad"});
+  }
+}
+
+std::optional<HeldCopies::Filling> HeldCopies::filling(PartitionId partition) const {
+  const auto fence = fences_.newest(partition);
+  if (!fence.is_filling) return std::nullopt;
+  return Filling{.change = fence.gained_in, .began_empty = began_empty_.contains(partition)};
+}
+
+replica::CopyState HeldCopies::sound_state(PartitionId partition) const {
+  return filling(partition) ? replica::CopyState::filling : replica::CopyState::full;
+}
+
+KeyRange HeldCopies::range(PartitionId partition) const {
+  return range_of(partition, epoch_->partitions());
+}
+
+void HeldCopies::on_fence_durable(PartitionId partition, ConfigurationNumber configuration) {
+  if (left_.contains(partition) && transition::may_delete_copy(epoch_->at(partition), self_)) {
+    left_.allow_erasing(partition);
+    if (on_work_) on_work_();
+  }
+  if (on_fenced_) on_fenced_(partition, configuration);
+}
+
+/// Makes sure that this node holds a copy of `partition`, which the epoch assigns to this node.
+void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& damaged) {
+  const auto* change = epoch_->owns(self_, partition) ? nullptr : epoch_->change(partition);
+  const auto configuration = epoch_->configuration(partition);
+  auto* copy = find(partition);
+  const auto known = copy != nullptr ? fences_.newest(partition) : fences_.load(partition);
+  const bool is_regained = change != nullptr && known.gained_in != change->id;
+  if (copy != nullptr && is_regained) {
+    // This node lost the partition and regained it, but missed the epochs in between, so it still
+    // has its old copy. Start over with a new copy. That copy needs a new actor, because the old
+    // actor's dots may no longer be stored here.
+    drop(partition);
+    copy = nullptr;
+  }
+  replica::FenceState next{.configuration = std::max(known.configuration, configuration),
+                           .gained_in = change == nullptr ? 0 : change->id,
+                           .is_filling = known.is_filling && change != nullptr &&
+                                         epoch_->stage(partition) != Stage::cut_over};
+  fences_.set(partition, next);
+  if (copy == nullptr) {
+#ifdef COTERIE_PLANT_KEPT_ACTOR  // A bug planted on purpose that a test must find.
+    const ActorId actor{self_.low ^ partition.value};
+#else
+    const ActorId actor{random_.next()};
+#endif
+    add(partition, actor, std::ranges::find(damaged, partition) != damaged.end());
+    copy = find(partition);
+  }
+  left_.forget(partition);
+  if (is_regained) gain(*copy, next, *change);
+  copy->raise_configuration(next.configuration);
+  fences_.set(partition, next);
+  if (copy->state() != replica::CopyState::unsure) copy->set_state(sound_state(partition));
+  if (!next.is_filling) began_empty_.erase(partition);
+  // If the change that made this node an owner has just ended, ask anti-entropy to compare the
+  // copy. Ask before storing the new fence: after a crash, only the old fence would show that this
+  // is still to be done.
+  //
+  // No fence is stored for configuration 1, because there is no older configuration to refuse.
+  if (known.gained_in != 0 && change == nullptr && on_gained_) on_gained_(partition);
+  const bool is_news = known != next && next.configuration > ConfigurationNumber{1};
+  if (is_news) fences_.store(partition);
+}
+
+void HeldCopies::add(PartitionId partition, ActorId actor, bool is_damaged) {
+  const auto stored = load_purge_state(store_, partition);
+  const auto state = stored.value_or(replica::PurgeState{});
+  const bool is_unsure = is_damaged || !stored || state.is_destroyed;
+  const auto place = copies_.emplace(
+      partition,
+      replica::PartitionCopy(partition, actor, epoch_->configuration(partition), state.generation,
+                             is_unsure ? replica::CopyState::unsure : replica::CopyState::full));
+  auto& copy = place.first->second;
+  copy.raise_purged(state.purged);
+  votes_.add(copy);
+  by_partition_[partition.value] = &copy;
+  purges_.add(partition, state);
+  if (!purges_.empty(copy, range(partition))) copy.set_state(replica::CopyState::unsure);
+}
+
+/// Starts an empty copy when `change` makes this node an owner. Any records left from an earlier
+/// ownership are erased first, because the other owners may have deleted and purged some of them
+/// since.
+void HeldCopies::gain(replica::PartitionCopy& copy, replica::FenceState& fence,
+                      const Change& change) {
+  const PartitionId partition = copy.partition();
+  // If the copy is unsure, keep it from voting on register changes for now. This node may have
+  // begun to fill the copy earlier, and then lost its data along with the ballots that it had
+  // promised.
+  (void)pause_votes(copy);
+  ++counters_.gained_copies;
+  const bool is_cut_over = change.stage == Stage::cut_over;
+  fence.is_filling = !is_cut_over;
+  began_empty_.insert(partition);
+  // A change reaches the cut-over only after this node has a complete copy. So if the change is at
+  // that stage already, this node once had the records and has lost them.
+  if (is_cut_over) {
+    ++counters_.destroyed_copies;
+    purges_.set_destroyed(partition);
+  } else {
+    purges_.clear_destroyed(partition);
+  }
+  purges_.begin_emptying(copy);
+  copy.set_state(replica::CopyState::unsure);
+  // A new copy cannot have lost data in an earlier power loss.
+  (void)doubt_.end(copy);
+  if (!is_cut_over) {
+    (void)empty_to_fill(copy);
+  } else if (purges_.empty(copy, range(partition))) {
+    (void)store_.clear_damage(partition);
+  }
+}
+
+/// Prepares a new copy for filling: erases one batch of the records left from an earlier ownership.
+/// Later calls erase the rest, so that the shard can serve requests in between. Until all are
+/// erased, the copy answers no reads and receives no records.
+Result<void> HeldCopies::empty_to_fill(replica::PartitionCopy& copy) {
+  const PartitionId partition = copy.partition();
+  if (auto done = purges_.empty_some(copy, range(partition)); !done) return done;
+  if (purges_.is_emptying(partition)) return {};
+  (void)store_.clear_damage(partition);
+  copy.set_state(replica::CopyState::filling);
+  return {};
+}
+
+void HeldCopies::drop(PartitionId partition) {
+  copies_.erase(partition);
+  by_partition_[partition.value] = nullptr;
+  purges_.forget(partition);
+  began_empty_.erase(partition);
+}
+
+/// Gives up the copies of partitions that this node no longer owns, including any left from an
+/// earlier run. A copy's records are erased only once the partition's change of owners has ended
+/// and the new fence is durable.
+void HeldCopies::let_go(ShardIndex shard, std::uint16_t shards) {
+  for (std::uint32_t at = shard.value; at < epoch_->partitions(); at += shards) {
+    const PartitionId partition{at};
+    const bool may_delete = transition::may_delete_copy(epoch_->at(partition), self_);
+    if (!may_delete && epoch_->holds(self_, partition)) continue;
+    const auto* tree = store_.tree(partition);
+    const auto* copy = find(partition);
+    if (copy == nullptr && (tree == nullptr || tree->root().records == 0)) continue;
+    const auto known = copy != nullptr ? fences_.newest(partition) : fences_.load(partition);
+    const bool was_whole = copy != nullptr && copy->state() == replica::CopyState::full;
+    left_.add(partition, was_whole ? std::optional(copy->purged()) : std::nullopt);
+    if (copy != nullptr) drop(partition);
+    if (!may_delete) continue;
+    const auto configuration = std::max(known.configuration, epoch_->configuration(partition));
+    if (fenced(partition) >= configuration) {
+      left_.allow_erasing(partition);
+      continue;
+    }
+    fences_.set(partition, {.configuration = configuration});
+    fences_.store(partition);
+  }
+}
+
+HeldCopies::Tended HeldCopies::tend() {
+  if (stopped_) return Tended::all;
+  for (const auto& [partition, reached] : purges_.emptying()) {
+    if (!filling(partition)) continue;
+    return empty_to_fill(*find(partition)) ? Tended::more : Tended::refused;
+  }
+  const auto next = left_.next_to_erase();
+  if (!next) return Tended::all;
+  if (!left_.erase_some(*next, range(*next))) return Tended::refused;
+  if (left_.contains(*next)) return Tended::more;
+  ++counters_.dropped_copies;
+  return left_.next_to_erase() ? Tended::more : Tended::all;
+}
+
+Result<coordinator::LocalRead> HeldCopies::read_left(PartitionId partition, BytesView key) const {
+  if (stopped_) return fail(ErrorCode::unavailable, *stopped_);
+  return left_.read(partition, key);
+}
+
+Result<LogPosition> HeldCopies::raise_generation(PartitionId partition, Generation generation) {
+  auto* copy = find(partition);
+  if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
+  return purges_.raise(*copy, generation);
+}
+
+Result<void> HeldCopies::adopt_generation(replica::PartitionCopy& copy, Generation generation) {
+  if (copy.state() != replica::CopyState::filling || generation <= copy.generation()) return {};
+  // Raise this filling copy's generation to that of the copy from which the record came. This alone
+  // cannot set off a purge too early: nothing is erased until all owners have raised theirs.
+  const auto kept = purges_.raise(copy, generation);
+  if (!kept) return std::unexpected(kept.error());
+  return {};
+}
+
+Result<void> HeldCopies::adopt_purges(PartitionId partition, Generation generation,
+                                      Generation purged) {
+  auto* copy = find(partition);
+  if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
+  if (generation <= copy->generation() && purged <= copy->purged()) return {};
+  copy->raise_purged(std::max(copy->purged(), purged));
+  copy->raise_generation(std::max(copy->generation(), generation));
+  const auto kept = purges_.keep(*copy);
+  if (!kept) return std::unexpected(kept.error());
+  return {};
+}
+
+Result<void> HeldCopies::begin_purge(replica::PartitionCopy& copy, Generation generation) {
+  if (copy.purged() >= generation) return {};
+  copy.raise_purged(generation);
+  const auto kept = purges_.keep(copy);
+  if (!kept) return std::unexpected(kept.error());
+  return {};
+}
+
+void HeldCopies::heard_of_purge(PartitionId partition, Generation purged) {
+  auto* copy = find(partition);
+  if (copy == nullptr || copy->generation() >= purged) return;
+  if (filling(partition)) {
+    // A filling copy is new and did not take part in earlier purges. So its low generation does not
+    // mean that it was restored from an old state.
+    copy->raise_purged(purged);
+    (void)purges_.keep(*copy);
+    return;
+  }
+  // This copy must have been restored from an old state: its generation is below `purged`, although
+  // every copy had stored that generation before the purge erased anything.
+  ++counters_.destroyed_copies;
+  purges_.set_destroyed(partition);
+  copy->set_state(replica::CopyState::unsure);
+  copy->raise_purged(purged);
+  redraw(*copy);
+  // Erase all of the copy's records, because the other owners may have purged some of them.
+  purges_.begin_emptying(*copy);
+  (void)purges_.empty(*copy, range(partition));
+  if (on_damage_) on_damage_(partition, {});
+}
+
+Result<LogPosition> HeldCopies::refilled(PartitionId partition) {
+  auto* copy = find(partition);
+  if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
+  if (purges_.is_emptying(partition)) {
+    // The copy was filled while old records were still in it. Some of these may have been deleted
+    // and purged elsewhere, so the copy must be emptied and filled again.
+    if (auto emptied = purges_.empty(*copy, range(partition)); !emptied) {
+      return std::unexpected(emptied.error());
+    }
+    return fail(ErrorCode::unsure,
+                "old records were still in this copy; it is empty and must be filled again");
+  }
+  if (copy->is_in_doubt()) {
+    if (auto ended = doubt_.end(*copy); !ended) return std::unexpected(ended.error());
+  }
+  if (auto paused = pause_votes(*copy); !paused) return std::unexpected(paused.error());
+  purges_.clear_destroyed(partition);
+  copy->set_state(sound_state(partition));
+  return purges_.keep(*copy);
+}
+
+}  // namespace coterie

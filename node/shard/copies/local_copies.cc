@@ -1,0 +1,309 @@
+#include "node/shard/copies/local_copies.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/spare_buffers.h"
+#include "node/replica/merge.h"
+#include "node/replica/mint.h"
+#include "node/replica/read.h"
+#include "node/replica/register_votes.h"
+#include "node/shard/copies/key_bucket.h"
+#include "storage/records/key.h"
+#include "storage/records/record.h"
+
+namespace coterie {
+
+Result<LogPosition> LocalCopies::append(BytesView key, BytesView record, std::uint64_t old_hash,
+                                        std::uint64_t new_hash, bool replaces_damaged) {
+  write_.key.assign(key);
+  if (!write_.value) write_.value.emplace();
+  write_.value->assign(record);
+  write_.old_leaf_hash = old_hash;
+  write_.new_leaf_hash = new_hash;
+  write_.replaces_damaged = replaces_damaged;
+  auto position = store_.append(std::span(&write_, 1));
+  if (!position && position.error().code == ErrorCode::read_only && frees_room(key, record)) {
+    write_.frees_room = true;
+    position = store_.append(std::span(&write_, 1));
+    write_.frees_room = false;
+  }
+  if (write_.value && write_.value->capacity() > limits::spare_buffer_bytes) write_.value.reset();
+  return position;
+}
+
+/// Returns true if `record` is a tombstone, or is smaller than the record now stored under `key`.
+bool LocalCopies::frees_room(BytesView key, BytesView record) const {
+  const auto stored = store_.read(Space::records, key);
+  if (stored && stored->value && record.size() < stored->value->size()) return true;
+  const auto decoded = decode_record(key, record);
+  return decoded && std::ranges::all_of(decoded->siblings, &Sibling::is_delete);
+}
+
+Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& scope,
+                                                   const coordinator::LocalPut& put,
+                                                   coordinator::Tag tag) {
+  const auto found = held_.find(scope, replica::Use::mint);
+  if (!found) return std::unexpected(found.error());
+  auto& copy = **found;
+  auto stored = store_.read(Space::records, put.key);
+  if (!stored) return std::unexpected(stored.error());
+  auto minted = replica::mint(copy, hybrid_clock_, put.key, stored->value,
+                              mint_request(put, minted_keys_.sequence(put.key, copy.actor())));
+  if (!minted) return held_.damaged(copy, put.key, minted.error());
+  LogPosition position = stored->rests_on;
+  if (minted->is_known) {
+    minted_ = *stored->value;
+// Defining this macro plants a bug that a test must catch: a retried put does not wait until its
+// first attempt is durable.
+#ifdef COTERIE_PLANT_EARLY_NOOP
+    position = LogPosition{};
+#endif
+  } else {
+    give_back(std::exchange(minted_, std::move(minted->record)));
+    const auto appended = append(put.key, minted_, minted->old_leaf_hash, minted->new_leaf_hash);
+    if (!appended) {
+      held_.redraw(copy);
+      return std::unexpected(appended.error());
+    }
+    position = *appended;
+    minted_keys_.note(put.key, minted->dot);
+    ++counters_.minted;
+    if (minted->siblings >= limits::siblings_warn) ++counters_.many_siblings;
+#ifdef COTERIE_PLANT_LONE_DOT  // a bug that a test must catch: only the new sibling is sent
+    auto lone = *decode_record(put.key, minted_);
+    lone.siblings.erase_if([&](const Sibling& each) { return each.dot != minted->dot; });
+    minted_ = encode_record(put.key, lone);
+#endif
+  }
+  return coordinator::LocalMinted{
+      .record = minted_,
+      .context = std::move(minted->context),
+      .generation = copy.generation(),
+      .dot = minted->dot,
+      .timestamp = minted->timestamp,
+      .siblings = minted->siblings,
+      .is_durable = gate_.durable_or_vote(position, put.durability, tag)};
+}
+
+Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation generation,
+                                      BytesView key, BytesView record, Resolver resolver,
+                                      bool replaces_damaged) {
+  if (is_of_deleted_bucket(held_.epoch(), key)) return bucket_is_deleted();
+  if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
+  if (auto adopted = held_.adopt_generation(copy, generation); !adopted) {
+    return std::unexpected(adopted.error());
+  }
+  auto stored = store_.read(Space::records, key);
+  if (!stored) return std::unexpected(stored.error());
+  auto merged = replica::merge(copy, key, stored->value, record,
+                               {.resolver = resolver, .replaces_damaged = replaces_damaged});
+  if (!merged) {
+    if (merged.error().code == ErrorCode::unsure) return held_.damaged(copy, key, merged.error());
+    ++counters_.refused_records;
+    return std::unexpected(merged.error());
+  }
+  if (merged->replaced_damaged && generation < copy.generation()) {
+    // Do not replace a damaged record with one that was read before the latest purge began. The
+    // damaged record may have been a tombstone that the other owners are purging or have purged.
+    // The incoming record could then bring the deleted value back.
+    return std::unexpected(Error{.code = ErrorCode::stale_configuration,
+                                 .message = "the record was read before a purge; read it again",
+                                 .generation = copy.generation().value});
+  }
+  if (merged->forgot_own_dot || merged->replaced_damaged) held_.redraw(copy);
+  if (merged->outcome == replica::MergeOutcome::unchanged) {
+    ++counters_.merges_unchanged;
+// Defining this macro plants a bug that a test must catch: a merge that changes nothing does not
+// wait until the stored record is durable.
+#ifdef COTERIE_PLANT_EARLY_NOOP
+    return LogPosition{};
+#endif
+    return stored->rests_on;
+  }
+  ++counters_.merged;
+  const bool is_theirs = merged->outcome == replica::MergeOutcome::take_incoming;
+  return append(key, is_theirs ? record : merged->record, merged->old_leaf_hash,
+                merged->new_leaf_hash, merged->replaced_damaged);
+}
+
+Result<coordinator::LocalMerged> LocalCopies::merge(const wire::ReplicaScope& scope, BytesView key,
+                                                    BytesView record, Resolver resolver,
+                                                    coordinator::Tag tag) {
+  const auto copy = held_.find(scope, replica::Use::write);
+  if (!copy) return std::unexpected(copy.error());
+  const auto position = take(**copy, scope.generation, key, record, resolver, true);
+  if (!position) return std::unexpected(position.error());
+  const Durability durability = durability_of(held_.epoch(), key);
+  return coordinator::LocalMerged{.is_durable = gate_.durable_or_vote(*position, durability, tag)};
+}
+
+Result<coordinator::LocalRead> LocalCopies::read(const wire::ReplicaScope& scope, BytesView key,
+                                                 std::optional<Durability> durability,
+                                                 coordinator::Tag tag) {
+  return to_coordinator(read(wire::ReplicaRead{.scope = scope, .key = key}), durability, tag,
+                        gate_);
+}
+
+Result<coordinator::LocalScan> LocalCopies::scan(const wire::ReplicaScan& message,
+                                                 coordinator::Tag tag) {
+  return to_coordinator(scan(message), tag, gate_);
+}
+
+Result<RestsOn> LocalCopies::write(const wire::ReplicaWrite& message) {
+  const auto found = held_.find(message.scope, replica::Use::write);
+  auto* copy = found ? *found : held_.unsure(message.scope);
+  if (copy == nullptr) return std::unexpected(found.error());
+  const auto position = take(*copy, message.scope.generation, message.key, message.record,
+                             resolver_of(held_.epoch(), message.key), message.is_repair);
+  // If the copy is unsure, answer with an error even if the record was stored. Such a copy must not
+  // count towards the write quorum.
+  if (!found) return std::unexpected(found.error());
+  if (!position) return std::unexpected(position.error());
+  return RestsOn{.position = *position,
+                 .durability = acknowledged_when(message.durability),
+                 .generation = copy->generation(),
+                 .purged = copy->purged()};
+}
+
+Result<CopyRead> LocalCopies::read(const wire::ReplicaRead& message) {
+  const Bucket* bucket = bucket_of(held_.epoch(), message.key);
+  if (bucket == nullptr && is_of_deleted_bucket(held_.epoch(), message.key)) {
+    return bucket_is_deleted();
+  }
+  const Durability durability = bucket == nullptr ? Durability::commit : bucket->durability;
+  // In a linearizable bucket, only a copy that may vote can answer a read. The answer works like a
+  // vote: if enough copies return the same contents, the coordinator takes them as decided.
+  const auto found = bucket != nullptr && bucket->is_linearizable()
+                         ? held_.find_voter(message.scope, replica::Use::read)
+                         : held_.find(message.scope, replica::Use::read, durability);
+  if (!found) return std::unexpected(found.error());
+  auto& copy = **found;
+  ++counters_.reads;
+  auto stored = store_.read(Space::records, message.key);
+  if (!stored) return std::unexpected(stored.error());
+  const auto digest = stored->value && is_register(*stored->value)
+                          ? replica::vote_on_read(copy, message.key, *stored->value)
+                          : replica::read_digest(message.key, stored->value);
+  if (!digest) return held_.damaged(copy, message.key, digest.error());
+  CopyRead out{.digest = *digest,
+               .rests = {.position = stored->rests_on,
+                         .durability = durability,
+                         .generation = copy.generation(),
+                         .purged = copy.purged()}};
+  if (stored->value && !message.digest_only) out.record = spare_copy(*stored->value);
+  return out;
+}
+
+Result<CopyPage> LocalCopies::scan(const wire::ReplicaScan& message) {
+  if (message.bucket.value != 0 && held_.epoch().was_deleted(message.bucket)) {
+    return bucket_is_deleted();
+  }
+  // Scans for a backup and scans from older versions name no bucket (id 0). Treat them like scans
+  // of a bucket with `interval` durability.
+  const Durability durability = message.bucket.value == 0
+                                    ? Durability::interval
+                                    : durability_of(held_.epoch(), message.bucket);
+  const auto copy = held_.find(message.scope, replica::Use::read, durability);
+  if (!copy) return std::unexpected(copy.error());
+  return page(**copy, message.from, message.to, message.limit_records);
+}
+
+Result<CopyPage> LocalCopies::page(replica::PartitionCopy& copy, BytesView from, BytesView to,
+                                   std::uint32_t limit_records) {
+  const std::size_t most = page_records(limit_records);
+  // The scan may return a record that has just been written, so the reply must wait until
+  // everything now in the log is durable.
+  CopyPage out{.rests = {.position = store_.last(),
+                         .generation = copy.generation(),
+                         .purged = copy.purged()}};
+  std::size_t bytes = 0;
+  std::optional<Error> bad;
+  Bytes bad_key;
+  std::optional<Bytes> next = Bytes(from);
+  const auto visit = [&](BytesView key, BytesView value) {
+    // Skip the B-tree pages of a register: there may be millions, and no scan needs them.
+    if (const Bucket* bucket = bucket_of(held_.epoch(), key);
+        bucket != nullptr && bucket->is_linearizable()) {
+      if (const auto parts = decode_key(key); parts && !parts->sort_key.empty()) {
+        next = range_of(parts->token, parts->bucket, parts->partition_key).to;
+        return false;
+      }
+    }
+    const bool is_full =
+        out.entries.size() >= most ||
+        (!out.entries.empty() && bytes + key.size() + value.size() > limits::scan_page_bytes);
+    if (is_full) {
+      out.is_truncated = true;
+      return false;
+    }
+    if (auto digest = replica::read_digest(key, value); !digest) {
+      bad = digest.error();
+      bad_key = key;
+      return false;
+    }
+    bytes += key.size() + value.size();
+    out.entries.push_back({.key = Bytes(key), .record = Bytes(value)});
+    return true;
+  };
+  while (next) {
+    const Bytes begin = *std::exchange(next, std::nullopt);
+    if (auto scanned = store_.scan(Space::records, begin, to, visit); !scanned) {
+      return std::unexpected(scanned.error());
+    }
+  }
+  if (bad) return held_.damaged(copy, bad_key, *bad);
+  return out;
+}
+
+Result<LocalCopies::Inspected> LocalCopies::inspect(const wire::ReplicaInspect& message) const {
+  const auto* own = held_.copy(message.scope.partition);
+  if (own == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
+  const auto parts = decode_key(message.key);
+  if (!parts) return std::unexpected(parts.error());
+  auto stored = store_.read(Space::records, message.key);
+  if (!stored) return std::unexpected(stored.error());
+  Inspected out{.generation = own->generation()};
+  const auto digest = replica::read_digest(message.key, stored->value);
+  if (!digest) return std::unexpected(digest.error());
+  out.digest = *digest;
+  if (stored->value) out.record = *stored->value;
+  if (const auto* tree = store_.tree(message.scope.partition)) {
+    out.leaf = tree->leaf(tree->leaf_of(parts->token));
+    out.root = tree->root();
+  }
+  return out;
+}
+
+Result<void> LocalCopies::keep(PartitionId partition, Generation generation, BytesView key,
+                               BytesView record, bool replaces_damaged) {
+  if (auto serving = held_.check_serving(); !serving) return serving;
+  auto* copy = held_.find(partition);
+  if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
+  if (is_of_deleted_bucket(held_.epoch(), key)) return {};
+  if (generation < copy->purged()) {
+    return fail(ErrorCode::stale_configuration,
+                "the record was read before a purge; read it again");
+  }
+  const auto taken =
+      take(*copy, generation, key, record, resolver_of(held_.epoch(), key), replaces_damaged);
+  if (!taken) return std::unexpected(taken.error());
+  return {};
+}
+
+Result<void> LocalCopies::drop_damaged(PartitionId partition, BytesView key) {
+  if (auto serving = held_.check_serving(); !serving) return serving;
+  if (held_.find(partition) == nullptr) {
+    return fail(ErrorCode::not_owner, "this node has no copy of the partition");
+  }
+  const auto stored = store_.read(Space::records, key);
+  if (!stored) return std::unexpected(stored.error());
+  if (replica::read_digest(key, stored->value)) return {};
+  Write write{.space = Space::records, .key = Bytes(key), .replaces_damaged = true};
+  const auto position = store_.append(std::span(&write, 1));
+  if (!position) return std::unexpected(position.error());
+  return {};
+}
+
+}  // namespace coterie

@@ -1,0 +1,46 @@
+#include "node/shard/copies/local_replicas.h"
+
+#include "node/shard/copies/key_bucket.h"
+
+namespace coterie {
+
+LocalReplicas::LocalReplicas(Store& store, DurableGate& gate,
+                             const transfer::RecordHints::Limits& hints, std::uint64_t power_loss,
+                             Random& random)
+    : held_(store, gate, random.fork(), power_loss),
+      copies_(held_, store, gate),
+      registers_(held_, store, gate),
+      purges_(held_, copies_, store),
+      hints_(store, hints, [this](BytesView key) { return resolver_of(held_.epoch(), key); }),
+      fallbacks_(store, gate, hints_, random.fork()) {}
+
+void LocalReplicas::set_epoch(const std::shared_ptr<const Epoch>& epoch, NodeId self,
+                              ShardIndex shard, std::uint16_t shards) {
+  held_.set_epoch(epoch, self, shard, shards);
+  fallbacks_.set_epoch(epoch, self);
+}
+
+void LocalReplicas::stop_serving(const std::string& why) {
+  held_.stop_serving(why);
+  fallbacks_.stop_serving(why);
+}
+
+Result<RestsOn> LocalReplicas::write(const wire::ReplicaWrite& message, WallTime now) {
+  if (is_register(message.record) && !message.is_repair) return registers_.accept(message);
+  return message.intended.is_zero() ? copies_.write(message) : fallbacks_.write(message, now);
+}
+
+Result<CopyRead> LocalReplicas::read(const wire::ReplicaRead& message) {
+  return message.stands_in ? fallbacks_.read(message) : copies_.read(message);
+}
+
+Result<CopyPage> LocalReplicas::scan(const wire::ReplicaScan& message) {
+  return message.stands_in ? fallbacks_.scan(message) : copies_.scan(message);
+}
+
+Result<RestsOn> LocalReplicas::raise(const wire::PurgeRaise& message) {
+  const bool is_owner = held_.copy(message.scope.partition) != nullptr;
+  return is_owner ? purges_.raise(message) : fallbacks_.purge_raise(message);
+}
+
+}  // namespace coterie

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "base/error.h"
+#include "base/ids.h"
+#include "node/replica/partition_copy.h"
+#include "node/replica/purge_state.h"
+#include "storage/records/key.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// Returns the stored purge state of a partition, or an empty state if there is none. Passes on
+/// errors from the store and from replica::decode_purge_state().
+[[nodiscard]] Result<replica::PurgeState> load_purge_state(const Store& store,
+                                                           PartitionId partition);
+[[nodiscard]] Write purge_state_write(PartitionId partition, const replica::PurgeState& state);
+/// Returns writes that erase up to limits::batch_writes records from the start of the range.
+[[nodiscard]] Result<std::vector<Write>> erasures(const Store& store, const KeyRange& range);
+
+/// Keeps the purge state of each copy on disk: the copy's generation, which all owners raise before
+/// a purge, and the generation of the last purge that it applied.
+///
+/// This class also empties a copy before it is rebuilt, because the copy may hold records that the
+/// other owners have already purged. Not thread-safe.
+class PurgeStates {
+ public:
+  explicit PurgeStates(Store& store) : store_(store) {}
+
+  /// Notes whether the partition's copy is lost or is being emptied, as its stored `state` says.
+  /// Call this when the shard opens the copy.
+  void add(PartitionId partition, const replica::PurgeState& state);
+  /// Removes the partition from the lists of lost copies and of copies being emptied. Call this
+  /// when the shard gives up its copy.
+  void forget(PartitionId partition);
+
+  /// Saves the copy's generation and the generation of its last purge.
+  Result<LogPosition> keep(const replica::PartitionCopy& copy);
+  /// Raises the generation of the copy to `generation`, unless it is at least that high already.
+  /// The new generation is durable once the store is synced to the returned position.
+  [[nodiscard]] Result<LogPosition> raise(replica::PartitionCopy& copy, Generation generation);
+
+  /// Returns the partitions whose copies were lost or restored to an older state, and have not been
+  /// refilled yet.
+  [[nodiscard]] const std::set<PartitionId>& destroyed() const { return destroyed_; }
+  void set_destroyed(PartitionId partition) { destroyed_.insert(partition); }
+  void clear_destroyed(PartitionId partition) { destroyed_.erase(partition); }
+
+  /// Returns the partitions whose copies are being emptied. Each maps to a key that shows the
+  /// progress: all records before that key have been erased.
+  [[nodiscard]] const std::map<PartitionId, Bytes>& emptying() const { return emptying_; }
+  [[nodiscard]] bool is_emptying(PartitionId partition) const {
+    return emptying_.contains(partition);
+  }
+  void begin_emptying(const replica::PartitionCopy& copy);
+  /// Erases the next batch of records from a copy that is being emptied. `range` must cover the
+  /// whole partition. After the last batch, emptying() no longer lists the partition.
+  [[nodiscard]] Result<void> empty_some(const replica::PartitionCopy& copy, KeyRange range);
+  /// Erases all records of the copy synchronously. This can be slow, but is needed only for a copy
+  /// that was lost or restored to an older state. After a failure, the caller must retry before the
+  /// copy serves reads.
+  [[nodiscard]] Result<void> empty(const replica::PartitionCopy& copy, const KeyRange& range);
+
+ private:
+  [[nodiscard]] Write write_of(const replica::PartitionCopy& copy, bool is_emptying) const;
+
+  Store& store_;
+  std::set<PartitionId> destroyed_;
+  std::map<PartitionId, Bytes> emptying_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,108 @@
+#include "node/shard/copies/register_copies.h"
+
+#include <span>
+#include <utility>
+
+#include "node/shard/copies/key_bucket.h"
+#include "storage/records/record.h"
+
+namespace coterie {
+
+Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPrepare& message) {
+  if (is_of_deleted_bucket(held_.epoch(), message.key)) return bucket_is_deleted();
+  if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
+  // A copy that is still being filled may vote, because the old owners must vote as well, and they
+  // hold all records.
+  const auto found = held_.find_voter(message.scope, replica::Use::write);
+  if (!found) return std::unexpected(found.error());
+  auto& copy = **found;
+  const auto stored = store_.read(Space::records, message.key);
+  if (!stored) return std::unexpected(stored.error());
+  auto promise = replica::promise(copy, message.key, stored->value,
+                                  {.configuration = message.scope.configuration,
+                                   .counter = message.attempt.counter,
+                                   .coordinator = message.attempt.coordinator});
+  if (!promise) return held_.damaged(copy, message.key, promise.error());
+  LogPosition position = stored->rests_on;
+  if (promise->is_granted) {
+    // Promising a ballot does not change the register's contents, so its hash in the Merkle tree
+    // stays the same.
+    const std::uint64_t hash =
+        stored->value ? leaf_hash(message.key, digest_of_encoded(*stored->value)) : 0;
+    const auto appended = append(message.key, promise->record, hash, hash);
+    if (!appended) return std::unexpected(appended.error());
+    position = *appended;
+  }
+  return Promised{
+      .promise = *std::move(promise),
+      .rests = {.position = position, .generation = copy.generation(), .purged = copy.purged()}};
+}
+
+Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
+  if (is_of_deleted_bucket(held_.epoch(), message.key)) return bucket_is_deleted();
+  if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
+  const auto found = held_.find_voter(message.scope, replica::Use::write);
+  if (!found) return std::unexpected(found.error());
+  auto& copy = **found;
+  const auto stored = store_.read(Space::records, message.key);
+  if (!stored) return std::unexpected(stored.error());
+  auto taken = replica::take_register(copy, message.key, stored->value, message.record,
+                                      replica::Source::proposal);
+  if (!taken && taken.error().code == ErrorCode::unsure) {
+    return held_.damaged(copy, message.key, taken.error());
+  }
+  if (!taken) return std::unexpected(taken.error());
+  RestsOn rests{
+      .position = stored->rests_on, .generation = copy.generation(), .purged = copy.purged()};
+  if (taken->outcome == replica::MergeOutcome::unchanged) return rests;
+  const bool is_theirs = taken->outcome == replica::MergeOutcome::take_incoming;
+  const auto appended =
+      append(message.key, is_theirs ? Bytes(message.record) : std::move(taken->record),
+             taken->old_leaf_hash, taken->new_leaf_hash);
+  if (!appended) return std::unexpected(appended.error());
+  rests.position = *appended;
+  if (on_changed_) on_changed_(message.key);
+  return rests;
+}
+
+Result<coordinator::LocalReplica::Promised> RegisterCopies::promise(
+    const wire::RegisterPrepare& message, coordinator::Tag tag) {
+  auto promised = promise(message);
+  if (!promised) return std::unexpected(promised.error());
+  return coordinator::LocalReplica::Promised{
+      .is_granted = promised->promise.is_granted,
+      .promised = promised->promise.promised.counter,
+      .record = std::move(promised->promise.record),
+      .is_durable = gate_.durable_or_vote(promised->rests.position, Durability::commit, tag)};
+}
+
+Result<coordinator::LocalMerged> RegisterCopies::accept(const wire::ReplicaWrite& message,
+                                                        coordinator::Tag tag) {
+  const auto accepted = accept(message);
+  if (!accepted) return std::unexpected(accepted.error());
+  return coordinator::LocalMerged{
+      .is_durable = gate_.durable_or_vote(accepted->position, Durability::commit, tag)};
+}
+
+Bytes RegisterCopies::stored_page(BytesView key) {
+  const auto stored = store_.read(Space::records, key);
+  return stored && stored->value ? Bytes(*stored->value) : Bytes();
+}
+
+Result<LogPosition> RegisterCopies::append(BytesView key, Bytes record, std::uint64_t old_hash,
+                                           std::uint64_t new_hash) {
+  const auto stored = store_.read(Space::records, key);
+  const bool is_smaller = stored && stored->value && record.size() < stored->value->size();
+  Write write{.key = Bytes(key),
+              .value = std::move(record),
+              .old_leaf_hash = old_hash,
+              .new_leaf_hash = new_hash};
+  auto position = store_.append(std::span(&write, 1));
+  if (!position && position.error().code == ErrorCode::read_only && is_smaller) {
+    write.frees_room = true;  // shrinking a record is allowed even if the disk is full
+    position = store_.append(std::span(&write, 1));
+  }
+  return position;
+}
+
+}  // namespace coterie

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+
+#include "base/error.h"
+#include "base/ids.h"
+#include "node/replica/partition_copy.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// Keeps damaged or restored copies from voting on changes of registers, and records this in
+/// Space::meta. Used by one thread.
+///
+/// When a copy votes, it promises to refuse older ballots. A damaged or restored copy may have
+/// forgotten that promise, and refilling does not bring it back. The copy could then help an older
+/// ballot to win. It may vote again in the partition's next configuration, where all earlier
+/// ballots are invalid.
+class VotePauses {
+ public:
+  explicit VotePauses(Store& store) : store_(store) {}
+
+  /// Loads the copy's voting pause from the store, if it has one. Call this when the shard starts
+  /// holding the copy.
+  void add(const replica::PartitionCopy& copy);
+  /// Records that the copy must not vote on registers until the partition's next configuration.
+  /// Call this before logging any write that takes the copy out of the `unsure` state. Returns any
+  /// error from the store.
+  [[nodiscard]] Result<void> begin(const replica::PartitionCopy& copy);
+  /// Returns the error `unsure` if the copy must not vote on registers.
+  [[nodiscard]] Result<void> check(const replica::PartitionCopy& copy) const;
+
+ private:
+  Store& store_;
+  // For each copy that must not vote on registers, the last configuration in which that holds. The
+  // copy may vote again in any later configuration.
+  std::map<PartitionId, ConfigurationNumber> through_;
+};
+
+}  // namespace coterie
