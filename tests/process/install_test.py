@@ -55,7 +55,7 @@ PROMISED = """
     /usr/share/doc/coterie/configs/three.toml
     /usr/share/doc/coterie/configs/two.toml
     /usr/share/doc/coterie/docs/architecture.md
-    /usr/share/doc/coterie/docs/sdk.md
+    /usr/share/doc/coterie/docs/guides/sdk.md
     /usr/share/fish/vendor_completions.d/cluster-admin.fish
     /usr/share/fish/vendor_completions.d/coterie-bench.fish
     /usr/share/fish/vendor_completions.d/coterie-node.fish

@@ -103,7 +103,8 @@ class Local(unittest.TestCase):
         self.assertEqual(os.listdir(self.directory), ["node1"])
 
     def test_the_program_in_the_manual_works(self):
-        program = re.search(r"```python\n(.*?)```", (SOURCE / "docs/guides/local.md").read_text(), re.S)[1]
+        guide = (SOURCE / "docs/guides/local.md").read_text()
+        program = re.search(r"```python\n(.*?)```", guide, re.S)[1]
         code, _, errors = run([sys.executable, "-c", program],
                               env={**os.environ, "PATH": os.path.abspath(BUILD)})
         self.assertEqual(code, 0, errors)

@@ -1,4 +1,5 @@
-"""Packs the build into Debian packages, and uses them on a new Debian as docs/guides/install.md says."""
+"""Packs the build into Debian packages, and uses them on a new Debian as the guide
+docs/guides/install.md says."""
 
 import os
 import pathlib

@@ -1,6 +1,8 @@
 """The house rules. Each takes a Tree and gives its complaints, "path:line: what is wrong"."""
 
 import ast
+import collections
+import graphlib
 import os
 import re
 
@@ -14,23 +16,39 @@ def rule(function):
     return function
 
 
-def room_of(path):
-    """The room of a file, or of a header named by its full path: the closest folder that is one."""
-    folder = os.path.dirname(path)
-    while folder:
-        if folder in table.ARROWS or folder == table.TEST_ROOM:
-            return folder
-        folder = os.path.dirname(folder)
-    return None
+def is_among(folder, entries):
+    """Tells whether a list of table.py names the folder."""
+    return any(folder == entry or
+               (entry.endswith("/*") and (folder + "/").startswith(entry.removesuffix("*")))
+               for entry in entries)
+
+
+def is_test(path):
+    return path.startswith(table.TESTS + "/")
 
 
 def ours(path):
-    return path.split("/")[0] in {room.split("/")[0] for room in table.ARROWS} | {table.TEST_ROOM}
+    return is_test(path) or path.split("/")[0] in table.ARROWS
 
 
 def is_pure(path):
-    return room_of(path) in table.PURE_ROOMS or os.path.splitext(path)[0] in table.PURE_FILES or \
-        path.startswith(tuple(prefix + "_" for prefix in table.PURE_FILES))
+    return is_among(os.path.dirname(path), table.PURE_FOLDERS) or \
+        os.path.splitext(path)[0] in table.PURE_FILES
+
+
+def subject_of(path):
+    """Returns the top folder of a path. In node/, each folder is a subject of its own."""
+    folders = path.split("/")[:-1]
+    return "/".join(folders[:2 if folders[:1] == ["node"] else 1])
+
+
+def our_includes(tree):
+    """Yields the file, line and header of each include of the product that stands in quotes."""
+    for file in tree.cpp():
+        if file.folder in table.ARROWS:
+            for line, quote, target in cpp.includes(file.text):
+                if quote == '"':
+                    yield file, line, target
 
 
 def matches(file, text, pattern):
@@ -40,26 +58,41 @@ def matches(file, text, pattern):
 
 @rule
 def includes_follow_the_arrows(tree):
-    for file in tree.cpp():
-        room = room_of(file.path)
-        for line, quote, target in cpp.includes(file.text):
-            if quote == "<" or room in (None, table.TEST_ROOM):
-                continue
-            there = room_of(target)
-            if there == table.TEST_ROOM:
-                yield f"{file.path}:{line}: production code includes a test: {target}"
-            elif there not in (room, None) and there not in table.ARROWS[room]:
-                yield f"{file.path}:{line}: {room} may not include {there}: {target}"
-            allowed = table.ONLY_HEADERS.get((room, there))
-            if allowed is not None and os.path.basename(target) not in allowed:
-                yield f"{file.path}:{line}: {room} may include of {there} only {', '.join(allowed)}"
+    for file, line, target in our_includes(tree):
+        where, there = f"{file.path}:{line}", os.path.dirname(target)
+        if is_test(target):
+            yield f"{where}: production code includes a test: {target}"
+        elif there != file.folder and not is_among(there, table.ARROWS[file.folder]):
+            yield f"{where}: {file.folder} may not include {there}: {target}"
+        allowed = table.ONLY_HEADERS.get((file.folder, there))
+        if allowed is not None and os.path.basename(target) not in allowed:
+            yield f"{where}: {file.folder} may include of {there} only {', '.join(allowed)}"
 
 
 @rule
-def every_source_is_in_a_room(tree):
+def subjects_form_no_cycle(tree):
+    users = collections.defaultdict(set)
+    for file, _, target in our_includes(tree):
+        if subject_of(file.path) != subject_of(target):
+            users[subject_of(target)].add(subject_of(file.path))
+    try:
+        graphlib.TopologicalSorter(users).prepare()
+    except graphlib.CycleError as error:
+        yield "each of these includes the next: " + ", ".join(error.args[1])
+
+
+@rule
+def every_folder_has_a_row(tree):
     for file in tree.cpp():
-        if room_of(file.path) is None and not file.path.startswith("docs/"):
-            yield f"{file.path}: it is in no room that tests/tidy/table.py knows"
+        if file.folder not in table.ARROWS and not file.path.startswith(("tests/", "docs/")):
+            yield f"{file.path}: its folder has no row in tests/tidy/table.py"
+
+
+@rule
+def folders_are_small(tree):
+    for folder, files in sorted(collections.Counter(file.folder for file in tree.cpp()).items()):
+        if files > table.FOLDER_FILES:
+            yield f"{folder}: {files} source files; {table.FOLDER_FILES} is the most"
 
 
 @rule
@@ -85,7 +118,7 @@ def own_header_first_ours_last(tree):
 
 
 def tested_header(path, found):
-    """The header of that name which a test includes first, whatever room it is from."""
+    """The header of that name which a test includes first, whatever folder it is from."""
     if not path.startswith("tests/") or not found:
         return None
     quote, target = found[0]
@@ -116,15 +149,15 @@ IMPURE_WORDS = re.compile(
 
 
 @rule
-def pure_rooms_only_decide(tree):
+def pure_code_only_decides(tree):
     for file in tree.cpp():
         if not is_pure(file.path):
             continue
         for line, _, target in cpp.includes(file.text):
             if IMPURE_HEADERS.fullmatch(f"<{target}>"):
-                yield f"{file.path}:{line}: a pure room includes <{target}>"
+                yield f"{file.path}:{line}: pure code includes <{target}>"
         for where, word in matches(file, file.code, IMPURE_WORDS):
-            yield f"{where}: a pure room uses {word}"
+            yield f"{where}: pure code uses {word}"
 
 
 UNORDERED = re.compile(r"\bunordered_(?:multi)?(?:map|set)\s*<")
@@ -132,9 +165,10 @@ UNORDERED_ALIAS = re.compile(r"\busing\s+(\w+)\s*=\s*(?:std::)?unordered_")
 
 
 @rule
-def pure_rooms_never_iterate_unordered(tree):
-    for room in sorted({room_of(file.path) for file in tree.cpp() if is_pure(file.path)}):
-        files = [file for file in tree.cpp() if is_pure(file.path) and room_of(file.path) == room]
+def pure_code_never_iterates_unordered(tree):
+    pure = [file for file in tree.cpp() if is_pure(file.path)]
+    for subject in sorted({subject_of(file.path) for file in pure}):
+        files = [file for file in pure if subject_of(file.path) == subject]
         names = {name for file in files for name in unordered_names(file.code)}
         for file in files:
             for where, name in unordered_iterations(file, names):
@@ -179,13 +213,8 @@ def unordered_iterations(file, names):
 @rule
 def files_are_small(tree):
     for file in tree.files:
-        lines = len(file.lines)
-        if not file.is_code or lines <= table.FILE_LINES:
-            continue
-        if lines > table.FILE_LINES_EVER:
-            yield f"{file.path}: {lines} lines; {table.FILE_LINES_EVER} is the most"
-        elif file.path not in table.LONG_FILES:
-            yield f"{file.path}: {lines} lines; this needs a reason in LONG_FILES"
+        if file.is_code and len(file.lines) > table.FILE_LINES:
+            yield f"{file.path}: {len(file.lines)} lines; {table.FILE_LINES} is the most"
 
 
 @rule
@@ -201,10 +230,6 @@ def lines_fit(tree):
 
 @rule
 def exceptions_are_needed(tree):
-    for path, reason in table.LONG_FILES.items():
-        file = tree.by_path.get(path)
-        if file is None or len(file.lines) <= table.FILE_LINES or len(reason) < 10:
-            yield f"{path}: LONG_FILES names it without need or reason"
     for path, reason in table.HEAVY_EXCEPTIONS.items():
         if path not in tree.by_path or len(reason) < 10:
             yield f"{path}: HEAVY_EXCEPTIONS names it without need or reason"
@@ -319,12 +344,12 @@ def scripts_are_executable(tree):
 
 
 @rule
-def rooms_have_a_readme(tree):
-    rooms = {file.folder for file in tree.cpp() if not file.path.startswith(("tests/", "docs/"))}
+def folders_have_a_readme(tree):
+    product = {file.folder for file in tree.cpp() if not file.path.startswith(("tests/", "docs/"))}
     tests = {"/".join(file.path.split("/")[:2]) for file in tree.files
              if file.path.startswith("tests/") and file.path.count("/") >= 2 and file.is_code
              and not file.path.endswith("meson.build")}
-    for folder in sorted(rooms | tests):
+    for folder in sorted(product | tests):
         if folder + "/README.md" not in tree.by_path:
             yield f"{folder}: it has no README.md"
 
@@ -352,7 +377,7 @@ def links_resolve(tree):
                 yield f"{where}: {target} names no heading"
 
 
-CITATION = re.compile(r'(docs/[\w-]+\.md), (?:section |\\?")?([A-Z][\w\' -]*)')
+CITATION = re.compile(r'(docs/[\w/-]+\.md), (?:section |\\?")?([A-Z][\w\' -]*)')
 
 
 @rule

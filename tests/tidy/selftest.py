@@ -42,9 +42,13 @@ BAD = {
         ("ring/token.cc", '#include "base/env/clock.h"\n'),
         ("client/a.cc", '#include "storage/records/record.h"\n'),
         ("node/coordinator/put.cc", '#include "storage/engine/log_store.h"\n'),
+        ("node/shard/shard.cc", '#include "node/redis/server/session.h"\n'),
+        ("node/native/a.cc", '#include "node/control/orders/planner.h"\n'),
         ("node/process/node.cc", '#include "tests/sim/world.h"\n'),
     ],
-    "every_source_is_in_a_room": [("util/misc.cc", ""), ("main.cc", "")],
+    "subjects_form_no_cycle": [("base/ids.cc", '#include "ring/token.h"\n')],
+    "every_folder_has_a_row": [("util/misc.cc", ""), ("main.cc", ""), ("ring/new/a.cc", "")],
+    "folders_are_small": [],  # test_a_full_folder below
     "includes_are_full_paths": [
         ("ring/a.cc", '#include "token.h"\n'), ("ring/a.cc", '#include "ring/../base/ids.h"\n'),
         ("ring/a.cc", "#include <base/ids.h>\n")],
@@ -53,7 +57,7 @@ BAD = {
         ("tests/unit/ring/token_test.cc",
          '#include <doctest/doctest.h>\n#include "ring/token.h"\n'),
         ("ring/a.cc", '#include "base/ids.h"\n#include <map>\n')],
-    "pure_rooms_only_decide": [
+    "pure_code_only_decides": [
         ("ring/token.cc", PURE + "auto now() { return std::chrono::system_clock::now(); }\n"),
         ("ring/token.cc", PURE + "#include <thread>\n"),
         ("ring/token.cc", PURE + "#include <sys/socket.h>\n"),
@@ -61,8 +65,8 @@ BAD = {
         ("ring/token.cc", PURE + "int f() { return rand(); }\n"),
         ("ring/token.cc", PURE + "auto f() { return time(nullptr); }\n"),
         ("storage/records/versions.cc", "std::chrono::steady_clock clock;\n"),
-        ("storage/record_codec.cc", "std::mutex m;\n")],
-    "pure_rooms_never_iterate_unordered": [
+        ("node/coordinator/reads/a.cc", "std::mutex m;\n")],
+    "pure_code_never_iterates_unordered": [
         ("ring/token.cc", PURE + "void f() { for (const auto& [key, value] : lookup_) g(key); }\n"),
         ("ring/token.cc", PURE + "void f() { for (auto it = lookup_.begin(); ; ) g(it); }\n"),
         ("ring/token.cc", PURE + "using Set = std::unordered_set<int>;\n"
@@ -71,7 +75,7 @@ BAD = {
                                  "void f(S s) { for (auto& x : s.by_id) g(x); }\n"),
         ("ring/token.cc", PURE + "void f() { std::copy(lookup_.cbegin(), lookup_.cend(), x); }\n")],
     "lines_fit": [("tests/a.py", "a = " + "1" * 97 + "\n"), ("check", "#!" + "x" * 99 + "\n")],
-    "files_are_small": [("ring/a.cc", "int a;\n" * 501), ("tests/x.py", "a = 1\n" * 801)],
+    "files_are_small": [("ring/a.cc", "int a;\n" * 801), ("tests/x.py", "a = 1\n" * 801)],
     "exceptions_are_needed": [],  # test_exceptions below
     "classes_have_few_members": [
         ("ring/a.h", "#pragma once\n\nclass A {\n  struct Inner {\n    int own_;\n  };\n" +
@@ -97,10 +101,11 @@ BAD = {
     "nothing_points_elsewhere": [
         ("ring/a.cc", "// see #" + "12\n"), ("docs/a.md", "as issue " + "12 says\n"),
         ("ring/a.cc", "// in /wo" + "rk/main\n"), ("a.sh", "cd /tmp/coter" + "ie/wt\n")],
-    "cited_sections_exist": [("ring/a.cc", "// (docs/a.md,\n// Nowhere)\n")],
+    "cited_sections_exist": [("ring/a.cc", "// (docs/a.md,\n// Nowhere)\n"),
+                             ("ring/a.cc", "// (docs/guides/a.md, Nowhere)\n")],
     "no_big_files": [("docs/a.md", "x" * ((1 << 20) + 1))],
     "scripts_are_executable": [("tests/run", "#!/bin/sh\n")],
-    "rooms_have_a_readme": [("storage/a.cc", ""), ("tests/sim/a.cc", "")],
+    "folders_have_a_readme": [("storage/a.cc", ""), ("tests/sim/a.cc", "")],
     "links_resolve": [
         ("docs/a.md", "[gone](gone.md)\n"), ("docs/a.md", "[gone](../base/README.md#nowhere)\n"),
         ("docs/a.md", "[gone](#nowhere)\n")],
@@ -118,30 +123,24 @@ def sample(changes):
 
 
 class Rules(unittest.TestCase):
-    def setUp(self):
-        # The sample has none of the real files that need an exception.
-        self.enterContext(mock.patch.dict(table.LONG_FILES, clear=True))
-
     def test_every_rule_has_a_sample(self):
         self.assertEqual({rule.__name__ for rule in rules.RULES}, set(BAD))
         self.assertEqual([name for name, samples in BAD.items() if not samples],
-                         ["exceptions_are_needed"])
+                         ["folders_are_small", "exceptions_are_needed"])
 
     def test_the_good_tree_passes(self):
         for rule in rules.RULES:
             self.assertEqual(list(rule(sample({}))), [], rule.__name__)
 
     def test_exceptions(self):
-        table.LONG_FILES["ring/gone.cc"] = "a reason that is long enough"
-        try:
+        with mock.patch.dict(table.HEAVY_EXCEPTIONS, {"ring/gone.h": "a reason that is long"}):
             self.assertTrue(list(rules.exceptions_are_needed(sample({}))))
-            long = {"ring/gone.cc": "int a;\n" * 501}
-            self.assertEqual(list(rules.exceptions_are_needed(sample(long))), [])
-            self.assertEqual(list(rules.files_are_small(sample(long))), [])
-            longer = {"ring/gone.cc": "int a;\n" * 801}
-            self.assertTrue(list(rules.files_are_small(sample(longer))))
-        finally:
-            del table.LONG_FILES["ring/gone.cc"]
+            self.assertEqual(list(rules.exceptions_are_needed(sample({"ring/gone.h": ""}))), [])
+
+    def test_a_full_folder(self):
+        files = {f"gossip/a{i}.h": "" for i in range(45)} | {"gossip/encryption/a.h": ""}
+        self.assertEqual(list(rules.folders_are_small(sample(files))), [])
+        self.assertTrue(list(rules.folders_are_small(sample(files | {"gossip/b.cc": ""}))))
 
     def test_executables_are_scripts(self):
         tree = Tree([File("a.md", "text", 4, executable=True)])

@@ -1,58 +1,147 @@
 """What the rules allow. Every exception says why."""
 
-BELOW = ("base", "base/wire", "base/env")
+# "storage/*" stands for that folder and all folders in it.
+BASE = ("base", "base/wire")
+SEAMS = (*BASE, "base/env")  # the interfaces to the machine, without their implementations
+MACHINE = (*BASE, "base/env/*")
+RING = (*BASE, "ring/*")
+STORE = ("storage", "storage/records")  # the interface of a store, without the engine
+NODE = (*SEAMS, "ring/*", *STORE, "node/common")
+SHARD = (*NODE, "node/coordinator/*", "node/peers")
+CONTROL = (*NODE, "gossip/*", "node/config", "node/control/*")
+ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/config",
+         "node/control/*", "node/process", "node/service/activity", "node/shard", "node/transfer/*")
+REDIS = (*SHARD, "node/accounts", "node/config", "node/redis/*", "node/service", "node/shard")
+TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
+SDK = (*MACHINE, "ring/*", "client", "client/core")
+ADMIN_TOOL = (*SDK, "client/cli", "client/admin_tool", "client/admin_tool/views")
+BENCH = (*SDK, "client/cli", "bench")
 
-# A room, and the rooms whose headers it may include besides its own.
+# Each folder, and the folders whose headers it may include besides its own.
 ARROWS = {
     "base": (),
     "base/wire": ("base",),
-    "base/env": ("base", "base/wire"),
-    "ring": ("base", "base/wire"),
-    "gossip": ("base", "base/wire"),
-    "storage": ("base", "base/wire", "base/env"),
-    "node/registers": ("base", "base/wire", "ring", "storage"),
-    "node/coordinator": ("base", "base/wire", "ring", "storage", "node/replica", "node/registers"),
-    "node/replica": ("base", "base/wire", "ring", "storage"),
-    "node/transfer": (*BELOW, "ring", "storage", "node/replica"),
-    "node/admin": (*BELOW, "ring", "gossip", "storage", "node", "node/coordinator",
-                   "node/replica", "node/transfer"),
-    "node": (*BELOW, "ring", "gossip", "storage", "node/coordinator", "node/replica",
-             "node/transfer", "node/admin", "node/redis"),
-    "node/redis": (*BELOW, "ring", "storage", "node", "node/coordinator", "node/registers"),
-    "client": (*BELOW, "ring"),
-    # measures the whole and its parts
-    "bench": (*BELOW, "ring", "storage", "node", "node/coordinator", "node/replica",
-              "node/transfer", "client"),
+    "base/env": BASE,
+    "base/env/posix": SEAMS,
+    "base/env/tls": (*SEAMS, "base/env/posix"),
+    "base/env/uv": (*SEAMS, "base/env/posix", "base/env/tls"),
+
+    "ring": (*BASE, "ring/transition"),
+    "ring/paxos": (*BASE, "ring"),
+    "ring/plan": (*BASE, "ring", "ring/transition"),
+    "ring/transition": (*BASE, "ring"),
+
+    "gossip": BASE,
+    "gossip/encryption": (*BASE, "gossip"),
+
+    "storage": (*SEAMS, "storage/records"),
+    "storage/records": BASE,
+    "storage/log": (*SEAMS, *STORE),
+    "storage/table": (*SEAMS, "base/env/posix", *STORE),
+    "storage/overlay": (*SEAMS, *STORE, "storage/table"),
+    "storage/engine": (*SEAMS, *STORE, "storage/log", "storage/overlay", "storage/table"),
+    "storage/fakes": (*SEAMS, *STORE, "storage/engine", "storage/table"),
+
+    # Only main.cc, which puts the program together.
+    "node": (*MACHINE, "node/admin/*", "node/config", "node/process", "node/redis"),
+    "node/accounts": (*MACHINE, "ring/*"),
+    "node/admin": ADMIN,
+    "node/admin/api": ADMIN,
+    "node/admin/health": ADMIN,
+    "node/admin/http": (*MACHINE, "node/accounts", "node/admin/api", "node/config"),
+    "node/admin/metrics": ADMIN,
+    "node/common": (*MACHINE, "ring/*", "gossip"),
+    "node/config": (*MACHINE, "ring/*", "node/transfer/anti_entropy"),
+    "node/control": (*CONTROL, "base/env/posix"),
+    "node/control/epochs": CONTROL,
+    "node/control/members": CONTROL,
+    "node/control/orders": CONTROL,
+    "node/control/recovery": CONTROL,
+    "node/coordinator": (*RING, "storage/records", "node/coordinator/*"),
+    "node/coordinator/common": (*RING, "storage/records"),
+    "node/coordinator/linearizable": (*RING, "storage/records", "node/coordinator/common",
+                                      "node/registers", "node/replica"),
+    "node/coordinator/reads": (*RING, "storage/records", "node/coordinator/common",
+                               "node/registers"),
+    "node/coordinator/writes": (*RING, "storage/records", "node/coordinator/common"),
+    "node/native": (*SHARD, "node/accounts", "node/control/orders", "node/service"),
+    "node/peers": (*NODE, "node/coordinator/*"),
+    "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/table", "node/accounts",
+                     "node/native", "node/service/*", "node/shard"),
+    "node/redis": REDIS,
+    "node/redis/commands": (*RING, "storage/records", "node/redis/formats", "node/registers"),
+    "node/redis/formats": (*RING, "storage/records", "node/registers"),
+    "node/redis/keyless": REDIS,
+    "node/redis/lua": (*BASE, "node/redis/commands", "node/redis/formats"),
+    "node/redis/server": REDIS,
+    "node/registers": (*RING, "storage/records"),
+    "node/replica": (*RING, "storage/records"),
+    "node/service": (*SHARD, "node/service/activity", "node/transfer/hinted_handoff"),
+    "node/service/activity": (*MACHINE, "ring/*", *STORE, "node/coordinator/common"),
+    "node/shard": (*SHARD, "storage/engine", "storage/table", "node/native", "node/replica",
+                   "node/service/*", "node/shard/*", "node/transfer/*"),
+    "node/shard/copies": (*NODE, "storage/engine", "node/coordinator/common", "node/replica",
+                          "node/transfer/hinted_handoff", "node/transfer/purge"),
+    "node/shard/upkeep": (*SHARD, "node/replica", "node/service", "node/shard/copies",
+                          "node/transfer/*"),
+    "node/transfer": SEAMS,
+    "node/transfer/anti_entropy": (*TRANSFER, "node/transfer/hinted_handoff"),
+    "node/transfer/hinted_handoff": TRANSFER,
+    "node/transfer/purge": TRANSFER,
+    "node/transfer/scrub": (*TRANSFER, "node/transfer/anti_entropy"),
+    "node/transfer/stream": (*TRANSFER, "node/transfer/anti_entropy",
+                             "node/transfer/hinted_handoff"),
+
+    "client": SDK,
+    "client/core": SDK,
+    "client/examples": (),  # they include the installed headers, as users do
+    "client/backup": SDK,
+    "client/cli": SDK,
+    "client/tool": (*SDK, "client/cli", "client/tool/files"),
+    "client/tool/bulk": (*SDK, "client/tool", "client/tool/files"),
+    "client/tool/files": (*SDK, "client/cli"),
+    "client/admin_tool": ADMIN_TOOL,
+    "client/admin_tool/certificates": MACHINE,
+    "client/admin_tool/commands": (*ADMIN_TOOL, "client/admin_tool/certificates", "client/backup"),
+    "client/admin_tool/doctor": (*ADMIN_TOOL, "client/admin_tool/commands"),
+    "client/admin_tool/local": ADMIN_TOOL,
+    "client/admin_tool/views": (*BASE, "client/admin_tool"),
+
+    "bench": BASE,
+    "bench/cli": (*BENCH, "bench/*"),
+    "bench/compare": (*BENCH, "bench/load", "bench/machine", "bench/plots", "bench/protocols",
+                      "bench/workload"),
+    "bench/load": (*BENCH, "bench/machine", "bench/protocols", "bench/workload"),
+    "bench/machine": MACHINE,
+    # These programs measure single parts of a node.
+    "bench/micro": (*SDK, "storage/*", "node/*", "bench/machine"),
+    "bench/plots": BASE,
+    "bench/protocols": (*SDK, "bench/workload"),
+    "bench/workload": SDK,
 }
 
-# (room, other room) -> the only headers of the other room that the room may include.
+# (folder, other folder) -> the only headers of the other folder that the folder may include.
 ONLY_HEADERS = {
-    ("node/coordinator", "storage"): ("key.h", "record.h", "register.h", "versions.h", "tree.h"),
-    ("node/replica", "storage"): ("key.h", "record.h", "register.h", "version_vector.h",
-                                  "versions.h", "tree.h"),
-    ("node/registers", "storage"): ("record.h", "register.h"),
+    ("node/shard/copies", "storage/engine"): ("shard_trees.h",),
+    ("node/native", "node/control/orders"): ("deletion_support.h",),
+    ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
 }
 
 # Tests may include everything of ours; nothing of ours may include tests.
-TEST_ROOM = "tests"
+TESTS = "tests"
 
 # Decisions only: no clock, socket, thread, file or random device, and no unordered iteration.
-PURE_ROOMS = ("ring", "gossip", "node/coordinator", "node/replica", "node/registers")
-# The pure files of rooms that also do I/O.
-PURE_FILES = ("storage/key", "storage/record", "storage/versions", "storage/tree",
-              "node/transfer/purge_round")
+PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "node/coordinator/*", "node/replica",
+                "node/registers", "node/redis/commands", "node/redis/formats", "node/redis/lua")
+# The pure files of folders that also do I/O.
+PURE_FILES = ("node/transfer/purge/purge_round",)
 
-FILE_LINES = 500        # more needs an entry below
-FILE_LINES_EVER = 800   # more is never allowed
+FOLDER_FILES = 45       # source files, not counting those of the folders in it
+FILE_LINES = 800
 FUNCTION_LINES = 70
 CLASS_MEMBERS = 25      # aim for 15
 LINE_COLUMNS = 100
 FILE_BYTES = 1 << 20
-
-# Path -> why it is one file.
-LONG_FILES = {
-    "base/wire/messages.fbs": "one schema has all frames, with a few lines for each",
-}
 
 # Parsing these costs seconds: they stay out of headers.
 HEAVY_HEADERS = ("CLI/", "nlohmann/", "toml++/", "spdlog/", "httplib.h", "flatbuffers/")
