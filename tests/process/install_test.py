@@ -49,7 +49,7 @@ PROMISED = """
     /usr/share/doc/coterie/CONTRIBUTING.md
     /usr/share/doc/coterie/README.md
     /usr/share/doc/coterie/base/wire/messages.fbs
-    /usr/share/doc/coterie/client/example.cc
+    /usr/share/doc/coterie/client/examples/example.cc
     /usr/share/doc/coterie/configs/four.toml
     /usr/share/doc/coterie/configs/one.toml
     /usr/share/doc/coterie/configs/three.toml
