@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "bench/compare/running_system.h"
+#include "bench/compare/loaded_system.h"
 
 namespace coterie::bench {
 namespace {
@@ -76,12 +76,12 @@ class Comparing {
   void measure(const System& system, std::size_t round) {
     const std::string at = "round " + std::to_string(round + 1) + ", " + std::string(system.name);
     on_step_(at + ": starting and loading");
-    const auto subject = RunningSystem::start(system,
-                                              {.settings = settings_.load,
-                                               .directory = settings_.directory,
-                                               .node = settings_.node,
-                                               .shards = settings_.shards},
-                                              interrupted_);
+    const auto subject = LoadedSystem::start(system,
+                                             {.settings = settings_.load,
+                                              .directory = settings_.directory,
+                                              .node = settings_.node,
+                                              .shards = settings_.shards},
+                                             interrupted_);
     if (!subject) return failed(at, subject.error());
     for (const std::size_t pipeline : settings_.pipelines) {
       for (const Work work : {Work::write, Work::read}) {
@@ -97,7 +97,7 @@ class Comparing {
     if (settings_.has_curve && round + 1 == settings_.rounds) measure_curve(*subject, system);
   }
 
-  void measure(const RunningSystem& subject, Cell cell) {
+  void measure(const LoadedSystem& subject, Cell cell) {
     Settings settings = settings_.load;
     settings.pipeline = cell.pipeline;
     settings.mix = cell.work == Work::write ? Mix{.update = 1} : Mix{.read = 1};
@@ -113,7 +113,7 @@ class Comparing {
     out_.cells.push_back(std::move(cell));
   }
 
-  void measure_curve(const RunningSystem& subject, const System& system) {
+  void measure_curve(const LoadedSystem& subject, const System& system) {
     on_step_(std::string(system.name) + ": throughput and latency over connections");
     for (const std::size_t connections : curve_connections) {
       if (interrupted_) return;

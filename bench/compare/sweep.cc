@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
-#include "bench/compare/running_system.h"
+#include "bench/compare/loaded_system.h"
 #include "bench/compare/systems.h"
 #include "bench/numbers.h"
 
@@ -13,8 +13,8 @@ namespace {
 constexpr double worth_going_on = 1.03;
 constexpr std::size_t pipeline_most = 64;
 
-Result<RunningSystem> prepare(const SweepSettings& settings, const std::atomic<bool>& interrupted) {
-  if (settings.system.empty()) return RunningSystem::at_seeds(settings.load, interrupted);
+Result<LoadedSystem> prepare(const SweepSettings& settings, const std::atomic<bool>& interrupted) {
+  if (settings.system.empty()) return LoadedSystem::at_seeds(settings.load, interrupted);
   const auto systems = systems_named(settings.system);
   if (!systems) return std::unexpected(systems.error());
   if (systems->size() != 1) {
@@ -24,15 +24,15 @@ Result<RunningSystem> prepare(const SweepSettings& settings, const std::atomic<b
   const System& system = systems->front();
   const std::string reason = why_not(system, {.directory = {}, .node = settings.node});
   if (!reason.empty()) return fail(ErrorCode::not_found, reason);
-  return RunningSystem::start(system,
-                              {.settings = settings.load,
-                               .directory = settings.directory,
-                               .node = settings.node,
-                               .shards = settings.shards},
-                              interrupted);
+  return LoadedSystem::start(system,
+                             {.settings = settings.load,
+                              .directory = settings.directory,
+                              .node = settings.node,
+                              .shards = settings.shards},
+                             interrupted);
 }
 
-Result<void> climb(const RunningSystem& subject, Sweep& out,
+Result<void> climb(const LoadedSystem& subject, Sweep& out,
                    const std::function<void(const std::string&)>& on_step,
                    const std::atomic<bool>& interrupted) {
   std::vector<double> rates;
@@ -52,7 +52,7 @@ Result<void> climb(const RunningSystem& subject, Sweep& out,
   return {};
 }
 
-Result<void> hold(const RunningSystem& subject, Sweep& out,
+Result<void> hold(const LoadedSystem& subject, Sweep& out,
                   const std::function<void(const std::string&)>& on_step,
                   const std::atomic<bool>& interrupted) {
   for (const double share : out.settings.shares) {

@@ -13,7 +13,7 @@ namespace coterie::bench {
 /// The database system being benchmarked, loaded with records and reusable for several
 /// measurements. start() launches a new system, which is stopped when this object is destroyed.
 /// at_seeds() uses a Coterie cluster that is already running.
-class RunningSystem {
+class LoadedSystem {
  public:
   struct Options {
     /// Specifies the number of records to load, and the time limit for loading (`load_most`).
@@ -26,12 +26,12 @@ class RunningSystem {
   };
 
   /// Starts the database system to be measured, and loads the benchmark's records into it.
-  [[nodiscard]] static Result<RunningSystem> start(const System& system, const Options& options,
-                                                   const std::atomic<bool>& interrupted);
+  [[nodiscard]] static Result<LoadedSystem> start(const System& system, const Options& options,
+                                                  const std::atomic<bool>& interrupted);
   /// Connects to a running cluster through the seed addresses in `settings`, and loads the
   /// benchmark's records into it.
-  [[nodiscard]] static Result<RunningSystem> at_seeds(const Settings& settings,
-                                                      const std::atomic<bool>& interrupted);
+  [[nodiscard]] static Result<LoadedSystem> at_seeds(const Settings& settings,
+                                                     const std::atomic<bool>& interrupted);
 
   /// Runs one measurement and returns its report. The records and server processes specified in
   /// `settings` are ignored, because this object has its own.
@@ -42,7 +42,7 @@ class RunningSystem {
   [[nodiscard]] std::uint64_t records() const { return space_->loaded(); }
 
  private:
-  explicit RunningSystem(const Settings& settings);
+  explicit LoadedSystem(const Settings& settings);
   Result<void> load(Settings settings, const std::atomic<bool>& interrupted);
   void adapt(Settings& settings) const;
 

@@ -1,4 +1,4 @@
-#include "bench/compare/running_system.h"
+#include "bench/compare/loaded_system.h"
 
 #include <utility>
 
@@ -10,13 +10,13 @@ constexpr std::size_t load_pipeline = 16;
 
 }  // namespace
 
-RunningSystem::RunningSystem(const Settings& settings)
+LoadedSystem::LoadedSystem(const Settings& settings)
     : pids_(settings.server_pids),
       space_(std::make_shared<KeySpace>(settings.bucket, settings.key_prefix, settings.records)) {}
 
-Result<RunningSystem> RunningSystem::start(const System& system, const Options& options,
-                                           const std::atomic<bool>& interrupted) {
-  RunningSystem subject(options.settings);
+Result<LoadedSystem> LoadedSystem::start(const System& system, const Options& options,
+                                         const std::atomic<bool>& interrupted) {
+  LoadedSystem subject(options.settings);
   auto directory = TemporaryDirectory::make(options.directory);
   if (!directory) return std::unexpected(directory.error());
   subject.directory_.emplace(std::move(*directory));
@@ -33,16 +33,16 @@ Result<RunningSystem> RunningSystem::start(const System& system, const Options& 
   return subject;
 }
 
-Result<RunningSystem> RunningSystem::at_seeds(const Settings& settings,
-                                              const std::atomic<bool>& interrupted) {
-  RunningSystem subject(settings);
+Result<LoadedSystem> LoadedSystem::at_seeds(const Settings& settings,
+                                            const std::atomic<bool>& interrupted) {
+  LoadedSystem subject(settings);
   if (auto loaded = subject.load(settings, interrupted); !loaded) {
     return std::unexpected(loaded.error());
   }
   return subject;
 }
 
-Result<void> RunningSystem::load(Settings settings, const std::atomic<bool>& interrupted) {
+Result<void> LoadedSystem::load(Settings settings, const std::atomic<bool>& interrupted) {
   settings.pipeline = load_pipeline;
   settings.is_loading = true;
   settings.is_running = false;
@@ -58,8 +58,8 @@ Result<void> RunningSystem::load(Settings settings, const std::atomic<bool>& int
   return {};
 }
 
-Result<PhaseReport> RunningSystem::measure(Settings settings,
-                                           const std::atomic<bool>& interrupted) const {
+Result<PhaseReport> LoadedSystem::measure(Settings settings,
+                                          const std::atomic<bool>& interrupted) const {
   settings.is_loading = false;
   settings.is_running = true;
   settings.records = records();
@@ -72,7 +72,7 @@ Result<PhaseReport> RunningSystem::measure(Settings settings,
   return std::move(*report->run);
 }
 
-void RunningSystem::adapt(Settings& settings) const {
+void LoadedSystem::adapt(Settings& settings) const {
   settings.server_pids = pids_;
   if (has_pipeline_) return;
   settings.connections *= settings.pipeline;
