@@ -70,7 +70,7 @@ def groups(items, size):
 
 
 def ask(client, words):
-    """Returns the answer, without what docs/guides/redis.md allows to differ. A scan runs to
+    """Returns the answer, without what docs/reference/redis.md allows to differ. A scan runs to
     its end."""
     name = words[0]
     answer = client(*words)

@@ -30,7 +30,7 @@ Bytes command_table() {
 
 }  // namespace
 
-TEST_CASE("docs/guides/redis.md lists the commands of the table") {
+TEST_CASE("docs/reference/redis.md lists the commands of the table") {
   Bytes text;
   std::getline(std::ifstream(COTERIE_REDIS_DOCUMENT), text, '\0');
   const std::size_t begin = text.find(table_head);
