@@ -1,4 +1,4 @@
-"""A cluster that a test makes safe with the commands of docs/guides/security.md."""
+"""A cluster that a test makes safe with the commands of docs/guides/install.md."""
 
 import json
 import os
