@@ -8,7 +8,7 @@
 
 #include "tests/unit/gossip/experiments.h"
 
-// Checks the figures in docs/architecture.md, section Membership, on virtual time.
+// Checks the figures in docs/internals/cluster.md, section Gossip, on virtual time.
 
 using coterie::Duration;
 using namespace coterie::gossip::test;

@@ -13,7 +13,7 @@
 namespace coterie::placement_checks {
 
 /// The residual graph of a finished placement. It is built from the description in
-/// docs/architecture.md, Ring and placement, and shares no code with the solver.
+/// docs/internals/cluster.md, Placement, and shares no code with the solver.
 class Residual {
  public:
   Residual(const PlacementInput& input, const std::vector<NodeId>& owners)
