@@ -18,7 +18,7 @@ Birth member(std::size_t index) {
   return member(index, sample_config(index));
 }
 
-Address gossip(std::size_t index) {
+Address gossip_address(std::size_t index) {
   return sample_config(index).doors.gossip;
 }
 
@@ -27,7 +27,7 @@ Address gossip(std::size_t index) {
 std::shared_ptr<const Epoch> proposal_of(Birth& first) {
   for (std::size_t i = 0; i < 3; ++i) {
     const Birth other = member(i);
-    first.on_info(gossip(i), other.info(true));
+    first.on_info(gossip_address(i), other.info(true));
   }
   return first.take_proposal();
 }
@@ -50,12 +50,12 @@ TEST_CASE("the first of the list proposes, and only it") {
 TEST_CASE("an epoch is proposed once every member is empty and configured alike") {
   Birth first = member(0);
   const Birth second = member(1);
-  first.on_info(gossip(0), first.info(true));
-  first.on_info(gossip(1), second.info(true));
+  first.on_info(gossip_address(0), first.info(true));
+  first.on_info(gossip_address(1), second.info(true));
   CHECK(first.take_proposal() == nullptr);
   CHECK(first.questions().size() == 3);
   const Birth third = member(2);
-  first.on_info(gossip(2), third.info(true));
+  first.on_info(gossip_address(2), third.info(true));
   const auto epoch = first.take_proposal();
   REQUIRE(epoch != nullptr);
   CHECK(epoch->members().size() == 3);
@@ -70,10 +70,10 @@ TEST_CASE("it is asked about only once it is durable, and decided once all keep 
   REQUIRE(epoch != nullptr);
   first.resume(epoch);
   for (const auto& question : first.questions()) CHECK(question.ask == Birth::Ask::accept);
-  first.on_accepted(gossip(0));
-  first.on_accepted(gossip(1));
+  first.on_accepted(gossip_address(0));
+  first.on_accepted(gossip_address(1));
   CHECK(first.decided() == nullptr);
-  first.on_accepted(gossip(2));
+  first.on_accepted(gossip_address(2));
   CHECK(first.decided() == epoch);
 }
 
@@ -89,12 +89,12 @@ TEST_CASE("a proposal of an earlier run is the only one handed out") {
 TEST_CASE("a member that has data or another configuration stops the birth and is named") {
   Birth first = member(0);
   const Birth second = member(1);
-  first.on_info(gossip(0), first.info(true));
-  first.on_info(gossip(1), second.info(false));
+  first.on_info(gossip_address(0), first.info(true));
+  first.on_info(gossip_address(1), second.info(false));
   Config odd = sample_config(2);
   odd.cluster.replicas = 2;
   const Birth third = member(2, odd);
-  first.on_info(gossip(2), third.info(true));
+  first.on_info(gossip_address(2), third.info(true));
   CHECK(first.take_proposal() == nullptr);
   CHECK(mentions(first.blockers(), "127.0.0.1:7412 belongs to a cluster already"));
   CHECK(mentions(first.blockers(), "127.0.0.1:7422 has another configuration"));
@@ -102,15 +102,15 @@ TEST_CASE("a member that has data or another configuration stops the birth and i
 
   // Both obstacles are gone: member 1 belongs to no cluster, and member 2 has the right
   // configuration.
-  first.on_info(gossip(1), second.info(true));
+  first.on_info(gossip_address(1), second.info(true));
   const Birth mended = member(2);
-  first.on_info(gossip(2), mended.info(true));
+  first.on_info(gossip_address(2), mended.info(true));
   CHECK(first.take_proposal() != nullptr);
 }
 
 TEST_CASE("one that does not answer is named") {
   Birth first = member(0);
-  first.on_info(gossip(1), fail(ErrorCode::unavailable, "nobody listens"));
+  first.on_info(gossip_address(1), fail(ErrorCode::unavailable, "nobody listens"));
   CHECK(mentions(first.blockers(), "127.0.0.1:7412 does not answer: nobody listens"));
 }
 
@@ -126,12 +126,12 @@ TEST_CASE("an epoch without this node, or of another configuration, is not kept"
 
 TEST_CASE("members are asked again until all have answered: one may have been emptied since") {
   Birth first = member(0);
-  first.on_info(gossip(0), first.info(true));
-  first.on_info(gossip(1), member(1).info(true));
+  first.on_info(gossip_address(0), first.info(true));
+  first.on_info(gossip_address(1), member(1).info(true));
   CHECK(first.questions().size() == 3);
   const Birth emptied({.self = node_id(22), .config = sample_config(1)}, Random(1));
-  first.on_info(gossip(1), emptied.info(true));
-  first.on_info(gossip(2), member(2).info(true));
+  first.on_info(gossip_address(1), emptied.info(true));
+  first.on_info(gossip_address(2), member(2).info(true));
   const auto epoch = first.take_proposal();
   REQUIRE(epoch != nullptr);
   CHECK(emptied.admits(*epoch));
@@ -148,9 +148,9 @@ TEST_CASE("a proposal that could not be kept is made anew") {
 TEST_CASE("a member that does not keep the proposal is named, with its reason") {
   Birth first = member(0);
   first.resume(proposal_of(first));
-  first.on_refused(gossip(1), "the epoch does not contain this node");
+  first.on_refused(gossip_address(1), "the epoch does not contain this node");
   CHECK(mentions(first.blockers(),
                  "127.0.0.1:7412 does not accept the first epoch: the epoch does not"));
-  first.on_accepted(gossip(1));
+  first.on_accepted(gossip_address(1));
   CHECK_FALSE(mentions(first.blockers(), "127.0.0.1:7412"));
 }
