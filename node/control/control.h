@@ -125,7 +125,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// - overloaded: too many orders came at once
   void order(topology::Order order, Answered done);
   /// Executes an operator's order that manages the gossip keys. The errors are listed in
-  /// key_orders.h.
+  /// orders/key_orders.h.
   void order_keys(const KeyOrder& order, KeysAnswered done) {
     carry_out(order, keys_, members_, std::move(done));
   }

@@ -54,7 +54,7 @@ class Coordinator {
   /// N), expired, unavailable, overloaded (too many operations), unknown_outcome (puts only).
   void put(const Request& request, BytesView key, const wire::Put& put, const Now& now);
   void get(const Request& request, BytesView key, const wire::Get& get, const Now& now);
-  /// Serves a scan. `range` holds the stored keys that the scan covers (scan_range.h).
+  /// Serves a scan. `range` holds the stored keys that the scan covers (reads/scan_range.h).
   void scan(const Request& request, const KeyRange& range, const wire::Scan& scan, const Now& now);
 
   /// Runs a function on the records of one partition key in a linearizable bucket. `key` is the

@@ -4,7 +4,7 @@
 
 namespace coterie::admin {
 
-/// Writes the metrics collected by node/activity: the process's resource usage and request
+/// Writes the metrics collected by node/service/activity: the process's resource usage and request
 /// latencies.
 void write_activity(Page& page, const NodeStatus& status);
 

@@ -80,9 +80,9 @@ struct LocalPut {
   bool is_restore = false;  ///< true if the put restores a backup's value into a staging bucket
 };
 
-/// The coordinator's interface to the copies on this node. Its implementations are in node/. They
-/// use the functions of node/replica and the Store. All calls are synchronous, run on the shard's
-/// loop, and never call the coordinator.
+/// The coordinator's interface to the copies on this node. Its implementations are in
+/// node/shard/copies. They use the functions of node/replica and the Store. All calls are
+/// synchronous, run on the shard's loop, and never call the coordinator.
 class LocalReplica {
  public:
   virtual ~LocalReplica() = default;

@@ -10,7 +10,8 @@
 
 namespace coterie::transfer {
 
-/// Gives handoff access to the rest of a shard. Implemented in node/. Used by one thread.
+/// Gives handoff access to the rest of a shard. Implemented in node/shard/upkeep. Used by one
+/// thread.
 class HandoffPort {
  public:
   virtual ~HandoffPort() = default;

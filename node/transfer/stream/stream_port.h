@@ -12,7 +12,8 @@
 
 namespace coterie::transfer {
 
-/// Gives incoming streams access to the rest of a shard. Implemented in node/. Used by one thread.
+/// Gives incoming streams access to the rest of a shard. Implemented in node/shard/upkeep. Used by
+/// one thread.
 class StreamPort {
  public:
   virtual ~StreamPort() = default;
