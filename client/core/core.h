@@ -93,8 +93,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
     ClientCore& core_;
   };
 
-  // The following functions take a call from its start to its callback. Most are defined in
-  // core.cc.
+  // The following functions take a call from its start to its callback.
   void start(Call::Request request, std::optional<std::chrono::milliseconds> deadline,
              const Result<void>& checked = {});
   [[nodiscard]] Callback<GetResult> resolving(const Key& key, const GetOptions& options,
