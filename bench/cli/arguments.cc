@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <string>
 
-// CLI11 is slow to compile. In this program only this file and arguments_more.cc include it.
+// CLI11 is slow to compile. In this program only this file and compare_arguments.cc include it.
 #include <CLI/CLI.hpp>
 
 #include "base/limits.h"
