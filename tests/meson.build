@@ -13,7 +13,7 @@ endif
 # first definition, which is the one with the bug.
 first_wins = ['-Wl,--allow-multiple-definition']
 
-# Each room has one doctest program. All share this main.
+# Each folder in unit/ has one doctest program. All share this main.
 unit_main = declare_dependency(
   link_with: static_library('unit_main', 'unit/main.cc', implicit_include_directories: false,
     override_options: unit_options, dependencies: doctest, include_directories: root),

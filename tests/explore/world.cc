@@ -204,8 +204,8 @@ void World::begin_read(std::size_t owner) {
 }
 
 /// Gives the read its second answer and merges both, as a coordinator does
-/// (node/coordinator/gets*.cc). If the answers differ and a purge came between them, they are not
-/// merged.
+/// (node/coordinator/reads/gets.cc). If the answers differ and a purge came between them, they are
+/// not merged.
 void World::end_read(std::size_t owner) {
   const Answer first = read_;
   const Answer second = answer_of(owner);

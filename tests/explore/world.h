@@ -92,7 +92,7 @@ struct Action {
 [[nodiscard]] std::string describe(const Action& action);
 
 /// Three owners of one key, clients, and the messages between them. It uses the production code of
-/// versions, copies and purge rounds, and joins them in the same way as node/local_copies*.cc,
+/// versions, copies and purge rounds, and joins them in the same way as node/shard/copies,
 /// node/coordinator and node/transfer/purge/purge.cc. Messages may arrive late, in any order, or
 /// never. Whatever an owner stores is durable at once. The world can be copied.
 class World {

@@ -4,7 +4,7 @@
 wire_reencode = declare_dependency(
   sources: files('../unit/wire/reencode.cc'), include_directories: root,
   dependencies: [wire, wire_schema])
-# The admin room is compiled without the fuzzer's counters, so these two files are compiled again with them.
+# The folder node/admin is compiled without the fuzzer's counters, so these two files are compiled again with them.
 http_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
   sources: files('../../node/admin/http/host_rules.cc', '../../node/admin/http/http_server.cc'))
 fuzz_targets = [

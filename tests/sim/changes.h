@@ -16,7 +16,7 @@
 
 namespace coterie::sim {
 
-/// Counts how often each thing happened. changes_main.cc demands a minimum for each name.
+/// Counts how often each thing happened. programs/changes_main.cc demands a minimum for each name.
 using Tally = std::map<std::string, std::uint64_t>;
 
 /// In runs from this seed on, the change also gives the cluster another number of copies.

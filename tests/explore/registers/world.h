@@ -134,7 +134,6 @@ class World {
   void purge(std::size_t owner);
   void lose(std::size_t owner);
   void judge(const coterie::registers::Answer& answer);
-  // The next three functions are in resize.cc.
   void add_streams(std::vector<Action>& out) const;
   void stream(std::size_t from, std::size_t to);
   [[nodiscard]] bool may_advance_resize() const;

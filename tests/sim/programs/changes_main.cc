@@ -1,5 +1,5 @@
-// Simulates changes of owners, one at a time (changes.h) or several at once (beside.h). Afterwards
-// it checks that each important event has happened often enough.
+// Simulates changes of owners, one at a time (tests/sim/changes.h) or several at once
+// (tests/sim/beside.h). Afterwards it checks that each important event has happened often enough.
 
 #include <cstdint>
 #include <cstdio>
