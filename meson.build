@@ -36,7 +36,7 @@ if meson.is_subproject()
   # Our warnings must neither fill nor stop the build of another project.
   add_project_arguments('-w', language: 'cpp')
 endif
-# Only rooms with fuzz targets get this flag, because it slows their compilation and their code.
+# Only folders with fuzz targets get this flag, because it slows their compilation and their code.
 fuzz_args = get_option('fuzz') ? ['-fsanitize=fuzzer-no-link'] : []
 if get_option('fuzz')
   add_project_link_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
@@ -50,14 +50,14 @@ xxhash = dependency('libxxhash', include_type: 'system')
 
 root = include_directories('.')
 
-# Each room of libcoterie is compiled as one unit. If the files of a room exactly fill their last unit,
+# Each library in libcoterie is compiled as one unit. If the files of a library exactly fill their last unit,
 # Meson 1.0.1 looks for a further object file that does not exist.
 one_unit = ['unity_size=1000']
 if meson.is_subproject()
   one_unit += 'unity=on'
 endif
 
-# Each room may use only the rooms that are listed before it.
+# Each folder may use only the folders that are listed before it.
 subdir('base')
 subdir('ring')
 subdir('client')
