@@ -45,7 +45,7 @@ std::chrono::milliseconds clamped(std::chrono::milliseconds own,
   return left_of(clock, start, own);
 }
 
-class HandClock final : public Clock {
+class SkewedClock final : public Clock {
  public:
   [[nodiscard]] Instant now() const override { return time; }
   [[nodiscard]] WallTime wall_now() const override { return true_time(time) + wrong_by; }
@@ -136,7 +136,7 @@ TEST_CASE("status says how far each clock is ahead of this node's, and this one 
 }
 
 TEST_CASE("timestamps rise while the clock is set to and fro and the median moves") {
-  HandClock own;
+  SkewedClock own;
   ClampedClock clock(own);
   ClusterClock judge;
   HybridClock hybrid;
