@@ -9,19 +9,13 @@ import shlex
 import subprocess
 import sys
 
-from tests.tidy import cpp
-
+from . import lint_mark
 from .counting import count, describe
+from .lint_mark import git
 from .programs import run_limited
 from .tally import say
 
 LIMIT_S = 900
-
-
-def git(*arguments):
-    done = subprocess.run(["git", *arguments], text=True, stdout=subprocess.PIPE,
-                          stderr=subprocess.PIPE)
-    return done.stdout if done.returncode == 0 else None
 
 
 def files(*endings):
@@ -129,57 +123,17 @@ def syntax_only(build, arguments, name):
                        "/dev/null"])
 
 
-def changed_files():
-    """Returns the files whose code changed since the branch left origin/main. On origin/main
-    itself, returns those of the last commit."""
-    base = (git("merge-base", "HEAD", "origin/main") or "").strip()
-    head = (git("rev-parse", "HEAD") or "").strip()
-    if not base or base == head:
-        base = (git("rev-parse", "--verify", "--quiet", "HEAD~1") or "").strip()
-    if not base:
-        return None
-    names = (git("diff", "--name-only", base) or "").splitlines()
-    changed = {name for name in names if code_of(git("show", f"{base}:{name}")) != code_now(name)}
-    return changed | set((git("ls-files", "--others", "--exclude-standard") or "").splitlines())
-
-
-def code_of(text):
-    """Returns C++ code without comments and layout: clang-tidy has nothing new to say of those."""
-    return None if text is None else cpp.without_comments(text).split()
-
-
-def code_now(name):
-    if not os.path.exists(name):
-        return None
-    with open(name, encoding="utf-8", errors="replace") as file:
-        return code_of(file.read())
-
-
-def with_headers(changed):
-    """Returns the source files to check: the changed ones, and one user of each changed header."""
-    everything = files(".cc")
-    if changed is None:
-        return everything
-    names = {name for name in everything if name in changed}
-    for header in sorted(name for name in changed if name.endswith(".h")):
-        users = [name for name in everything if includes(name, header)]
-        own = header.removesuffix(".h") + ".cc"
-        if users and not names.intersection(users):
-            names.add(own if own in users else users[0])
-    return sorted(names)
-
-
-def includes(name, header):
-    with open(name, encoding="utf-8") as file:
-        return f'#include "{header}"' in file.read()
-
-
 def clang_tidy(build, options, tally):
     sources = compile_commands(build)
-    changed = None if options.long else changed_files()  # None: all
-    names = [name for name in with_headers(changed) if name in sources]
+    names = [name for name in files(".cc") if name in sources]
+    if not options.long:
+        try:
+            names = lint_mark.sources_for(lint_mark.changed_files(), names)
+        except lint_mark.UnknownMark as error:
+            tally.fail("house: clang-tidy", "it cannot tell what changed", str(error))
+            return
     if not names:
-        say("  no source file changed, so clang-tidy has nothing to look at")
+        say(f"  no C++ code changed since the commit in {lint_mark.MARK}")
         return
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         results = list(pool.map(lambda name: tidy_one(build, sources, name), names))
@@ -189,6 +143,8 @@ def clang_tidy(build, options, tally):
                    f"clang-tidy-19 -p {build.directory} {name}")
     if len(names) > len(bad):
         tally.ok("house: clang-tidy", f"{len(names) - len(bad)} of {len(names)} files are clean")
+    if not bad and lint_mark.advance():
+        say(f"  {lint_mark.MARK} now names this commit. Commit it, to spare the next run the work.")
 
 
 def tidy_one(build, sources, name):

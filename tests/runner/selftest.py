@@ -2,10 +2,13 @@
 worthless. Also tests that the end of a run leaves no program behind."""
 
 import concurrent.futures
+import contextlib
 import os
+import pathlib
 import tempfile
 import unittest
 
+from . import lint_mark
 from .counting import count, count_planted
 from .programs import Interrupted, Programs
 from .tally import Tally
@@ -95,6 +98,54 @@ class Ending(unittest.TestCase):
         output, exit_code, _ = Programs().run(["sleep", "600"], os.environ, ".", 0.01)
         self.assertIn("its limit", output)
         self.assertNotEqual(exit_code, 0)
+
+
+class LintMark(unittest.TestCase):
+    def setUp(self):
+        self.enterContext(contextlib.chdir(self.enterContext(tempfile.TemporaryDirectory())))
+        lint_mark.git("init")
+        self.commit({"a.h": "int a;\n", "b.h": '#include "a.h"\n', "c.cc": "int c;\n",
+                     "b.cc": '#include "b.h"\nint f(int x);\n', lint_mark.MARK: ""})
+        self.assertTrue(lint_mark.advance())
+
+    def write(self, texts):
+        for name, text in texts.items():
+            pathlib.Path(name).parent.mkdir(parents=True, exist_ok=True)
+            pathlib.Path(name).write_text(text)
+
+    def commit(self, texts):
+        self.write(texts)
+        lint_mark.git("add", "--all")
+        self.assertIsNotNone(lint_mark.git(
+            "-c", "user.name=test", "-c", "user.email=test@example.org",
+            "-c", "commit.gpgsign=false", "commit", "--no-verify", "--message=test"))
+
+    def test_changes_of_all_commits_count_until_the_mark_advances(self):
+        self.commit({"c.cc": "long c;\n"})
+        self.commit({"tests/d_test.cc": "int d;\n"})
+        self.commit({"README.md": "text\n"})
+        self.assertEqual(lint_mark.changed_files(), {"c.cc", "tests/d_test.cc"})
+        self.assertTrue(lint_mark.advance())
+        self.assertEqual(lint_mark.changed_files(), set())
+
+    def test_a_move_is_no_change(self):
+        os.remove("b.cc")
+        os.remove("c.cc")
+        self.commit({"new/e.cc": '#include "new/b.h"\n// A comment.\nint f(\n    int x);\n',
+                     "new/c.cc": "int c = 1;\n"})
+        self.assertEqual(lint_mark.changed_files(), {"new/c.cc"})
+
+    def test_uncommitted_code_counts_and_holds_the_mark_back(self):
+        self.write({"new.cc": "int n;\n"})
+        self.assertEqual(lint_mark.changed_files(), {"new.cc"})
+        self.assertFalse(lint_mark.advance())
+
+    def test_a_header_is_checked_through_a_source_that_reaches_it(self):
+        self.assertEqual(lint_mark.sources_for({"a.h"}, ["c.cc", "b.cc"]), ["b.cc"])
+
+    def test_a_mark_outside_the_history_is_refused(self):
+        self.write({lint_mark.MARK: "1" * 40})
+        self.assertRaises(lint_mark.UnknownMark, lint_mark.changed_files)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,82 @@
+"""Finds the C++ files that clang-tidy has not seen yet.
+
+The file MARK names a commit up to which all is clean. It is part of the repository, so a fresh
+clone knows it too."""
+
+import os
+import subprocess
+
+from tests.tidy import cpp
+
+MARK = "tests/runner/linted_commit"
+CPP = ("*.cc", "*.h")
+
+
+class UnknownMark(Exception):
+    pass
+
+
+def git(*arguments):
+    done = subprocess.run(["git", *arguments], text=True, errors="replace", stdout=subprocess.PIPE,
+                          stderr=subprocess.PIPE)
+    return done.stdout if done.returncode == 0 else None
+
+
+def read(name):
+    with open(name, encoding="utf-8", errors="replace") as file:
+        return file.read()
+
+
+def differing(commit):
+    """Returns the C++ files that were added, changed or removed since the commit."""
+    names = git("diff", "-z", "--name-only", "--no-renames", commit, "--", *CPP) + \
+        git("ls-files", "-z", "--others", "--exclude-standard", "--", *CPP)
+    return {name for name in names.split("\0") if name}
+
+
+def code_of(text):
+    """Returns what a move leaves as it was: the code without comments, includes and layout."""
+    lines = cpp.without_comments(text).splitlines()
+    return "".join("".join(line.split()) for line in lines if not cpp.INCLUDE.match(line))
+
+
+def changed_files():
+    """Returns the C++ files whose code no file had at the mark."""
+    mark = read(MARK).strip()
+    if git("merge-base", "--is-ancestor", mark, "HEAD") is None:
+        raise UnknownMark(f"{MARK} names the commit {mark}, which is not in this history. In a "
+                          "shallow clone, run `git fetch --unshallow`. After a rebase, take that "
+                          "file from the branch that you rebased on.")
+    names = differing(mark)
+    old = {code_of(text) for name in names if (text := git("show", f"{mark}:{name}")) is not None}
+    return {name for name in names if os.path.exists(name) and code_of(read(name)) not in old}
+
+
+def sources_for(changed, sources):
+    """Returns the sources to check: the changed ones, and a user of each changed header."""
+    included = {}
+
+    def headers_of(name):
+        if name not in included:
+            included[name] = set()
+            for _, quote, target in cpp.includes(read(name)):
+                if quote == '"' and os.path.exists(target):
+                    included[name] |= {target} | headers_of(target)
+        return included[name]
+
+    chosen = {name for name in sources if name in changed}
+    for header in sorted(name for name in changed if name.endswith(".h")):
+        users = [name for name in sources if header in headers_of(name)]
+        own = header.removesuffix(".h") + ".cc"
+        if users and not chosen.intersection(users):
+            chosen.add(own if own in users else users[0])
+    return sorted(chosen)
+
+
+def advance():
+    """Moves the mark to HEAD. Returns False and leaves it if C++ files differ from HEAD."""
+    if differing("HEAD"):
+        return False
+    with open(MARK, "w", encoding="utf-8") as file:
+        file.write(git("rev-parse", "HEAD"))
+    return True
