@@ -112,7 +112,7 @@ Result<CopyPurges::Applied> CopyPurges::apply(const wire::PurgeApply& message, W
                 .new_leaf_hash = done->new_leaf_hash,
                 .frees_room = true};
     if (!is_erased) write.value = std::move(done->record);
-    if (auto appended = store_.append(std::span(&write, 1)); !appended) {
+    if (auto appended = held_.writer().write(std::span(&write, 1)); !appended) {
       return std::unexpected(appended.error());
     }
     records_.forget_minted(entry.key);

@@ -9,15 +9,16 @@ namespace coterie {
 
 HeldCopies::HeldCopies(Store& store, DurableGate& gate, Random random, std::uint64_t power_loss)
     : store_(store),
+      writer_(store),
       random_(random),
       fences_(store, gate,
               [this](PartitionId partition, ConfigurationNumber configuration) {
                 on_fence_durable(partition, configuration);
               }),
       doubt_(store, power_loss),
-      purges_(store),
+      purges_(store, writer_),
       votes_(store),
-      left_(store, fences_) {}
+      left_(store, writer_, fences_) {}
 
 void HeldCopies::set_epoch(std::shared_ptr<const Epoch> epoch, NodeId self, ShardIndex shard,
                            std::uint16_t shards) {

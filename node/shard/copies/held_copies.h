@@ -17,6 +17,7 @@
 #include "node/shard/copies/durable_gate.h"
 #include "node/shard/copies/left_copies.h"
 #include "node/shard/copies/purge_states.h"
+#include "node/shard/copies/record_writer.h"
 #include "node/shard/copies/vote_pauses.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
@@ -43,6 +44,8 @@ class HeldCopies {
   HeldCopies(Store& store, DurableGate& gate, Random random, std::uint64_t power_loss = 0);
   HeldCopies(const HeldCopies&) = delete;
   HeldCopies& operator=(const HeldCopies&) = delete;
+
+  [[nodiscard]] RecordWriter& writer() { return writer_; }
 
   /// Applies a new epoch. The shard then holds the copies that the epoch assigns to it, and new
   /// copies get new actors. Requests with older configurations are refused from now on; fenced()
@@ -198,6 +201,7 @@ class HeldCopies {
   [[nodiscard]] KeyRange range(PartitionId partition) const;
 
   Store& store_;
+  RecordWriter writer_;
   Random random_;
   std::shared_ptr<const Epoch> epoch_;
   NodeId self_;

@@ -41,7 +41,7 @@ Result<void> LeftCopies::erase_some(PartitionId partition, const KeyRange& range
   if (is_last) {
     writes->push_back({.space = Space::meta, .key = replica::fence_state_key(partition)});
   }
-  if (auto done = store_.append(*writes); !done) return std::unexpected(done.error());
+  if (auto done = writer_.write(*writes); !done) return std::unexpected(done.error());
   if (!is_last) return {};
   (void)store_.clear_damage(partition);
   left_.erase(partition);

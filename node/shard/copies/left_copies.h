@@ -8,6 +8,7 @@
 #include "base/ids.h"
 #include "node/coordinator/common/local_replica.h"
 #include "node/shard/copies/copy_fences.h"
+#include "node/shard/copies/record_writer.h"
 #include "storage/records/key.h"
 #include "storage/store.h"
 
@@ -18,7 +19,8 @@ namespace coterie {
 /// durable fence, the node could serve a half-erased copy after a restart. Used by one thread.
 class LeftCopies {
  public:
-  LeftCopies(Store& store, CopyFences& fences) : store_(store), fences_(fences) {}
+  LeftCopies(Store& store, RecordWriter& writer, CopyFences& fences)
+      : store_(store), writer_(writer), fences_(fences) {}
 
   /// Notes that this node no longer owns the partition but still stores its records. `purged` is
   /// the generation of the copy's last purge, or nullopt if the copy was not complete when this
@@ -48,6 +50,7 @@ class LeftCopies {
   };
 
   Store& store_;
+  RecordWriter& writer_;
   CopyFences& fences_;
   std::map<PartitionId, Left> left_;
 };

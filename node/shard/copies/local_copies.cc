@@ -15,32 +15,6 @@
 
 namespace coterie {
 
-Result<LogPosition> LocalCopies::append(BytesView key, BytesView record, std::uint64_t old_hash,
-                                        std::uint64_t new_hash, bool replaces_damaged) {
-  write_.key.assign(key);
-  if (!write_.value) write_.value.emplace();
-  write_.value->assign(record);
-  write_.old_leaf_hash = old_hash;
-  write_.new_leaf_hash = new_hash;
-  write_.replaces_damaged = replaces_damaged;
-  auto position = store_.append(std::span(&write_, 1));
-  if (!position && position.error().code == ErrorCode::read_only && frees_room(key, record)) {
-    write_.frees_room = true;
-    position = store_.append(std::span(&write_, 1));
-    write_.frees_room = false;
-  }
-  if (write_.value && write_.value->capacity() > limits::spare_buffer_bytes) write_.value.reset();
-  return position;
-}
-
-/// Returns true if `record` is a tombstone, or is smaller than the record now stored under `key`.
-bool LocalCopies::frees_room(BytesView key, BytesView record) const {
-  const auto stored = store_.read(Space::records, key);
-  if (stored && stored->value && record.size() < stored->value->size()) return true;
-  const auto decoded = decode_record(key, record);
-  return decoded && std::ranges::all_of(decoded->siblings, &Sibling::is_delete);
-}
-
 Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& scope,
                                                    const coordinator::LocalPut& put,
                                                    coordinator::Tag tag) {
@@ -62,7 +36,10 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
 #endif
   } else {
     give_back(std::exchange(minted_, std::move(minted->record)));
-    const auto appended = append(put.key, minted_, minted->old_leaf_hash, minted->new_leaf_hash);
+    const auto appended = held_.writer().replace({.key = put.key,
+                                                  .record = minted_,
+                                                  .old_leaf_hash = minted->old_leaf_hash,
+                                                  .new_leaf_hash = minted->new_leaf_hash});
     if (!appended) {
       held_.redraw(copy);
       return std::unexpected(appended.error());
@@ -124,8 +101,11 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
   }
   ++counters_.merged;
   const bool is_theirs = merged->outcome == replica::MergeOutcome::take_incoming;
-  return append(key, is_theirs ? record : merged->record, merged->old_leaf_hash,
-                merged->new_leaf_hash, merged->replaced_damaged);
+  return held_.writer().replace({.key = key,
+                                 .record = is_theirs ? record : merged->record,
+                                 .old_leaf_hash = merged->old_leaf_hash,
+                                 .new_leaf_hash = merged->new_leaf_hash,
+                                 .replaces_damaged = merged->replaced_damaged});
 }
 
 Result<coordinator::LocalMerged> LocalCopies::merge(const wire::ReplicaScope& scope, BytesView key,
@@ -301,7 +281,7 @@ Result<void> LocalCopies::drop_damaged(PartitionId partition, BytesView key) {
   if (!stored) return std::unexpected(stored.error());
   if (replica::read_digest(key, stored->value)) return {};
   Write write{.space = Space::records, .key = Bytes(key), .replaces_damaged = true};
-  const auto position = store_.append(std::span(&write, 1));
+  const auto position = held_.writer().write(std::span(&write, 1));
   if (!position) return std::unexpected(position.error());
   return {};
 }

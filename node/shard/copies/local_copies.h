@@ -90,9 +90,6 @@ class LocalCopies final : public coordinator::LocalReplica {
   void forget_minted(BytesView key) { minted_keys_.forget(key); }
 
  private:
-  Result<LogPosition> append(BytesView key, BytesView record, std::uint64_t old_hash,
-                             std::uint64_t new_hash, bool replaces_damaged = false);
-  [[nodiscard]] bool frees_room(BytesView key, BytesView record) const;
   /// Merges a record into the copy. `generation` is the purge generation at the time the record was
   /// read.
   Result<LogPosition> take(replica::PartitionCopy& copy, Generation generation, BytesView key,
@@ -106,8 +103,6 @@ class LocalCopies final : public coordinator::LocalReplica {
   HybridClock hybrid_clock_;
   replica::MintedKeys minted_keys_{limits::minted_keys};
   Bytes minted_;  // the record that the last mint() returned
-  // A scratch object for append(). It is a member so that its buffers are reused.
-  Write write_;
   Counters counters_;
 };
 

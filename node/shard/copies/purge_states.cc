@@ -84,7 +84,7 @@ Result<void> PurgeStates::empty_some(const replica::PartitionCopy& copy, KeyRang
   const bool is_last = writes->size() < limits::batch_writes;
   Bytes reached = is_last ? Bytes() : writes->back().key;
   if (is_last) writes->push_back(write_of(copy, false));
-  if (auto done = store_.append(*writes); !done) return std::unexpected(done.error());
+  if (auto done = writer_.write(*writes); !done) return std::unexpected(done.error());
   if (is_last) {
     emptying_.erase(partition);
   } else {

@@ -8,6 +8,7 @@
 #include "base/ids.h"
 #include "node/replica/partition_copy.h"
 #include "node/replica/purge_state.h"
+#include "node/shard/copies/record_writer.h"
 #include "storage/records/key.h"
 #include "storage/store.h"
 
@@ -28,7 +29,7 @@ namespace coterie {
 /// other owners have already purged. Not thread-safe.
 class PurgeStates {
  public:
-  explicit PurgeStates(Store& store) : store_(store) {}
+  PurgeStates(Store& store, RecordWriter& writer) : store_(store), writer_(writer) {}
 
   /// Notes whether the partition's copy is lost or is being emptied, as its stored `state` says.
   /// Call this when the shard opens the copy.
@@ -68,6 +69,7 @@ class PurgeStates {
   [[nodiscard]] Write write_of(const replica::PartitionCopy& copy, bool is_emptying) const;
 
   Store& store_;
+  RecordWriter& writer_;
   std::set<PartitionId> destroyed_;
   std::map<PartitionId, Bytes> emptying_;
 };

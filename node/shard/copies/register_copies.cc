@@ -1,6 +1,5 @@
 #include "node/shard/copies/register_copies.h"
 
-#include <span>
 #include <utility>
 
 #include "node/shard/copies/key_bucket.h"
@@ -29,7 +28,10 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
     // stays the same.
     const std::uint64_t hash =
         stored->value ? leaf_hash(message.key, digest_of_encoded(*stored->value)) : 0;
-    const auto appended = append(message.key, promise->record, hash, hash);
+    const auto appended = held_.writer().replace({.key = message.key,
+                                                  .record = promise->record,
+                                                  .old_leaf_hash = hash,
+                                                  .new_leaf_hash = hash});
     if (!appended) return std::unexpected(appended.error());
     position = *appended;
   }
@@ -57,8 +59,10 @@ Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
   if (taken->outcome == replica::MergeOutcome::unchanged) return rests;
   const bool is_theirs = taken->outcome == replica::MergeOutcome::take_incoming;
   const auto appended =
-      append(message.key, is_theirs ? Bytes(message.record) : std::move(taken->record),
-             taken->old_leaf_hash, taken->new_leaf_hash);
+      held_.writer().replace({.key = message.key,
+                              .record = is_theirs ? message.record : taken->record,
+                              .old_leaf_hash = taken->old_leaf_hash,
+                              .new_leaf_hash = taken->new_leaf_hash});
   if (!appended) return std::unexpected(appended.error());
   rests.position = *appended;
   if (on_changed_) on_changed_(message.key);
@@ -87,22 +91,6 @@ Result<coordinator::LocalMerged> RegisterCopies::accept(const wire::ReplicaWrite
 Bytes RegisterCopies::stored_page(BytesView key) {
   const auto stored = store_.read(Space::records, key);
   return stored && stored->value ? Bytes(*stored->value) : Bytes();
-}
-
-Result<LogPosition> RegisterCopies::append(BytesView key, Bytes record, std::uint64_t old_hash,
-                                           std::uint64_t new_hash) {
-  const auto stored = store_.read(Space::records, key);
-  const bool is_smaller = stored && stored->value && record.size() < stored->value->size();
-  Write write{.key = Bytes(key),
-              .value = std::move(record),
-              .old_leaf_hash = old_hash,
-              .new_leaf_hash = new_hash};
-  auto position = store_.append(std::span(&write, 1));
-  if (!position && position.error().code == ErrorCode::read_only && is_smaller) {
-    write.frees_room = true;  // shrinking a record is allowed even if the disk is full
-    position = store_.append(std::span(&write, 1));
-  }
-  return position;
 }
 
 }  // namespace coterie

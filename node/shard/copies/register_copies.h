@@ -48,9 +48,6 @@ class RegisterCopies {
                                                         coordinator::Tag tag);
 
  private:
-  [[nodiscard]] Result<LogPosition> append(BytesView key, Bytes record, std::uint64_t old_hash,
-                                           std::uint64_t new_hash);
-
   HeldCopies& held_;
   Store& store_;
   DurableGate& gate_;

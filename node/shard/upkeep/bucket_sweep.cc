@@ -112,7 +112,7 @@ bool BucketSweep::erase_batch() {
   writer.sized(next.next_key);
   writes.push_back(
       {.space = Space::meta, .key = Bytes(sweep_key), .value = state, .frees_room = true});
-  if (!parts_.store.append(writes)) return false;
+  if (!parts_.writer.write(writes)) return false;
   progress_ = std::move(next);
   if (progress_.phase == Phase::done) {
     parts_.log.info("storage", "shard " + std::to_string(shard_.value) +

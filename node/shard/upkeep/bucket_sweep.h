@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "node/common/alarm.h"
 #include "node/service/parked_frames.h"
+#include "node/shard/copies/record_writer.h"
 #include "node/transfer/hinted_handoff/handoff.h"
 #include "ring/epoch.h"
 #include "storage/store.h"
@@ -21,7 +22,8 @@ class BucketSweep {
   struct Parts {
     const Clock& clock;
     Timers& timers;
-    Store& store;
+    const Store& store;
+    RecordWriter& writer;
     Log& log;
     ParkedFrames& parked;
     transfer::Handoff& handoff;

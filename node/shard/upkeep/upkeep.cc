@@ -14,6 +14,7 @@ BucketSweep::Parts sweep_parts(const Upkeep::Parts& parts, transfer::Handoff& ha
   return {.clock = parts.clock,
           .timers = parts.timers,
           .store = parts.store,
+          .writer = parts.replicas.held().writer(),
           .log = parts.log,
           .parked = parts.parked,
           .handoff = handoff};

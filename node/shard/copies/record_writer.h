@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "storage/store.h"
+
+namespace coterie {
+
+/// Hands the writes to the records of a shard's copies to the store. Puts, merges, repairs,
+/// streams, votes, purges and erasures all end in write(). Used by one thread.
+class RecordWriter {
+ public:
+  /// The new record of a key. For the other fields, see Write.
+  struct Replacement {
+    BytesView key;
+    BytesView record;
+    std::uint64_t old_leaf_hash = 0;
+    std::uint64_t new_leaf_hash = 0;
+    bool replaces_damaged = false;
+  };
+
+  explicit RecordWriter(Store& store) : store_(store) {}
+
+  /// Appends the writes as one atomic batch. No other function of a node appends to
+  /// Space::records. The batch may also change other spaces, for example to note the progress of an
+  /// erasure. Errors: those of Store::append().
+  [[nodiscard]] Result<LogPosition> write(std::span<Write> writes) { return store_.append(writes); }
+  /// Writes one record. A full store still takes a tombstone, or a record that is smaller than the
+  /// old one.
+  [[nodiscard]] Result<LogPosition> replace(const Replacement& replacement);
+
+ private:
+  [[nodiscard]] bool frees_room(BytesView key, BytesView record) const;
+
+  Store& store_;
+  Write write_;  // A member, so that replace() reuses its buffers.
+};
+
+}  // namespace coterie
