@@ -40,18 +40,8 @@ inline constexpr std::size_t redis_connection_bytes = 128U << 20;
 /// The maximum number of bytes of commands and replies buffered across all connections of a shard.
 /// Above this limit, the shard closes the connection that buffers the most.
 inline constexpr std::size_t redis_shard_bytes = 256U << 20;
-/// How many bytes of replies from registers a shard may buffer in one turn. If more replies to
-/// reads arrive, the shard drops them and retries those reads after a delay.
-inline constexpr std::size_t redis_arrived_bytes = 64U << 20;
 /// A client that is silent for this long in the middle of a command is disconnected.
 inline constexpr auto redis_silence_time = std::chrono::seconds(30);
-/// The timeout for the first attempt of a request to a register.
-inline constexpr auto redis_try_time = std::chrono::seconds(2);
-/// A shard stops retrying a failed request to a register this long after the first attempt.
-inline constexpr auto redis_retry_time = std::chrono::seconds(10);
-/// For a blocking command such as BLPOP, a shard sends a request that waits until the key changes.
-/// It renews the request after this time.
-inline constexpr auto redis_watch_time = std::chrono::seconds(5);
 
 // Limits for commands that read or write data.
 

@@ -31,8 +31,7 @@ void on_bus_error(int /*signal*/) {
   constexpr std::string_view words =
       "coterie-node: a part of a file in the data directory could not be read (SIGBUS). The disk "
       "fails, or the file was cut short. See the kernel's log, and docs/guides/operations.md, \"A "
-      "damaged "
-      "table\".\n";
+      "damaged table\".\n";
   // If writing to standard error fails, nothing else can be done.
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, words.data(), words.size());
 }
@@ -78,6 +77,7 @@ int run_node(Config config, const std::string& config_path, const coterie::Begin
     (*log)->error("node", node.error().message);
     return 1;
   }
+  (*node)->set_functions(coterie::redis::register_functions());
   if (auto opened = users.open(**node); !opened) {
     (*log)->error("accounts", opened.error().message);
     return 1;

@@ -176,7 +176,7 @@ class CountedHandler final : public TransportHandler {
 class NoMesh final : public Mesh {
  public:
   bool pass_on(ShardIndex, PassedRequest) override { return false; }
-  void answer(ShardIndex, coordinator::ClientHandle, Bytes) override {}
+  void answer(ShardIndex, coordinator::ClientHandle, service::Answer) override {}
   void seek_epoch(NodeId) override {}
 };
 

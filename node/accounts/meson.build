@@ -4,5 +4,5 @@ accounts_lib = static_library('coterie_accounts',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false,
   dependencies: [node, sodium, dependency('nlohmann_json', include_type: 'system'), threads])
 accounts = declare_dependency(link_with: accounts_lib, include_directories: root, dependencies: node)
-# These files also need node/redis, so they are compiled with the program.
+# These files need both this library and that of the node, so they are compiled with the program.
 node_accounts = files('../process/node_accounts.cc', '../process/node_user_store.cc')

@@ -18,8 +18,8 @@
 namespace coterie {
 namespace {
 
-Result<Bytes> within_a_frame(Bytes frame) {
-  if (frame.size() <= limits::frame_bytes) return frame;
+Result<service::Answer> within_a_frame(Bytes frame) {
+  if (frame.size() <= limits::frame_bytes) return service::Answer{std::move(frame)};
   return fail(ErrorCode::too_large, "the answer has " + std::to_string(frame.size()) +
                                         " bytes, but the protocol allows at most " +
                                         std::to_string(limits::frame_bytes) +
@@ -133,7 +133,7 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
     case wire::Kind::log_in:
       // If this node has accounts, ClientGuard answers a login before it gets here. Without
       // accounts, every login succeeds.
-      return send(connection, header.request_id, wire::encode(wire::LogInReply{}, {}));
+      return send(connection, header.request_id, {wire::encode(wire::LogInReply{}, {})});
     default: {
       const auto request = wire::decode<wire::RingRequest>(body);
       if (!request) return parts_.service.refuse(call, request.error());
@@ -178,47 +178,48 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
   return wire::encode(reply, {.request_id = request_id});
 }
 
-Result<Bytes> NativeProtocol::encode(const wire::GetReply& answer) const {
-  if (answer.siblings.size() > limits::siblings_a_frame) {
-    return too_many_to_answer(answer.siblings.size());
+Result<service::Answer> NativeProtocol::keep(const wire::GetReply& reply) const {
+  if (reply.siblings.size() > limits::siblings_a_frame) {
+    return too_many_to_answer(reply.siblings.size());
   }
-  return within_a_frame(wire::encode(answer, {}));
+  return within_a_frame(wire::encode(reply, {}));
 }
 
-Result<Bytes> NativeProtocol::encode(const wire::PutReply& answer) const {
-  return within_a_frame(wire::encode(answer, {}));
+Result<service::Answer> NativeProtocol::keep(const wire::PutReply& reply) const {
+  return within_a_frame(wire::encode(reply, {}));
 }
 
-Result<Bytes> NativeProtocol::encode(const wire::ScanReply& answer) const {
-  for (const auto& entry : answer.entries) {
+Result<service::Answer> NativeProtocol::keep(const wire::ScanReply& reply) const {
+  for (const auto& entry : reply.entries) {
     if (entry.siblings.size() > limits::siblings_a_frame) {
       return too_many_to_answer(entry.siblings.size());
     }
   }
-  return within_a_frame(wire::encode(answer, {}));
+  return within_a_frame(wire::encode(reply, {}));
 }
 
-Result<Bytes> NativeProtocol::encode(const wire::ApplyReply& answer) const {
-  return within_a_frame(wire::encode(answer, {}));
+Result<service::Answer> NativeProtocol::keep(const wire::ApplyReply& reply) const {
+  return within_a_frame(wire::encode(reply, {}));
 }
 
-Bytes NativeProtocol::encode(const Error& error) const {
-  return wire::encode(
+service::Answer NativeProtocol::keep(const Error& error) const {
+  return {wire::encode(
       wire::ErrorReply{
           .code = error.code, .retry_after_ms = error.retry_after_ms, .message = error.message},
-      {});
+      {})};
 }
 
-Bytes NativeProtocol::translate(const wire::FrameHeader& header, BytesView body) const {
+service::Answer NativeProtocol::translate(const wire::FrameHeader& header, BytesView body) const {
   Bytes frame(wire::header_bytes, '\0');
   wire::encode_header(header, frame.data());
   frame.append(body);
-  return frame;
+  return {std::move(frame)};
 }
 
-void NativeProtocol::send(ConnectionId connection, std::uint64_t request_id, Bytes answer) {
-  wire::set_request_id(request_id, answer.data());
-  parts_.connections.send(connection, std::move(answer));
+void NativeProtocol::send(ConnectionId connection, std::uint64_t request_id,
+                          service::Answer answer) {
+  wire::set_request_id(request_id, answer.bytes.data());
+  parts_.connections.send(connection, std::move(answer.bytes));
 }
 
 coordinator::Admission::Connection* NativeProtocol::load(ConnectionId connection) {

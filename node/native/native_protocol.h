@@ -32,13 +32,14 @@ class NativeProtocol final : public service::ClientProtocol {
   [[nodiscard]] static bool takes(wire::Kind kind);
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
 
-  [[nodiscard]] Result<Bytes> encode(const wire::GetReply& answer) const override;
-  [[nodiscard]] Result<Bytes> encode(const wire::PutReply& answer) const override;
-  [[nodiscard]] Result<Bytes> encode(const wire::ScanReply& answer) const override;
-  [[nodiscard]] Result<Bytes> encode(const wire::ApplyReply& answer) const override;
-  [[nodiscard]] Bytes encode(const Error& error) const override;
-  [[nodiscard]] Bytes translate(const wire::FrameHeader& header, BytesView body) const override;
-  void send(ConnectionId connection, std::uint64_t request_id, Bytes answer) override;
+  [[nodiscard]] Result<service::Answer> keep(const wire::GetReply& reply) const override;
+  [[nodiscard]] Result<service::Answer> keep(const wire::PutReply& reply) const override;
+  [[nodiscard]] Result<service::Answer> keep(const wire::ScanReply& reply) const override;
+  [[nodiscard]] Result<service::Answer> keep(const wire::ApplyReply& reply) const override;
+  [[nodiscard]] service::Answer keep(const Error& error) const override;
+  [[nodiscard]] service::Answer translate(const wire::FrameHeader& header,
+                                          BytesView body) const override;
+  void send(ConnectionId connection, std::uint64_t request_id, service::Answer answer) override;
   [[nodiscard]] coordinator::Admission::Connection* load(ConnectionId connection) override;
   [[nodiscard]] std::string_view name() const override { return "native"; }
 

@@ -217,10 +217,11 @@ bool Lifecycle::pass_on(ShardIndex to, PassedRequest request) {
   });
 }
 
-void Lifecycle::answer(ShardIndex to, coordinator::ClientHandle client, Bytes frame) {
+void Lifecycle::answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) {
   (void)parts_.shards.post(
-      to, [client, frame = std::move(frame)](const ShardLifecycle& running) mutable {
-        if (running.shard() != nullptr) running.shard()->on_passed_answer(client, std::move(frame));
+      to, [client, passed = std::move(answer)](const ShardLifecycle& running) mutable {
+        if (running.shard() != nullptr)
+          running.shard()->on_passed_answer(client, std::move(passed));
       });
 }
 

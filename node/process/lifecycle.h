@@ -115,7 +115,7 @@ class Lifecycle final : public Mesh {
   void end_shards();
 
   bool pass_on(ShardIndex to, PassedRequest request) override;
-  void answer(ShardIndex to, coordinator::ClientHandle client, Bytes frame) override;
+  void answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) override;
   void seek_epoch(NodeId from) override;
 
   Parts parts_;

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -80,6 +81,11 @@ class Node {
   /// Sets a function that runs on each shard's thread before the shard gets its first connection.
   /// Call this before run().
   void prepare_shards(PrepareShard prepare) { shards_.prepare_with(std::move(prepare)); }
+  /// Sets the register functions of client protocols. They must outlive the node. Call this before
+  /// run().
+  void set_functions(std::span<const registers::Function> functions) {
+    shards_.set_functions(functions);
+  }
   /// Serves requests until stop() is called. Returns an error if the node has to exit for another
   /// reason, for example because a shard cannot be opened.
   [[nodiscard]] Result<void> run();

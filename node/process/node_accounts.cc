@@ -7,7 +7,6 @@
 #include "base/local_user.h"
 #include "node/native/native_guard.h"
 #include "node/process/node.h"
-#include "node/service/service_requests.h"
 #include "node/shard/shard.h"
 
 namespace coterie::accounts {
@@ -26,12 +25,12 @@ struct ShardAccounts final : NativeGuard {
              .mailbox = parts.mailbox,
              .connections = parts.shard.connections(),
              .epoch = [&shard = parts.shard]() -> const Epoch& { return *shard.view().epoch; }}),
-        requests(parts) {}
+        requests(parts.shard.make_local_client("accounts", parts.seed)) {}
 
   // Sends the requests that read and change user accounts in the system bucket. Only shard 0 sends
-  // such requests. The other shards need this object, too, because they may have to encode the
+  // such requests. The other shards need this object, too, because they may have to copy the
   // answers.
-  redis::ServiceRequests requests;
+  std::unique_ptr<service::LocalClient> requests;
 };
 
 std::map<std::string, std::string> former_settings(BytesView stored) {
@@ -81,7 +80,7 @@ Result<void> NodeAccounts::open(Node& node) {
                   config.redis.listen ? config.redis.databases : std::vector<std::string>());
   node.prepare_shards([this](const Port::Parts& parts) {
     auto guard = std::make_unique<ShardAccounts>(accounts_, parts);
-    if (parts.shard.options().shard.value == 0) store_->attach(guard->requests);
+    if (parts.shard.options().shard.value == 0) store_->attach(*guard->requests);
     parts.shard.connections().set_guard(std::move(guard));
   });
   return {};

@@ -50,10 +50,10 @@ Result<Bytes> NodeUserStore::apply(const wire::Batch& batch) {
 Result<Bytes> NodeUserStore::send(const wire::Batch& batch) {
   Promise promise;
   auto answer = promise.get_future();
-  redis::Requests::Call request{.partition_key = "users",
-                                .arguments = wire::encode(batch),
-                                .only_reads = batch.only_reads(),
-                                .function = "batch"};
+  service::LocalClient::Call request{.partition_key = "users",
+                                     .function = "batch",
+                                     .arguments = wire::encode(batch),
+                                     .only_reads = batch.only_reads()};
   (void)node_.post_to(PartitionId{0}, [this, call = std::move(request),
                                        waiting = std::move(promise)](const Shard& shard) mutable {
     const Epoch& epoch = *shard.view().epoch;

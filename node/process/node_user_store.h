@@ -6,7 +6,7 @@
 
 #include "base/env/posix/posix_file.h"
 #include "node/accounts/keeper.h"
-#include "node/service/requests.h"
+#include "node/service/local_client.h"
 
 namespace coterie {
 class Node;
@@ -28,7 +28,7 @@ class NodeUserStore final : public UserStore {
 
   /// Sets the object through which this store sends requests to the system bucket. Shard 0 calls
   /// this before it starts serving requests.
-  void attach(redis::Requests& requests) { requests_ = &requests; }
+  void attach(service::LocalClient& requests) { requests_ = &requests; }
   /// Makes the current and all future calls to apply() fail.
   void interrupt() { is_interrupted_ = true; }
 
@@ -49,7 +49,7 @@ class NodeUserStore final : public UserStore {
   Node& node_;
   PosixFileSystem& files_;
   // Sends requests to the system bucket. Only the thread of shard 0 uses it.
-  redis::Requests* requests_ = nullptr;
+  service::LocalClient* requests_ = nullptr;
   std::atomic<std::uint32_t> replicas_ = 0;
   std::atomic<bool> has_other_members_ = false;
   std::atomic<bool> is_interrupted_ = false;

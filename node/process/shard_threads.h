@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,7 @@ class ShardThreads final : public ShardLoops {
   }
   [[nodiscard]] const Ports& ports() const { return ports_; }
   void prepare_with(PrepareShard prepare) { prepare_ = std::move(prepare); }
+  void set_functions(std::span<const registers::Function> functions) { functions_ = functions; }
 
  private:
   void join();
@@ -47,6 +49,7 @@ class ShardThreads final : public ShardLoops {
   std::string data_directory_;
   Ports ports_;
   PrepareShard prepare_;
+  std::span<const registers::Function> functions_;
   std::shared_ptr<Tls> tls_;
   Log& log_;
   std::size_t adopted_ = 0;

@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "node/redis/commands/run.h"
 #include "node/redis/server/server.h"
-#include "node/service/service_requests.h"
 #include "node/shard/shard.h"
 
 namespace coterie::redis {
@@ -28,7 +28,7 @@ Bytes refuse_connection(const Error& why) {
 
 std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& parts) {
   Shard& shard = parts.shard;
-  auto requests = std::make_unique<ServiceRequests>(parts);
+  auto requests = shard.make_local_client("redis", parts.seed);
   Context context{.clock = shard.clock(),
                   .timers = parts.timers,
                   .requests = *requests,
@@ -46,6 +46,12 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
 }
 
 }  // namespace
+
+std::span<const registers::Function> register_functions() {
+  static constexpr registers::Function function{
+      .name = function_name, .run = run, .only_reads = only_reads};
+  return {&function, 1};
+}
 
 Port make_port(const Config& config, accounts::Accounts& accounts) {
   const auto state = std::make_shared<PortState>();

@@ -9,7 +9,6 @@
 
 #include "base/limits.h"
 #include "base/wire/batch.h"
-#include "node/redis/commands/run.h"
 #include "node/registers/backup.h"
 
 namespace coterie::registers {
@@ -183,16 +182,17 @@ bool never(BytesView /*arguments*/) {
 
 }  // namespace
 
-const Function* find_function(std::string_view name) {
+const Function* find_function(std::string_view name, std::span<const Function> more) {
   static constexpr std::array functions = {
       Function{.name = "batch", .run = run_batch, .only_reads = batch_only_reads},
       Function{.name = "range", .run = run_range, .only_reads = always},
-      Function{.name = "redis", .run = redis::run, .only_reads = redis::only_reads},
       Function{.name = "backup", .run = run_backup, .only_reads = always},
       Function{.name = "restore", .run = run_restore, .only_reads = never},
   };
-  for (const auto& function : functions) {
-    if (function.name == name) return &function;
+  for (const auto table : {std::span<const Function>(functions), more}) {
+    for (const auto& function : table) {
+      if (function.name == name) return &function;
+    }
   }
   return nullptr;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <span>
 #include <string_view>
 
 #include "base/bytes.h"
@@ -21,7 +22,9 @@ struct Function {
   bool (*only_reads)(BytesView arguments);
 };
 
-/// Looks up a function by name in the list in functions.cc. Returns null if it is not found.
-[[nodiscard]] const Function* find_function(std::string_view name);
+/// Looks up a function by name in the list in functions.cc, and then in `more`. Returns null if it
+/// is not found.
+[[nodiscard]] const Function* find_function(std::string_view name,
+                                            std::span<const Function> more = {});
 
 }  // namespace coterie::registers

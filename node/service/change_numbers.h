@@ -9,9 +9,9 @@
 #include "base/hash.h"
 #include "base/limits.h"
 
-namespace coterie::redis {
+namespace coterie::service {
 
-/// Gives a sequence number to each register change that this shard sends for its Redis clients.
+/// Gives a sequence number to each register change that a local client sends.
 ///
 /// A register keeps its answer to a change in case of a retry. It may forget the answer once the
 /// shard has received that answer and all with lower sequence numbers. If the shard had one
@@ -49,4 +49,4 @@ class ChangeNumbers {
   std::vector<Group> groups_{group_count};
 };
 
-}  // namespace coterie::redis
+}  // namespace coterie::service

@@ -10,6 +10,7 @@
 #include "base/wire/frame.h"
 #include "base/wire/messages_registers.h"
 #include "node/coordinator/admission.h"
+#include "node/service/owned_messages.h"
 
 namespace coterie::service {
 
@@ -25,20 +26,21 @@ class ClientProtocol {
   /// Returns the protocol's name for metrics and logs. It must be a string literal.
   [[nodiscard]] virtual std::string_view name() const = 0;
 
-  // These functions encode answers in the format of the protocol. The shard that serves a request
-  // calls them. The client may be connected to another shard, so the functions must not use a
-  // connection. If one returns an error, the client gets that error as its answer.
-  [[nodiscard]] virtual Result<Bytes> encode(const wire::GetReply& answer) const = 0;
-  [[nodiscard]] virtual Result<Bytes> encode(const wire::PutReply& answer) const = 0;
-  [[nodiscard]] virtual Result<Bytes> encode(const wire::ScanReply& answer) const = 0;
-  [[nodiscard]] virtual Result<Bytes> encode(const wire::ApplyReply& answer) const = 0;
-  [[nodiscard]] virtual Bytes encode(const Error& error) const = 0;
-  /// Converts an answer from another node into the format of this protocol. The answer is a frame
+  // These functions put a reply into the form in which the protocol's clients get it: encoded for a
+  // socket, or typed. The shard that serves a request calls them. The client may be connected to
+  // another shard, so the functions must not use a connection. If one returns an error, the client
+  // gets that error as its answer.
+  [[nodiscard]] virtual Result<Answer> keep(const wire::GetReply& reply) const = 0;
+  [[nodiscard]] virtual Result<Answer> keep(const wire::PutReply& reply) const = 0;
+  [[nodiscard]] virtual Result<Answer> keep(const wire::ScanReply& reply) const = 0;
+  [[nodiscard]] virtual Result<Answer> keep(const wire::ApplyReply& reply) const = 0;
+  [[nodiscard]] virtual Answer keep(const Error& error) const = 0;
+  /// Converts an answer from another node into the form of this protocol. The answer is a frame
   /// of the native protocol.
-  [[nodiscard]] virtual Bytes translate(const wire::FrameHeader& header, BytesView body) const = 0;
+  [[nodiscard]] virtual Answer translate(const wire::FrameHeader& header, BytesView body) const = 0;
 
-  /// Sends an encoded answer to the client, for its request `request_id`.
-  virtual void send(ConnectionId connection, std::uint64_t request_id, Bytes answer) = 0;
+  /// Sends an answer to the client, for its request `request_id`.
+  virtual void send(ConnectionId connection, std::uint64_t request_id, Answer answer) = 0;
   /// Returns the number and size of the connection's requests in progress, or null if the
   /// connection has ended.
   [[nodiscard]] virtual coordinator::Admission::Connection* load(ConnectionId connection) = 0;

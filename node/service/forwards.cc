@@ -30,7 +30,7 @@ bool may_another_take_it(ErrorCode refusal) {
          refusal == ErrorCode::unsure || refusal == ErrorCode::read_only;
 }
 
-bool may_change(const Forwards::Message& message) {
+bool may_change(const service::AnyRequest& message) {
   const auto* apply = std::get_if<wire::Apply>(&message);
   return std::holds_alternative<wire::Put>(message) || (apply != nullptr && !apply->id.is_zero());
 }
@@ -41,7 +41,7 @@ Forwards::~Forwards() {
   for (auto& [id, pending] : pending_) timers_.cancel(pending.timer);
 }
 
-void Forwards::pass_on(coordinator::ClientHandle client, Message message,
+void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest message,
                        std::span<const PeerLinks::Target> owners, Instant deadline) {
   const std::uint64_t id = forward_id(next_++);
   const Duration left = deadline - clock_.now();

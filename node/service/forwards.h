@@ -6,7 +6,6 @@
 #include <span>
 #include <unordered_map>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "base/env/clock.h"
@@ -14,6 +13,7 @@
 #include "base/wire/codec.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/peers/peer_links.h"
+#include "node/service/owned_messages.h"
 
 namespace coterie {
 
@@ -21,7 +21,6 @@ namespace coterie {
 /// forwarded a second time by that owner. Used by one thread.
 class Forwards {
  public:
-  using Message = std::variant<wire::Get, wire::Put, wire::Scan, wire::Apply>;
   /// Receives the owner's answer, which may be a frame of any kind.
   using OnAnswer =
       std::function<void(coordinator::ClientHandle, const wire::FrameHeader&, BytesView body)>;
@@ -45,7 +44,7 @@ class Forwards {
   /// If an owner refuses a put without executing it, the put goes to the next owner, unless the
   /// error shows that this would not help. A put that the client has retried never moves to another
   /// owner, because an earlier attempt may have been executed.
-  void pass_on(coordinator::ClientHandle client, Message message,
+  void pass_on(coordinator::ClientHandle client, service::AnyRequest message,
                std::span<const PeerLinks::Target> owners, Instant deadline);
   /// Returns true if the put was forwarded to another node, which may have executed it.
   [[nodiscard]] bool has_passed_on(RequestId put);

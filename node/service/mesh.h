@@ -1,6 +1,8 @@
 #pragma once
 
-#include "base/bytes.h"
+#include <cstddef>
+#include <cstdint>
+
 #include "base/ids.h"
 #include "node/coordinator/admission.h"
 #include "node/coordinator/common/outbox.h"
@@ -15,8 +17,10 @@ struct PassedRequest {
   coordinator::ClientHandle client;
   service::ProtocolId protocol;
   coordinator::Arrival arrived;
-  // The request as a frame of the native protocol, even if the client uses another protocol.
-  Bytes frame;
+  // The next two fields are those of Service::Call.
+  std::uint32_t deadline_ms = 0;
+  std::size_t bytes = 0;
+  service::OwnedRequest request;
 };
 
 /// Passes messages between the threads of one node.
@@ -27,7 +31,7 @@ class Mesh {
   [[nodiscard]] virtual bool pass_on(ShardIndex to, PassedRequest request) = 0;
   /// Sends an answer back to the shard that received the client's request. If that shard's mailbox
   /// is full, the answer is lost, and the request ends at its deadline.
-  virtual void answer(ShardIndex to, coordinator::ClientHandle client, Bytes answer) = 0;
+  virtual void answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) = 0;
   /// Tells the control loop that the node `from` knows a later epoch than this shard. The control
   /// loop then fetches that epoch.
   virtual void seek_epoch(NodeId from) = 0;

@@ -6,7 +6,6 @@
 
 #include "base/limits.h"
 #include "base/spare_buffers.h"
-#include "base/wire/codec.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/service/backup_range.h"
 #include "storage/records/key.h"
@@ -206,25 +205,8 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
                            *key, apply, now());
 }
 
-void Service::execute_frame(Incoming in, BytesView frame) {
-  const auto header = wire::decode_header(frame);
-  check(header.has_value(), "a request that waits was encoded here");
-  in.call.deadline_ms = header->deadline_ms;
-  const BytesView body = frame.substr(wire::header_bytes);
-  const auto run = [&](const auto& request) {
-    if (!request) return refuse(in, request.error());
-    execute(in, *request);
-  };
-  switch (header->kind) {
-    case wire::Kind::get:
-      return run(wire::decode<wire::Get>(body));
-    case wire::Kind::put:
-      return run(wire::decode<wire::Put>(body));
-    case wire::Kind::apply:
-      return run(wire::decode<wire::Apply>(body));
-    default:
-      return run(wire::decode<wire::Scan>(body));
-  }
+void Service::execute(const Incoming& in, const OwnedRequest& owned) {
+  std::visit([&](const auto& request) { execute(in, request); }, owned.request());
 }
 
 Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy,
@@ -296,12 +278,13 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
   const auto client = admit(in, place, request, activity::Route::other_shard);
   if (!client) return;
   ++counters_.passed_between_shards;
-  const bool passed = parts_.mesh.pass_on(
-      shard, {.from = options_.shard,
-              .client = *client,
-              .protocol = in.call.protocol,
-              .arrived = in.call.arrived,
-              .frame = wire::encode(request, {.deadline_ms = in.call.deadline_ms})});
+  const bool passed = parts_.mesh.pass_on(shard, {.from = options_.shard,
+                                                  .client = *client,
+                                                  .protocol = in.call.protocol,
+                                                  .arrived = in.call.arrived,
+                                                  .deadline_ms = in.call.deadline_ms,
+                                                  .bytes = in.call.bytes,
+                                                  .request = OwnedRequest(request)});
   if (!passed) {
     return fail(*client, {.code = ErrorCode::overloaded,
                           .message = "the queue of the shard that owns the key is full",
@@ -376,9 +359,7 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
   ParkedFrames::Request waiting{
       .bytes = in.call.bytes, .whose = ParkedFrames::Whose::clients, .until = deadline_of(in.call)};
   waiting.wanted.push_back(std::move(wanted));
-  auto resume = [this, in = in, client,
-                 frame = wire::encode(request, {.deadline_ms = in.call.deadline_ms})](
-                    bool is_in_time) mutable {
+  auto resume = [this, in = in, client, owned = OwnedRequest(request)](bool is_in_time) mutable {
     const ClampedClock::Hold hold(parts_.clock);
     activity::Timing& timing = clients_.find(client.value)->timing;
     timing.parked = parts_.clock.now() - timing.admitted;
@@ -393,7 +374,7 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
                 "the deadline passed while the record was read from disk; nothing was executed"});
     } else {
       in.client = client;
-      execute_frame(in, frame);
+      execute(in, owned);
     }
     parts_.settle();
   };
@@ -402,17 +383,18 @@ void Service::park(const Incoming& in, const Request& request, ClientHandle clie
   }
 }
 
-void Service::on_passed(const PassedRequest& request) {
-  execute_frame({.call = {.protocol = request.protocol,
-                          .connection = {},
-                          .bytes = request.frame.size(),
-                          .arrived = request.arrived},
-                 .from = {.shard = request.from, .client = request.client, .connection = {}}},
-                request.frame);
+void Service::on_passed(const PassedRequest& passed) {
+  execute({.call = {.protocol = passed.protocol,
+                    .connection = {},
+                    .deadline_ms = passed.deadline_ms,
+                    .bytes = passed.bytes,
+                    .arrived = passed.arrived},
+           .from = {.shard = passed.from, .client = passed.client, .connection = {}}},
+          passed.request);
   parts_.settle();
 }
 
-void Service::on_passed_answer(ClientHandle client, Bytes answer) {
+void Service::on_passed_answer(ClientHandle client, Answer answer) {
   if (const Client* found = clients_.find(client.value))
     send(client, *found, std::move(answer), {});
 }
@@ -421,14 +403,14 @@ void Service::fail(ClientHandle client, const Error& error) {
   ++counters_.failed;
   const Client* found = clients_.find(client.value);
   if (found == nullptr) return;
-  send(client, *found, protocol_of(*found).encode(error), {.error = &error});
+  send(client, *found, protocol_of(*found).keep(error), {.error = &error});
 }
 
 void Service::refuse(const Incoming& in, const Error& error) {
   if (in.client) return fail(*in.client, error);
   ++counters_.failed;
   auto& protocol = *protocols_[in.call.protocol.value];
-  Bytes answer = protocol.encode(error);
+  Answer answer = protocol.keep(error);
   if (in.from.shard == options_.shard) {
     protocol.send(in.from.connection, in.call.request_id, std::move(answer));
   } else {
@@ -436,7 +418,7 @@ void Service::refuse(const Incoming& in, const Error& error) {
   }
 }
 
-void Service::send(ClientHandle handle, const Client& client, Bytes answer, Ending ending) {
+void Service::send(ClientHandle handle, const Client& client, Answer answer, Ending ending) {
   // The reference `client` stays valid after its slot is released, because only the next request
   // overwrites the slot.
   clients_.release(handle.value);

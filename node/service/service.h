@@ -30,8 +30,8 @@ namespace coterie::service {
 /// for records that are not in memory. Then the coordinator executes the request, or it is passed
 /// on to another shard or node. Every request gets exactly one answer.
 ///
-/// A request is a struct of base/wire/messages.h. If it must wait or be passed on, it is encoded as
-/// a frame of the native protocol, so that none of its options is lost. Used by one thread.
+/// A request is a struct of base/wire/messages.h. It becomes a frame only if it is forwarded to
+/// another node. Used by one thread.
 class Service {
  public:
   struct Parts {
@@ -99,19 +99,21 @@ class Service {
   void serve(const Call& call, const wire::Apply& apply);
   /// Replies with an error to a request that could not be parsed.
   void refuse(const Call& call, const Error& error);
+  /// Call this after serve(), unless the shard itself is handling the current event.
+  void settle() const { parts_.settle(); }
 
   // These functions receive requests and answers from other shards of this node (see Mesh).
-  void on_passed(const PassedRequest& request);
-  void on_passed_answer(coordinator::ClientHandle client, Bytes answer);
+  void on_passed(const PassedRequest& passed);
+  void on_passed_answer(coordinator::ClientHandle client, Answer answer);
 
   // The coordinator calls these functions to answer a request.
-  template <class Answer>
-  void answer(coordinator::ClientHandle client, const Answer& answer) {
+  template <class Reply>
+  void answer(coordinator::ClientHandle client, const Reply& reply) {
     const Client* found = clients_.find(client.value);
     if (found == nullptr) return;
-    auto encoded = protocol_of(*found).encode(answer);
-    if (!encoded) return fail(client, encoded.error());
-    send(client, *found, *std::move(encoded), ending_of(answer));
+    auto kept = protocol_of(*found).keep(reply);
+    if (!kept) return fail(client, kept.error());
+    send(client, *found, *std::move(kept), ending_of(reply));
   }
   void fail(coordinator::ClientHandle client, const Error& error);
 
@@ -177,9 +179,8 @@ class Service {
   void execute(const Incoming& in, const wire::Put& put);
   void execute(const Incoming& in, const wire::Scan& scan);
   void execute(const Incoming& in, const wire::Apply& apply);
-  /// Decodes a request frame and executes the request. Used for requests that had to wait for their
-  /// records, or that another shard passed to this one.
-  void execute_frame(Incoming in, BytesView frame);
+  /// Executes a request that had to wait for its records, or that another shard passed to this one.
+  void execute(const Incoming& in, const OwnedRequest& owned);
 
   [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy,
                                    BucketKind kind = BucketKind::eventual) const;
@@ -202,7 +203,7 @@ class Service {
     return *protocols_[client.protocol.value];
   }
   /// Ends a request, and sends its answer to where the request came from.
-  void send(ClientHandle handle, const Client& client, Bytes answer, Ending ending);
+  void send(ClientHandle handle, const Client& client, Answer answer, Ending ending);
   static Ending ending_of(const wire::GetReply& get) {
     return {.siblings = std::max<std::size_t>(get.siblings.size(), 1)};
   }

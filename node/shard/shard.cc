@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/wire/feature_bits.h"
+#include "node/service/retrying_client.h"
 #include "node/shard/copies/key_bucket.h"
 
 namespace coterie {
@@ -75,6 +76,13 @@ Shard::Shard(const Environment& environment, Options options, Random random,
 
 Shard::~Shard() {
   env_.store.set_progress_handler({});
+}
+
+std::unique_ptr<service::LocalClient> Shard::make_local_client(std::string_view name,
+                                                               std::uint64_t seed) {
+  const service::RetryingClient::Parts parts{
+      .clock = clock_, .timers = env_.timers, .turns = env_.turns, .service = service_};
+  return std::make_unique<service::RetryingClient>(parts, name, seed);
 }
 
 service::Service::Parts Shard::service_parts() {

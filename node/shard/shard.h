@@ -23,6 +23,7 @@
 #include "node/peers/connections.h"
 #include "node/peers/peer_calls.h"
 #include "node/peers/peer_links.h"
+#include "node/service/local_client.h"
 #include "node/service/mesh.h"
 #include "node/service/parked_frames.h"
 #include "node/service/placements.h"
@@ -112,10 +113,14 @@ class Shard final : public TransportHandler {
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 
   /// Adds a server for an additional client protocol, such as Redis. Such a server uses the shard
-  /// through service(), connections() and the other accessors that follow.
+  /// through make_local_client(), connections() and the other accessors that follow.
   void add(std::unique_ptr<PortServer> server) { servers_.push_back(std::move(server)); }
   [[nodiscard]] PortServer& server(std::size_t index) { return *servers_[index]; }
-  [[nodiscard]] service::Service& service() { return service_; }
+  /// Returns a new client for code that runs on this shard. `name` is a string literal that labels
+  /// its requests in metrics, and `seed` a random number. All shards of a node must make the same
+  /// clients in the same order before they serve requests, and keep them until they stop.
+  [[nodiscard]] std::unique_ptr<service::LocalClient> make_local_client(std::string_view name,
+                                                                        std::uint64_t seed);
   [[nodiscard]] Connections& connections() { return connections_; }
   [[nodiscard]] const RingView& view() const { return *view_; }
   [[nodiscard]] const Clock& clock() const { return clock_; }
@@ -132,7 +137,7 @@ class Shard final : public TransportHandler {
 
   // The next two functions receive requests and answers from other shards of this node (see Mesh).
   void on_passed(const PassedRequest& request) { service_.on_passed(request); }
-  void on_passed_answer(coordinator::ClientHandle client, Bytes answer) {
+  void on_passed_answer(coordinator::ClientHandle client, service::Answer answer) {
     service_.on_passed_answer(client, std::move(answer));
   }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "node/coordinator/common/slab.h"
 #include "node/coordinator/common/timer_wheel.h"
 #include "node/coordinator/common/waits.h"
+#include "node/registers/functions.h"
 #include "ring/transition/place_quorum.h"
 
 namespace coterie::coordinator {
@@ -27,6 +29,8 @@ struct Options {
   std::size_t remembered_requests = limits::request_ids_a_shard;
   std::size_t held_bytes = limits::in_flight_bytes_a_shard;
   RunId run;  ///< the id of this run, which is part of each ballot
+  /// The register functions of client protocols, such as Redis. They must outlive the coordinator.
+  std::span<const registers::Function> functions = {};
 };
 
 /// Event counts since the coordinator was created, for metrics.

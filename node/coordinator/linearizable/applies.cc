@@ -25,11 +25,12 @@ Duration pause_after(unsigned rounds_lost, RunId self, BytesView key) {
   return Duration(1 + random % static_cast<std::uint64_t>(most.count()));
 }
 
-Result<const registers::Function*> function_of(const wire::Apply& apply, const Bucket& bucket) {
+Result<const registers::Function*> function_of(const wire::Apply& apply, const Bucket& bucket,
+                                               const Options& options) {
   if (apply.function == "restore" && !bucket.is_staging()) {
     return fail(ErrorCode::refused, "only a staging bucket takes the writes of a restore");
   }
-  const auto* function = registers::find_function(apply.function);
+  const auto* function = registers::find_function(apply.function, options.functions);
   if (function == nullptr) {
     return fail(ErrorCode::unsupported_version,
                 "this node has no function \"" + Bytes(apply.function) + '"');
@@ -67,7 +68,7 @@ void Applies::start(const Start& start, const Now& now) {
   if (start.deadline <= now.time) {
     return refuse(start.client, {.code = ErrorCode::expired, .message = "the deadline has passed"});
   }
-  const auto function = function_of(start.apply, start.bucket);
+  const auto function = function_of(start.apply, start.bucket, parts_.options);
   if (!function) return refuse(start.client, function.error());
   const bool only_reads = (*function)->only_reads(start.apply.arguments);
   if (start.apply.until_revision != 0 && (!only_reads || watches_.is_full())) {

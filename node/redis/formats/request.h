@@ -13,7 +13,10 @@
 
 namespace coterie::redis {
 
-/// The input of the register function "redis": Redis commands to execute on one register. All their
+/// The name of the register function that executes Redis commands.
+inline constexpr BytesView function_name = "redis";
+
+/// The input of that function: Redis commands to execute on one register. All their
 /// keys share a partition key.
 struct Request {
   struct Watched {

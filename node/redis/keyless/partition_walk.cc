@@ -40,7 +40,7 @@ bool PartitionWalk::Outcome::is_too_large() const {
 }
 
 template <class Answer>
-Requests::Then<Answer> PartitionWalk::then(void (PartitionWalk::*next)(const Answer&)) {
+service::LocalClient::Then<Answer> PartitionWalk::then(void (PartitionWalk::*next)(const Answer&)) {
   return [weak = weak_from_this(), next](const Result<Answer>& answer) {
     const auto self = weak.lock();
     if (self == nullptr) return;
@@ -164,6 +164,7 @@ void PartitionWalk::call_register(std::vector<BytesView> words) {
   request.commands.push_back(std::move(words));
   context_.requests.apply({.bucket = task_.database.bucket,
                            .partition_key = current_.partition_key,
+                           .function = function_name,
                            .arguments = encode(request),
                            .only_reads = request.only_reads},
                           then(&PartitionWalk::on_register));

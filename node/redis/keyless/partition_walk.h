@@ -85,7 +85,7 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   void keep(BytesView key);
   void end(Bytes failure = {});
   template <class Answer>
-  [[nodiscard]] Requests::Then<Answer> then(void (PartitionWalk::*next)(const Answer&));
+  [[nodiscard]] service::LocalClient::Then<Answer> then(void (PartitionWalk::*next)(const Answer&));
 
   Context& context_;
   const Task& task_;

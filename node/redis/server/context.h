@@ -15,7 +15,7 @@
 #include "node/common/ring_view.h"
 #include "node/config/config.h"
 #include "node/redis/commands/command.h"
-#include "node/service/requests.h"
+#include "node/service/local_client.h"
 
 namespace coterie {
 class Mailbox;
@@ -85,7 +85,7 @@ struct alignas(64) Counters {
 struct Context {
   const Clock& clock;
   Timers& timers;
-  Requests& requests;
+  service::LocalClient& requests;
   const Config& config;
   NodeId self;
   ShardIndex shard;

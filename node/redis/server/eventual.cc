@@ -53,7 +53,8 @@ void answer_read(BytesView name, const wire::SiblingView* value, const Clock& cl
   reply.integer(name == "ttl" ? (left_ms + 500) / 1000 : left_ms);
 }
 
-void put_and_answer(Requests& requests, const wire::Put& put, BytesView success, Done done) {
+void put_and_answer(service::LocalClient& requests, const wire::Put& put, BytesView success,
+                    Done done) {
   requests.put(put,
                [success, answer = std::move(done)](const Result<wire::PutReply>& written) mutable {
                  answer(written ? Bytes(success) : error_reply(written.error()));
@@ -61,7 +62,7 @@ void put_and_answer(Requests& requests, const wire::Put& put, BytesView success,
 }
 
 /// Reads the key before deleting it, because DEL must report whether the key existed.
-void read_and_delete(Requests& requests, const wire::Key& key, Done done) {
+void read_and_delete(service::LocalClient& requests, const wire::Key& key, Done done) {
   requests.get({.key = key},
                [&requests, bucket = key.bucket, name = Bytes(key.partition_key),
                 answer = std::move(done)](const Result<wire::GetReply>& read) mutable {

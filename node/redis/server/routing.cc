@@ -16,13 +16,14 @@ Route route_of(const Database& database, const Command& command, Words words) {
   return {.key = keys->front(), .is_spread = std::any_of(keys->begin() + 1, keys->end(), is_apart)};
 }
 
-Requests::Call call_for(Context& context, const Database& database, Bytes partition_key,
-                        Request request) {
+service::LocalClient::Call call_for(Context& context, const Database& database, Bytes partition_key,
+                                    Request request) {
   request.is_whole_database = database.is_atomic;
   if (database.permits != nullptr) request.permits = *database.permits;
   request.seed = context.random.next();
   return {.bucket = database.bucket,
           .partition_key = std::move(partition_key),
+          .function = function_name,
           .arguments = encode(request),
           .only_reads = request.only_reads};
 }

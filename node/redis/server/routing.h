@@ -28,8 +28,8 @@ struct Route {
 
 /// Builds a call of the register function "redis" that runs the commands in `request`. Use
 /// append_command() to add more commands to the call's arguments.
-[[nodiscard]] Requests::Call call_for(Context& context, const Database& database,
-                                      Bytes partition_key, Request request);
+[[nodiscard]] service::LocalClient::Call call_for(Context& context, const Database& database,
+                                                  Bytes partition_key, Request request);
 
 /// Decodes the answer of the register function. The result points into `reply`.
 [[nodiscard]] Result<Answer> answer_in(const Result<wire::ApplyReply>& reply);

@@ -16,8 +16,8 @@ constexpr std::size_t gathered_bytes = 16U << 10;
 
 }  // namespace
 
-Server::Server(Context context, std::unique_ptr<Requests> requests, ByteStreams& streams,
-               const std::function<Extensions(Context&)>& make_extensions)
+Server::Server(Context context, std::unique_ptr<service::LocalClient> requests,
+               ByteStreams& streams, const std::function<Extensions(Context&)>& make_extensions)
     : context_(std::move(context)),
       requests_(std::move(requests)),
       streams_(streams),

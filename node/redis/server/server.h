@@ -14,8 +14,8 @@ namespace coterie::redis {
 /// and enforces timeouts and memory limits on each client.
 class Server final : public PortServer {
  public:
-  /// `context` must hold a reference to the same Requests object that `requests` owns.
-  Server(Context context, std::unique_ptr<Requests> requests, ByteStreams& streams,
+  /// `context` must hold a reference to the same LocalClient that `requests` owns.
+  Server(Context context, std::unique_ptr<service::LocalClient> requests, ByteStreams& streams,
          const std::function<Extensions(Context&)>& make_extensions);
 
   void on_open(ConnectionId id, const StreamEnds& ends) override;
@@ -58,7 +58,7 @@ class Server final : public PortServer {
   void close_connection(ConnectionId id, Connection& connection);
 
   Context context_;
-  std::unique_ptr<Requests> requests_;
+  std::unique_ptr<service::LocalClient> requests_;
   ByteStreams& streams_;
   Waits waits_;
   Extensions extensions_;

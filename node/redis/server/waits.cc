@@ -24,6 +24,7 @@ void Waits::ask(const Register& where, Watch& watch, std::uint64_t seen) {
   watch.seen = seen;
   requests_.apply({.bucket = where.first,
                    .partition_key = where.second,
+                   .function = function_name,
                    .arguments = encode(Request{.only_reads = true}),
                    .only_reads = true,
                    .until_revision = seen + 1},

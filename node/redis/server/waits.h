@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-#include "node/service/requests.h"
+#include "node/service/local_client.h"
 
 namespace coterie::redis {
 
@@ -16,7 +16,7 @@ class Waits {
  public:
   using Register = std::pair<BucketId, Bytes>;  ///< the bucket and the partition key
 
-  explicit Waits(Requests& requests) : requests_(requests) {}
+  explicit Waits(service::LocalClient& requests) : requests_(requests) {}
 
   /// Returns a new ticket: a number that identifies a waiting client in add() and remove(). Clients
   /// with lower tickets are woken first.
@@ -44,7 +44,7 @@ class Waits {
   void on_answer(const Register& where, std::uint64_t request,
                  const Result<wire::ApplyReply>& reply);
 
-  Requests& requests_;
+  service::LocalClient& requests_;
   std::map<Register, Watch> watches_;
   std::uint64_t last_number_ = 0;
 };

@@ -7,4 +7,4 @@ test('unit redis', executable('unit_redis',
   'commands/paged_test.cc', 'commands/scripts_test.cc',
   cpp_args: '-DCOTERIE_REDIS_DOCUMENT="' + meson.project_source_root() / 'docs/reference/redis.md' + '"',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, base, wire, storage, registers]))
+  dependencies: [unit_main, redis_commands]))

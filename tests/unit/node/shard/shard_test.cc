@@ -275,7 +275,7 @@ TEST_CASE("a request for another shard is admitted where it came in, and answere
   SUBCASE("an answer comes back once") {
     const auto client = world.mesh.passed[4].client;
     for (int i = 0; i < 2; ++i) {
-      world.shard.on_passed_answer(client, wire::encode(wire::PutReply{.siblings = 1}, {}));
+      world.shard.on_passed_answer(client, {wire::encode(wire::PutReply{.siblings = 1}, {})});
     }
     answers = world.take(ShardWorld::client);
     REQUIRE(answers.size() == 1);
@@ -288,25 +288,25 @@ TEST_CASE("a request for another shard is admitted where it came in, and answere
     answers = world.take(ShardWorld::client);
     CHECK(answers.size() == limits::in_flight_requests_a_connection);
     CHECK(ShardWorld::error(answers[0]) == ErrorCode::unknown_outcome);
-    world.shard.on_passed_answer(world.mesh.passed[4].client, wire::encode(wire::PutReply{}, {}));
+    world.shard.on_passed_answer(world.mesh.passed[4].client, {wire::encode(wire::PutReply{}, {})});
     CHECK(world.take(ShardWorld::client).empty());
   }
 }
 
 TEST_CASE("a request that waited for its shard beyond its deadline is not begun") {
   ShardWorld world(1);
-  const Bytes put = wire::encode(ShardWorld::put("a", "value"), {.deadline_ms = 100});
   const PassedRequest request{
       .from = ShardIndex{5},
       .client = coordinator::ClientHandle{77},
       .protocol = {},
       .arrived = {.earliest = world.clock.now(), .latest = world.clock.now()},
-      .frame = put};
+      .deadline_ms = 100,
+      .request = service::OwnedRequest(ShardWorld::put("a", "value"))};
   world.clock.time += 100ms;
   world.shard.on_passed(request);
   REQUIRE(world.mesh.answered.size() == 1);
   CHECK(world.mesh.answered[0].first == coordinator::ClientHandle{77});
-  CHECK(ShardWorld::error(world.mesh.answered[0].second) == ErrorCode::expired);
+  CHECK(ShardWorld::error(world.mesh.answered[0].second.bytes) == ErrorCode::expired);
   CHECK(world.store.last() == LogPosition{});
 }
 

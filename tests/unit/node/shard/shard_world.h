@@ -24,13 +24,14 @@ class NoMesh final : public Mesh {
     passed.push_back(std::move(request));
     return true;
   }
-  void answer(ShardIndex /*to*/, coordinator::ClientHandle client, Bytes frame) override {
-    answered.emplace_back(client, std::move(frame));
+  void answer(ShardIndex /*to*/, coordinator::ClientHandle client,
+              service::Answer answer) override {
+    answered.emplace_back(client, std::move(answer));
   }
   void seek_epoch(NodeId from) override { sought.push_back(from); }
   std::vector<NodeId> sought;
   std::vector<PassedRequest> passed;
-  std::vector<std::pair<coordinator::ClientHandle, Bytes>> answered;
+  std::vector<std::pair<coordinator::ClientHandle, service::Answer>> answered;
 };
 
 /// Shard 0 of node 1 in a sample epoch. There is no event loop: the test calls the shard directly.

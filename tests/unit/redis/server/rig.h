@@ -14,7 +14,7 @@
 namespace coterie::redis::test {
 
 /// Registers in memory. The test decides when they answer.
-class HandRequests final : public Requests {
+class HandRequests final : public service::LocalClient {
  public:
   void apply(Call call, Then<wire::ApplyReply> then) override {
     ++sent;

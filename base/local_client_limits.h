@@ -1,0 +1,20 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+/// The limits of the client inside a node, through which Redis commands reach their data.
+namespace coterie::limits {
+
+/// How many bytes of replies a local client may buffer in one turn. If more replies to reads
+/// arrive, it drops them and retries those reads after a delay.
+inline constexpr std::size_t local_arrived_bytes = 64U << 20;
+/// The timeout for the first attempt of a request.
+inline constexpr auto local_try_time = std::chrono::seconds(2);
+/// A local client stops retrying a failed request this long after the first attempt.
+inline constexpr auto local_retry_time = std::chrono::seconds(10);
+/// A request that waits until a register changes, as for BLPOP, is answered after this time at the
+/// latest. Its sender then renews it.
+inline constexpr auto local_watch_time = std::chrono::seconds(5);
+
+}  // namespace coterie::limits

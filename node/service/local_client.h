@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "base/error.h"
+#include "base/wire/messages_registers.h"
+
+namespace coterie::service {
+
+/// The client for code inside a node, such as the Redis server and the accounts. It sends requests
+/// to the owners of the data, and retries them after transient errors. An apply() is executed at
+/// most once. Each callback is called once, asynchronously, unless the shard stops first. The
+/// BytesViews in an answer are valid only during the callback.
+///
+/// Shard::make_local_client() makes one. Used by that shard's thread.
+class LocalClient {
+ public:
+  template <class Reply>
+  using Then = std::move_only_function<void(const Result<Reply>&)>;
+
+  /// A request to run a function atomically on the records of one partition key; see wire::Apply.
+  struct Call {
+    BucketId bucket;
+    Bytes partition_key;
+    /// The name of the function to run on the register. The name is not copied, so it must be a
+    /// string constant.
+    BytesView function;
+    Bytes arguments;
+    bool only_reads = false;
+    /// If not 0, a call that only reads waits until the register has this revision, or for
+    /// limits::local_watch_time.
+    std::uint64_t until_revision = 0;
+  };
+
+  virtual ~LocalClient() = default;
+  virtual void apply(Call call, Then<wire::ApplyReply> then) = 0;
+  // get(), put() and scan() copy the request, so the caller need not keep it alive. put() also
+  // assigns a request id.
+  virtual void get(const wire::Get& get, Then<wire::GetReply> then) = 0;
+  virtual void put(const wire::Put& put, Then<wire::PutReply> then) = 0;
+  virtual void scan(const wire::Scan& scan, Then<wire::ScanReply> then) = 0;
+};
+
+}  // namespace coterie::service

@@ -1,0 +1,229 @@
+#include "node/service/retrying_client.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/local_client_limits.h"
+#include "base/spare_buffers.h"
+#include "base/wire/codec.h"
+
+namespace coterie::service {
+namespace {
+
+constexpr std::size_t request_slots = std::size_t{1} << coordinator::Slab<int>::slot_bits;
+
+std::uint32_t whole_ms(Duration duration) {
+  return static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(duration).count());
+}
+
+bool may_pass_soon(ErrorCode code) {
+  if (code == ErrorCode::read_only || code == ErrorCode::hints_full) return false;
+  return retryable(code) || code == ErrorCode::expired;
+}
+
+Error no_room_for(const Bytes& what) {
+  return {.code = ErrorCode::overloaded, .message = "this node has too many " + what};
+}
+
+template <class Reply>
+Result<AnyReply> decode_reply(BytesView body) {
+  auto reply = wire::decode<Reply>(body);
+  if (!reply) return fail(ErrorCode::unknown_outcome, reply.error().message);
+  return *std::move(reply);
+}
+
+Error decode_error(BytesView body) {
+  const auto error = wire::decode<wire::ErrorReply>(body);
+  if (!error) return {.code = ErrorCode::unknown_outcome, .message = error.error().message};
+  return {.code = error->code,
+          .message = Bytes(error->message),
+          .retry_after_ms = error->retry_after_ms};
+}
+
+}  // namespace
+
+RetryingClient::RetryingClient(const Parts& parts, std::string_view name, std::uint64_t id)
+    : parts_(parts),
+      name_(name),
+      protocol_(parts.service.add(*this)),
+      client_(id),
+      delivery_(parts.clock, parts.timers, [this] { deliver(); }) {}
+
+RetryingClient::~RetryingClient() {
+  pending_.for_each([this](std::uint64_t id) { parts_.timers.cancel(pending_.find(id)->pause); });
+}
+
+template <class Reply>
+void RetryingClient::start(Call call, std::optional<OwnedRequest> plain, Then<Reply> then) {
+  const auto id = pending_.take(request_slots);
+  if (!id) {
+    parts_.timers.start({}, [refused = std::move(then)]() mutable {
+      refused(std::unexpected(no_room_for("requests in progress")));
+    });
+    return;
+  }
+  Pending& pending = *pending_.find(*id);
+  pending.call = std::move(call);
+  pending.plain = std::move(plain);
+  pending.then = [typed = std::move(then)](Result<AnyReply> reply) mutable {
+    if (!reply) return typed(std::unexpected(reply.error()));
+    auto* fitting = std::get_if<Reply>(&*reply);
+    if (fitting == nullptr) {
+      return typed(fail(ErrorCode::unknown_outcome, "the owner sent a reply of the wrong kind"));
+    }
+    typed(std::move(*fitting));
+  };
+  pending.began = parts_.turns.began();
+  try_once(*id);
+}
+
+void RetryingClient::apply(Call call, Then<wire::ApplyReply> then) {
+  start(std::move(call), std::nullopt, std::move(then));
+}
+void RetryingClient::get(const wire::Get& get, Then<wire::GetReply> then) {
+  start({.only_reads = true}, OwnedRequest(get), std::move(then));
+}
+void RetryingClient::put(const wire::Put& put, Then<wire::PutReply> then) {
+  start({}, OwnedRequest(put), std::move(then));
+}
+void RetryingClient::scan(const wire::Scan& scan, Then<wire::ScanReply> then) {
+  start({.only_reads = true}, OwnedRequest(scan), std::move(then));
+}
+
+void RetryingClient::try_once(std::uint64_t id) {
+  Pending& pending = *pending_.find(id);
+  ++pending.tries;
+  if (!pending.plain && !pending.call.only_reads && pending.number == 0) {
+    pending.number = numbers_.take(pending.call.partition_key).value_or(0);
+    if (pending.number == 0) return send({}, id, keep(no_room_for("changes of this key")));
+  }
+  serve(id, pending);
+  parts_.service.settle();
+}
+
+void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
+  const Call& call = pending.call;
+  const Instant now = parts_.turns.began();
+  const Duration age = now - pending.began;
+  // The first attempts have short timeouts, so that time is left to retry if an owner hangs.
+  const Duration patience =
+      call.until_revision != 0
+          ? limits::local_watch_time
+          : std::max<Duration>(limits::local_try_time,
+                               std::min<Duration>(age, limits::local_retry_time - age));
+  // Each request gets its own connection id, so that the service's limits for one connection do not
+  // apply. The callers have their own limits.
+  const Service::Call from{.protocol = protocol_,
+                           .connection = ConnectionId{id},
+                           .request_id = id,
+                           .deadline_ms = whole_ms(patience),
+                           .bytes = wire::header_bytes + (pending.plain ? pending.plain->bytes()
+                                                                        : call.arguments.size()),
+                           .arrived = {.earliest = parts_.turns.waits_since(), .latest = now}};
+  if (!pending.plain) {
+    wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
+                        .function = call.function,
+                        .arguments = call.arguments,
+                        .until_revision = call.until_revision};
+    if (!call.only_reads) {
+      request.id = {.high = client_, .low = pending.number};
+      request.answered_through = numbers_.answered_through(pending.number);
+      request.age_ms = pending.may_have_run ? std::max(whole_ms(age), 1U) : 0;
+    }
+    return parts_.service.serve(from, request);
+  }
+  AnyRequest request = pending.plain->request();
+  // Give each attempt of a put a new id. Reusing the id would not help: a retry may go to any
+  // owner, and only the owner that received the original could recognize it. If several attempts
+  // succeed, the last write wins.
+  if (auto* write = std::get_if<wire::Put>(&request)) write->id = {.high = client_, .low = ++puts_};
+  std::visit([&](const auto& typed) { parts_.service.serve(from, typed); }, request);
+}
+
+void RetryingClient::send(ConnectionId /*connection*/, std::uint64_t request_id, Answer answer) {
+  const Pending* pending = pending_.find(request_id);
+  if (pending == nullptr) return;
+  const bool is_dropped = pending->call.only_reads && arrived_bytes_ > limits::local_arrived_bytes;
+  arrived_.push_back(
+      {.id = request_id,
+       .answer = is_dropped ? keep(no_room_for("large answers in progress")) : std::move(answer)});
+  arrived_bytes_ += arrived_.back().answer.bytes.size();
+  delivery_.set(Instant());
+}
+
+void RetryingClient::deliver() {
+  arrived_bytes_ = 0;
+  for (auto& [id, answer] : std::exchange(arrived_, {})) {
+    Result<AnyReply>& reply = *answer.typed;
+    reply ? finish(id, std::move(reply)) : on_error(id, std::move(reply.error()));
+    give_back(std::move(answer.bytes));
+  }
+}
+
+void RetryingClient::on_error(std::uint64_t id, Error error) {
+  Pending& pending = *pending_.find(id);
+  if (executed(error.code) == Executed::unknown) {
+    pending.may_have_run = !pending.call.only_reads;
+    if (pending.call.only_reads) error.code = ErrorCode::unavailable;
+  }
+  const Duration pause =
+      std::chrono::milliseconds(std::max(error.retry_after_ms, 1U << std::min(pending.tries, 7U)));
+  const Duration age = parts_.clock.now() - pending.began;
+  if (may_pass_soon(error.code) && age + pause < limits::local_retry_time) {
+    pending.pause = parts_.timers.start(pause, [this, id] { try_once(id); });
+    return;
+  }
+  // If an earlier attempt may have run, the client must learn that the result is unknown. The
+  // exception is too_large: a register returns it only if no earlier attempt was executed.
+  if (pending.may_have_run && error.code != ErrorCode::too_large) {
+    error.code = ErrorCode::unknown_outcome;
+  }
+  finish(id, std::unexpected(std::move(error)));
+}
+
+void RetryingClient::finish(std::uint64_t id, Result<AnyReply> reply) {
+  Pending ended = std::move(*pending_.find(id));
+  pending_.release(id);
+  if (ended.number != 0) numbers_.finish(ended.number);
+  give_back(std::move(ended.call.arguments));
+  ended.then(std::move(reply));
+}
+
+coordinator::Admission::Connection* RetryingClient::load(ConnectionId connection) {
+  Pending* pending = pending_.find(connection.value);
+  return pending == nullptr ? nullptr : &pending->load;
+}
+
+Result<Answer> RetryingClient::keep(const wire::GetReply& reply) const {
+  return Answer::copy_of(reply);
+}
+Result<Answer> RetryingClient::keep(const wire::PutReply& reply) const {
+  return Answer::copy_of(reply);
+}
+Result<Answer> RetryingClient::keep(const wire::ScanReply& reply) const {
+  return Answer::copy_of(reply);
+}
+Result<Answer> RetryingClient::keep(const wire::ApplyReply& reply) const {
+  return Answer::copy_of(reply);
+}
+Answer RetryingClient::keep(const Error& error) const {
+  return Answer::copy_of(std::unexpected(error));
+}
+
+Answer RetryingClient::translate(const wire::FrameHeader& header, BytesView body) const {
+  switch (header.kind) {
+    case wire::Kind::get_reply:
+      return Answer::copy_of(decode_reply<wire::GetReply>(body));
+    case wire::Kind::put_reply:
+      return Answer::copy_of(decode_reply<wire::PutReply>(body));
+    case wire::Kind::scan_reply:
+      return Answer::copy_of(decode_reply<wire::ScanReply>(body));
+    case wire::Kind::apply_reply:
+      return Answer::copy_of(decode_reply<wire::ApplyReply>(body));
+    default:
+      return keep(decode_error(body));
+  }
+}
+
+}  // namespace coterie::service

@@ -1,0 +1,94 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "base/env/turns.h"
+#include "node/common/alarm.h"
+#include "node/coordinator/common/slab.h"
+#include "node/service/change_numbers.h"
+#include "node/service/client_protocol.h"
+#include "node/service/local_client.h"
+#include "node/service/service.h"
+
+namespace coterie::service {
+
+/// Implements LocalClient on top of a shard's Service. Like the SDK, it gives each change an id,
+/// and retries requests when an owner fails. Requests and answers stay structs while they are in
+/// this node.
+class RetryingClient final : public LocalClient, public ClientProtocol {
+ public:
+  struct Parts {
+    const Clock& clock;
+    Timers& timers;
+    const Turns& turns;
+    Service& service;
+  };
+
+  /// `name` must be a string literal. `id` must be random, because it tells this client's changes
+  /// from those of all other clients.
+  RetryingClient(const Parts& parts, std::string_view name, std::uint64_t id);
+  RetryingClient(const RetryingClient&) = delete;
+  RetryingClient& operator=(const RetryingClient&) = delete;
+  ~RetryingClient() override;
+
+  void apply(Call call, Then<wire::ApplyReply> then) override;
+  void get(const wire::Get& get, Then<wire::GetReply> then) override;
+  void put(const wire::Put& put, Then<wire::PutReply> then) override;
+  void scan(const wire::Scan& scan, Then<wire::ScanReply> then) override;
+
+  [[nodiscard]] Result<Answer> keep(const wire::GetReply& reply) const override;
+  [[nodiscard]] Result<Answer> keep(const wire::PutReply& reply) const override;
+  [[nodiscard]] Result<Answer> keep(const wire::ScanReply& reply) const override;
+  [[nodiscard]] Result<Answer> keep(const wire::ApplyReply& reply) const override;
+  [[nodiscard]] Answer keep(const Error& error) const override;
+  [[nodiscard]] Answer translate(const wire::FrameHeader& header, BytesView body) const override;
+  void send(ConnectionId connection, std::uint64_t request_id, Answer answer) override;
+  [[nodiscard]] coordinator::Admission::Connection* load(ConnectionId connection) override;
+  [[nodiscard]] std::string_view name() const override { return name_; }
+
+ private:
+  struct Pending {
+    Call call;                          // the function call to send, for an apply
+    std::optional<OwnedRequest> plain;  // the request to send, for a get, put or scan
+    std::move_only_function<void(Result<AnyReply>)> then;
+    Instant began;
+    // The sequence number of a request that changes a register. Owners use it to recognise retries.
+    // It is 0 until numbers_ assigns it, and stays 0 for other requests.
+    std::uint64_t number = 0;
+    unsigned tries = 0;
+    bool may_have_run = false;
+    TimerId pause;
+    coordinator::Admission::Connection load;
+    void reset() { *this = {}; }
+  };
+  struct Arrived {
+    std::uint64_t id = 0;
+    Answer answer;
+  };
+
+  template <class Reply>
+  void start(Call call, std::optional<OwnedRequest> plain, Then<Reply> then);
+  void try_once(std::uint64_t id);
+  void serve(std::uint64_t id, const Pending& pending);
+  void deliver();
+  void on_error(std::uint64_t id, Error error);
+  void finish(std::uint64_t id, Result<AnyReply> reply);
+
+  Parts parts_;
+  std::string_view name_;
+  ProtocolId protocol_;
+  std::uint64_t client_;  // the client id that this shard uses in its request ids
+  std::uint64_t puts_ = 0;
+  ChangeNumbers numbers_;
+  coordinator::Slab<Pending> pending_;
+  // Answers are queued here and delivered by a later event, because their callbacks may send new
+  // requests, and the coordinator must not be re-entered while it is answering.
+  std::vector<Arrived> arrived_;
+  std::size_t arrived_bytes_ = 0;
+  Alarm delivery_;
+};
+
+}  // namespace coterie::service

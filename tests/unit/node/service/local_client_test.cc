@@ -1,0 +1,141 @@
+#include "node/service/local_client.h"
+
+#include <doctest/doctest.h>
+
+#include <optional>
+#include <string>
+
+#include "base/local_client_limits.h"
+#include "tests/unit/node/shard/shard_world.h"
+
+using namespace coterie;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// A shard with a local client. The outcome of the last request is kept as text.
+struct LocalWorld : ShardWorld {
+  explicit LocalWorld(std::size_t nodes = 1, std::uint16_t shards = 1)
+      : ShardWorld(nodes, shards), local(shard.make_local_client("test", 77)) {}
+
+  void write(std::string_view name, std::string_view value) {
+    local->put(put(name, value), [this](const Result<wire::PutReply>& reply) {
+      if (reply) outcome = "written";
+      if (!reply) failure = reply.error().code;
+    });
+  }
+  void read(std::string_view name) {
+    local->get(get(name), [this](const Result<wire::GetReply>& reply) {
+      if (reply) outcome = reply->siblings.empty() ? "absent" : reply->siblings[0].value;
+      if (!reply) failure = reply.error().code;
+    });
+  }
+  /// Lets the disk finish, and returns the outcome.
+  std::string finish() {
+    store.sync();
+    timers.advance({});
+    return std::exchange(outcome, "");
+  }
+  /// Returns a key for which `fits` accepts the partition.
+  std::string key_where(const auto& fits) const {
+    for (int i = 0;; ++i) {
+      std::string text = "key" + std::to_string(i);
+      if (fits(epoch->partition(epoch->token(BucketId{1}, text)))) return text;
+    }
+  }
+
+  std::unique_ptr<service::LocalClient> local;
+  std::string outcome;
+  std::optional<ErrorCode> failure;
+};
+
+}  // namespace
+
+TEST_CASE("a local client writes, reads and scans, and is answered by a later event") {
+  LocalWorld world;
+  world.write("a", "value");
+  CHECK(world.finish() == "written");
+  world.read("a");
+  CHECK(world.outcome.empty());
+  CHECK(world.finish() == "value");
+  world.local->scan({.bucket = BucketId{1}, .partition_key = "a"},
+                    [&](const Result<wire::ScanReply>& page) {
+                      const auto& entry = page.value().entries.at(0);
+                      world.outcome = Bytes(entry.partition_key) + Bytes(entry.siblings[0].value);
+                    });
+  CHECK(world.finish() == "avalue");
+}
+
+TEST_CASE("a local request that waits keeps its bytes when the caller changes its own") {
+  LocalWorld world;
+  SUBCASE("for the disk") {
+    world.store.set_cold(true);
+  }
+  SUBCASE("for a retry") {
+    world.store.set_backlog(Backlog::clients_wait);
+  }
+  std::string name = "a";
+  std::string value = "short";
+  world.write(name, value);
+  name = "b";
+  value = "other";
+  CHECK(world.finish().empty());
+  world.store.set_cold(false);
+  world.store.end_fetches();
+  world.store.set_backlog(Backlog::none);
+  world.timers.advance(1s);
+  CHECK(world.finish() == "written");
+  world.read("a");
+  CHECK(world.finish() == "short");
+}
+
+TEST_CASE("a local client gives up after its time for retries") {
+  LocalWorld world;
+  world.store.set_backlog(Backlog::clients_wait);
+  world.write("a", "value");
+  world.timers.advance(limits::local_retry_time - 1s);
+  CHECK_FALSE(world.failure);
+  world.timers.advance(1s);
+  CHECK(world.failure == ErrorCode::overloaded);
+}
+
+TEST_CASE("a local request and its answer stay typed between shards") {
+  LocalWorld first(1, 2);
+  const std::string name = first.key_where([](PartitionId id) { return id.value % 2 == 1; });
+  LocalWorld second;
+  second.write(name, "value");
+  REQUIRE(second.finish() == "written");
+
+  first.read(name);
+  REQUIRE(first.mesh.passed.size() == 1);
+  PassedRequest passed = std::move(first.mesh.passed[0]);
+  CHECK(std::get<wire::Get>(passed.request.request()).key.partition_key == name);
+  passed.from = ShardIndex{1};
+  second.shard.on_passed(passed);
+  auto& [client, answer] = second.mesh.answered.at(0);
+  REQUIRE(answer.typed != nullptr);
+  first.shard.on_passed_answer(client, std::move(answer));
+  CHECK(first.finish() == "value");
+}
+
+TEST_CASE("a local client decodes what another node answers") {
+  LocalWorld world(5);
+  world.read(world.key_where([&](PartitionId id) { return !world.epoch->owns(node_id(1), id); }));
+  REQUIRE(world.transport.sent.size() == 1);
+  const auto [link, frame] = world.transport.sent[0];
+  const std::uint64_t id = wire::decode_header(frame)->request_id;
+  SUBCASE("a reply") {
+    world.hear(link, wire::GetReply{.siblings = {{.value = "far"}}}, id);
+    CHECK(world.finish() == "far");
+  }
+  SUBCASE("an error") {
+    world.hear(link, wire::ErrorReply{.code = ErrorCode::too_large}, id);
+    CHECK(world.finish().empty());
+    CHECK(world.failure == ErrorCode::too_large);
+  }
+  SUBCASE("a reply of the wrong kind") {
+    world.hear(link, wire::PutReply{}, id);
+    CHECK(world.finish().empty());
+    CHECK(world.failure == ErrorCode::unknown_outcome);
+  }
+}
