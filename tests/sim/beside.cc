@@ -413,24 +413,12 @@ SimNode* Beside::some_member(bool is_up) {
   return all[static_cast<std::size_t>(random_.below(all.size()))];
 }
 
-bool Beside::are_alike() const {
-  const auto all = members();
-  return std::ranges::all_of(all, [&](const SimNode* node) {
-    if (!node->is_ready() || node->is_broken()) return false;
-    const auto view = node->view();
-    if (view->epoch->number() != watch_.newest()->number()) return false;
-    return std::ranges::all_of(all, [&view](const SimNode* other) {
-      const auto seen = std::ranges::find(view->peers, other->id(), &PeerView::node);
-      return seen != view->peers.end() && seen->liveness == wire::Liveness::alive;
-    });
-  });
-}
-
 void Beside::become_alike() {
   if (bad_) return;
   for (auto* node : members()) start(*node);
   const bool is_done =
-      run_until([this] { return watch_.newest() != nullptr && are_alike(); }, beside_alike_bound);
+      run_until([this] { return watch_.newest() != nullptr && watch_.are_alike(members()); },
+                beside_alike_bound);
   if (!is_done && !bad_) bad_ = {"progress", "the nodes are not at one epoch"};
 }
 

@@ -60,7 +60,6 @@ class Beside {
   void become_alike();
   [[nodiscard]] std::vector<SimNode*> members() const;
   [[nodiscard]] SimNode* some_member(bool is_up);
-  [[nodiscard]] bool are_alike() const;
 
   Random random_;
   // W may become 1. No node dies then, because it could have the only copy of a write.

@@ -1,8 +1,12 @@
 #include "tests/sim/changes.h"
 
 #include <algorithm>
+#include <memory>
+#include <set>
 #include <utility>
 
+#include "ring/plan/members.h"
+#include "ring/plan/plan.h"
 #include "ring/transition/entries.h"
 
 namespace coterie::sim {
@@ -10,10 +14,28 @@ namespace {
 
 constexpr Duration idle_bound = 60s;
 constexpr Duration change_bound = 300s;
+constexpr Duration alike_bound = 60s;
+constexpr Duration close_look = 1ms;
 constexpr Duration early = 300ms;
 constexpr int rounds_most = 16;
 /// Seeds from this one on have a linearizable bucket. Lower ones find the planted bugs.
 constexpr std::uint64_t first_with_registers = 10'000;
+// For so long a node may serve before it learns that it must not.
+constexpr Duration serves_most = 3s;
+
+const char* name_of(Stage entered) {
+  switch (entered) {
+    case Stage::open:
+      return "open";
+    case Stage::cut_over:
+      return "cut over";
+    case Stage::aborting:
+      return "aborting";
+    case Stage::stable:
+      break;
+  }
+  return "end";
+}
 
 }  // namespace
 
@@ -362,6 +384,417 @@ void Changes::read_all() {
   }
   if (!bad_ && reads < last_.size()) bad_ = {"progress", "keys are not read"};
   if (!bad_) bad_ = check_history(history_);
+}
+
+/// Tells the oracles that a node has lost its data. From now on, each key may lack one copy.
+void Changes::note_damage() {
+  Damage damage{.when = cluster_.world().now(), .owned = {}, .keys = {}};
+  for (KeyIndex key = 0; key < history_.keys.size(); ++key) damage.owned.insert(key);
+  damage.keys = damage.owned;
+  history_.damages.push_back(std::move(damage));
+}
+
+/// Crashes the node that leaves, and never brings its data back.
+void Changes::lose_for_good() {
+  crash(*leaver_);
+  is_dead_ = true;
+  note_damage();
+  if (random_.chance(0.5)) {
+    // The next start at this address is a new node without data.
+    tell(leaver_->name() + " is wiped");
+    ++tally_["wiped"];
+    leaver_->wipe();
+  }
+}
+
+/// Starts the dead node by mistake while a change is removing it. If no change removes it any more,
+/// this crashes the node again.
+void Changes::start_removed() {
+  if (!is_dead_ || leaver_->is_gone() || watch_.newest() == nullptr) return;
+  const bool is_removed = transition::is_removed(*watch_.newest(), leaver_id_);
+  if (is_removed && !leaver_->is_up() && random_.chance(0.1)) {
+    ++tally_["started though removed"];
+    if (!leaver_->start()) bad_ = {"progress", "a removed node does not start"};
+  } else if (!is_removed && leaver_->is_up()) {
+    crash(*leaver_);
+    note_damage();
+  }
+}
+
+/// Takes data away from a node. The node may get its old data directory back. It must then notice
+/// that other nodes remember more of it. Or it gets an empty directory and begins anew. The other
+/// nodes may not remember the last two seconds of a run. So the first call only restarts the node,
+/// and the others hear of that.
+void Changes::make_forget() {
+  const auto all = members();
+  const bool are_all_up =
+      std::ranges::all_of(all, [](const SimNode* node) { return node->is_ready(); });
+  if (!are_all_up) return;
+  if (!std::exchange(forgetful_.is_copy_old, true)) {
+    crash(*forgetful_.node);
+    start(*forgetful_.node);
+    return;
+  }
+  crash(*forgetful_.node);
+  note_damage();
+  const auto copy = *std::exchange(forgetful_.copy, std::nullopt);
+  const bool is_voter = std::ranges::count(watch_.newest()->voters(), forgetful_.node->id()) != 0;
+  if (is_voter) ++tally_["voters that forget"];
+  if (random_.chance(0.5)) {
+    tell(forgetful_.node->name() + " gets its old data directory");
+    forgetful_.node->restore(copy);
+    forgetful_.is_put_back = true;
+    ++tally_["restored"];
+  } else {
+    tell(forgetful_.node->name() + " loses its data directory, and begins anew");
+    ++tally_["wiped and begun anew"];
+    if (!forgetful_.node->begin_anew(forgetful_.node->id()))
+      bad_ = {"progress", "it does not begin anew"};
+  }
+}
+
+/// Returns the epoch that begins the wanted change, or nullopt if no plan can be made. `bad_` then
+/// has the reason.
+std::optional<EpochContents> Changes::wanted(const Epoch& base) {
+  const auto newcomer = [this] {
+    return Member{.id = newcomer_->id(), .address = newcomer_->config().doors.gossip.text()};
+  };
+  std::vector<plan::StagedChange> staged;
+  switch (wish_) {
+    case Wish::shuffle:
+      if (new_replicas_ == 0) return shuffled(base);
+      break;
+    case Wish::join:
+      if (base.member(newcomer_->id()) == nullptr) staged = {plan::Join{.member = newcomer()}};
+      break;
+    case Wish::leave:
+      staged = {plan::Leave{.node = leaver_id_}};
+      break;
+    case Wish::remove:
+      staged = {plan::Remove{.node = leaver_id_}};
+      break;
+    case Wish::replace:
+    case Wish::replace_dead:
+      // If a replacement was aborted, the new node is already a member, but has no partitions. It
+      // is then enough to take out the other node.
+      if (base.member(newcomer_->id()) == nullptr) {
+        staged = {plan::Replace{
+            .node = leaver_id_, .by = newcomer(), .is_dead = wish_ == Wish::replace_dead}};
+      } else if (wish_ == Wish::replace) {
+        staged = {plan::Leave{.node = leaver_id_}};
+      } else {
+        staged = {plan::Remove{.node = leaver_id_}};
+      }
+      break;
+  }
+  if (new_replicas_ != 0) staged.emplace_back(plan::Replicas{.count = new_replicas_});
+  auto planned = plan::make_plan(base, staged, {});
+  if (!planned) {
+    bad_ = {"plan", planned.error().message};
+    return std::nullopt;
+  }
+  return planned->next.contents();
+}
+
+void Changes::open() {
+  auto* node = some_member(true);
+  if (node == nullptr || !node->is_ready()) return;
+  auto contents = wanted(*node->view()->epoch);
+  if (!contents) return;
+  if (random_.chance(0.4)) return compete(*node, *contents);
+  const bool crashes = random_.chance(0.15);
+  propose(*node, *std::move(contents), "");
+  if (!crashes) return run_for(draw(random_, 0ms, 10ms));
+  // The node that proposes the change crashes just before or just after the decision.
+  const auto number = watch_.newest()->number();
+  run_for(draw(random_, 0ms, 3ms));
+  ++tally_[watch_.newest()->number() == number ? "crashes before open" : "crashes after open"];
+  crash(*node);
+}
+
+/// Two operators ask two nodes for different changes at once. Only one of the changes may be
+/// decided.
+void Changes::compete(SimNode& one, const EpochContents& contents) {
+  auto* other = some_member(true);
+  if (other == nullptr || other == &one || !other->is_ready() ||
+      other->view()->epoch->number() != one.view()->epoch->number()) {
+    return propose(one, contents, "");
+  }
+  struct Said {
+    int decided = 0;
+    int refused = 0;
+    int unknown = 0;
+  };
+  auto said = std::make_shared<Said>();
+  const auto hears = [said](const Result<void>& result) {
+    if (result) ++said->decided;
+    if (!result && result.error().code == ErrorCode::refused) ++said->refused;
+    if (!result && result.error().code != ErrorCode::refused) ++said->unknown;
+  };
+  auto theirs = Epoch::make(shuffled(*other->view()->epoch));
+  auto ours = Epoch::make(contents);
+  if (!theirs || !ours) {
+    bad_ = {"valid", (theirs ? ours : theirs).error().message};
+    return;
+  }
+  const bool are_equal = theirs->hash() == ours->hash();
+  tell(one.name() + " and " + other->name() + " are asked for different changes at once");
+  one.propose(std::make_shared<const Epoch>(*std::move(ours)), hears);
+  other->propose(std::make_shared<const Epoch>(*std::move(theirs)), hears);
+  run_until([said] { return said->decided + said->refused + said->unknown == 2; }, 5s);
+  if (said->decided > 1 && !are_equal) bad_ = {"one epoch", "both proposers were told yes"};
+  if (said->decided == 1 && said->refused == 1) ++tally_["one of two proposers refused"];
+}
+
+void Changes::propose(SimNode& node, EpochContents contents, std::string what) {
+  auto next = Epoch::make(std::move(contents));
+  if (!next) {
+    bad_ = {"valid", next.error().message};
+    return;
+  }
+  if (!node.is_ready()) return;
+  node.propose(std::make_shared<const Epoch>(*std::move(next)),
+               [this, what = std::move(what)](const Result<void>& result) {
+                 if (!what.empty()) ++tally_[what + (result ? ", decided" : ", refused")];
+               });
+}
+
+/// Lets an operator pause, resume or abort the change. At the same time, the nodes may be proposing
+/// its next stage.
+void Changes::interfere() {
+  auto* node = some_member(true);
+  if (node == nullptr || !node->is_ready() || node->view()->epoch->changes().empty()) return;
+  if (!random_.chance(0.5)) return abort_now();
+  const auto epoch = node->view()->epoch;
+  auto contents = transition::following(*epoch);
+  const Change& change = epoch->changes().front();
+  if (transition::pause_change(contents, change.id, !change.is_paused)) {
+    propose(*node, std::move(contents), "");
+  }
+}
+
+void Changes::abort_now() {
+  auto* node = some_member(true);
+  if (node == nullptr || !node->is_ready() || node->view()->epoch->changes().empty()) return;
+  const auto epoch = node->view()->epoch;
+  auto contents = transition::following(*epoch);
+  const auto change = epoch->changes().front().id;
+  if (!transition::take_step(contents, change, transition::Step::abort)) return;
+  const bool is_race = watch_.is_ready(epoch->changes().front());
+  propose(*node, std::move(contents), is_race ? "aborts against a cut-over" : "");
+  if (!random_.chance(0.2)) return;
+  ++tally_["crashes before aborting"];
+  crash(*node);
+}
+
+/// Takes the leaving node out of the members when it owns nothing any more.
+void Changes::take_out() {
+  const auto& epoch = *watch_.newest();
+  const bool goes = wish_ == Wish::leave || wish_ == Wish::remove || wish_ == Wish::replace ||
+                    wish_ == Wish::replace_dead;
+  if (!goes || epoch.member(leaver_id_) == nullptr || !epoch.changes().empty()) return;
+  if (!epoch.partitions_of(leaver_id_).empty()) return;
+  auto contents = transition::following(epoch);
+  const NodeId leaver = leaver_id_;
+  if (!plan::settle_members(contents, std::span(&leaver, 1))) return;
+  if (auto* node = some_member(true)) propose(*node, std::move(contents), "");
+  run_for(500ms);
+}
+
+/// Marks the dead node as removed in all changes. Otherwise a change that began before the death
+/// would wait for this node's fence.
+void Changes::declare_dead() {
+  auto contents = transition::following(*watch_.newest());
+  bool is_news = false;
+  for (Change& change : contents.changes) {
+    const auto place = std::ranges::lower_bound(change.removed, leaver_id_);
+    if (place != change.removed.end() && *place == leaver_id_) continue;
+    change.removed.insert(place, leaver_id_);
+    is_news = true;
+  }
+  if (!is_news) return;
+  ++tally_["declared dead meanwhile"];
+  if (auto* node = some_member(true)) propose(*node, std::move(contents), "");
+}
+
+bool Changes::is_fulfilled() const {
+  const auto& epoch = *watch_.newest();
+  if (!epoch.changes().empty()) return false;
+  if (has_aborted_ && !is_dead_) return true;
+  switch (wish_) {
+    case Wish::shuffle:
+      return new_replicas_ == 0 || epoch.replicas() == new_replicas_;
+    case Wish::join:
+      return !epoch.partitions_of(newcomer_->id()).empty();
+    case Wish::leave:
+    case Wish::replace:
+    case Wish::remove:
+    case Wish::replace_dead:
+      break;
+  }
+  return epoch.member(leaver_id_) == nullptr;
+}
+
+void Changes::start(SimNode& node) {
+  if (node.is_up() || (is_dead_ && &node == leaver_)) return;
+  if (!node.start()) bad_ = {"progress", node.name() + " does not start"};
+}
+
+void Changes::crash(SimNode& node) {
+  if (!node.is_up()) return;
+  ++tally_["crashes"];
+  const auto how = random_.chance(0.5) ? Crash::power : Crash::process;
+  // The oracles must know of the power loss, because it may take writes to interval buckets.
+  if (how == Crash::power) {
+    history_.power_losses.push_back({.when = cluster_.world().now(), .node = node.index()});
+  }
+  node.crash(how);
+  watch_.forget(node);
+}
+
+/// Lets virtual time pass. run_until() looks at every node after each event.
+void Changes::run_for(Duration time) {
+  (void)run_until([] { return false; }, time);
+}
+
+bool Changes::run_until(const std::function<bool()>& done, Duration at_most) {
+  const bool is_done = cluster_.world().run_until(
+      [&] {
+        if (auto* node = watch_.look()) on_new_epoch(*node);
+        const Instant now = cluster_.world().now();
+        if (now >= looked_ + close_look) {
+          looked_ = now;
+          look_closely();
+          look_at_banned();
+        }
+        if (!bad_) bad_ = watch_.bad();
+        return bad_.has_value() || done();
+      },
+      at_most);
+  return is_done && !bad_;
+}
+
+/// Called when a node shows an epoch that no node has shown before. `node` is this first node.
+void Changes::on_new_epoch(SimNode& node) {
+  const auto& epoch = *watch_.newest();
+  const auto before = watch_.find(epoch.number().number - 1);
+  if (before == nullptr) return;
+  const auto stage_in = [](const Epoch& one) {
+    return one.changes().empty() ? Stage::stable : one.changes().front().stage;
+  };
+  const bool is_paused = !epoch.changes().empty() && epoch.changes().front().is_paused;
+  const bool was_paused = !before->changes().empty() && before->changes().front().is_paused;
+  if (is_paused && !was_paused) ++tally_["pauses"];
+  if (was_paused && !is_paused) ++tally_["resumes"];
+  const auto entered = stage_in(epoch);
+  if (entered == stage_in(*before)) return;
+  if (cluster_.story().is_heard()) tell(std::string("the stage is ") + name_of(entered));
+  if (entered == Stage::stable) judge(before->changes().front().id);
+  const auto aim = std::ranges::find_if(aims_, [entered](const Aim& one) {
+    return !one.is_before && !one.is_abort && one.entered == entered;
+  });
+  if (aim == aims_.end()) return;
+  aims_.erase(aim);
+  ++tally_[std::string("crashes after ") + name_of(entered)];
+  auto* other = random_.chance(0.6) ? nullptr : some_member(true);
+  crash(other == nullptr ? node : *other);
+}
+
+/// Checks the copies. If the nodes could decide the next stage now, this may crash a node or abort
+/// the change.
+void Changes::look_closely() {
+  watch_.look_at_copies();
+  if (aims_.empty() || watch_.newest() == nullptr || watch_.newest()->changes().empty()) return;
+  const Change& change = watch_.newest()->changes().front();
+  const auto next = change.stage == Stage::open ? Stage::cut_over : Stage::stable;
+  const auto aim = std::ranges::find_if(
+      aims_, [next](const Aim& one) { return one.is_before && one.entered == next; });
+  if (aim == aims_.end() || change.is_paused || !watch_.is_ready(change)) return;
+  const bool is_abort = aim->is_abort;
+  // The abort usually comes a few looks later. The node that drives the change may then be about to
+  // propose the next stage.
+  if (is_abort && !random_.chance(0.05)) return;
+  aims_.erase(aim);
+  if (is_abort) return abort_now();
+  auto* node = some_member(true);
+  if (node == nullptr) return;
+  ++tally_[std::string("crashes before ") + name_of(next)];
+  crash(*node);
+}
+
+/// Returns whether a node must not serve: it has an old data directory, or a change under way
+/// removes it as dead.
+bool Changes::must_not_serve(const SimNode& node) const {
+  if (&node == forgetful_.node) return forgetful_.is_put_back && node.begun_anew() == 0;
+  return is_dead_ && &node == leaver_ && watch_.newest() != nullptr &&
+         transition::is_removed(*watch_.newest(), leaver_id_);
+}
+
+/// Reports a violation if a node serves for too long, although another node knows that it must not.
+void Changes::look_at_banned() {
+  const bool answers = forgetful_.node != nullptr && forgetful_.node->answers_though_restored();
+  if (answers && banned_.answers) {
+    bad_ = {"who knows that it was restored drops all requests",
+            forgetful_.node->name() + " does not"};
+  }
+  banned_.answers = answers;
+  const SimNode* one = forgetful_.node == nullptr ? leaver_ : forgetful_.node;
+  if (one == nullptr || !must_not_serve(*one) || !one->is_ready()) {
+    banned_.serving_since.reset();
+    return;
+  }
+  const Instant now = cluster_.world().now();
+  const auto knows = [this, one](const SimNode* node) {
+    return node != one && node->is_ready() &&
+           (one == forgetful_.node || transition::is_removed(*node->view()->epoch, leaver_id_));
+  };
+  if (!banned_.serving_since || std::ranges::none_of(members(), knows)) banned_.serving_since = now;
+  if (now < *banned_.serving_since + serves_most) return;
+  bad_ = {"who was restored or removed does not serve", one->name() + " does"};
+}
+
+void Changes::draw_aims() {
+  aims_.clear();
+  for (const auto entered : {Stage::open, Stage::cut_over, Stage::aborting, Stage::stable}) {
+    if (random_.chance(0.35)) aims_.push_back({.entered = entered});
+    // Only these two stages wait for conditions, so only for them is there a moment just before the
+    // decision.
+    const bool is_waited_for = entered == Stage::cut_over || entered == Stage::stable;
+    if (is_waited_for && random_.chance(0.35)) {
+      aims_.push_back({.entered = entered, .is_before = true});
+    }
+  }
+  if (random_.chance(0.3)) {
+    aims_.push_back({.entered = Stage::cut_over, .is_before = true, .is_abort = true});
+  }
+}
+
+/// Returns the members of the newest epoch, without a node that has died for good.
+std::vector<SimNode*> Changes::members() const {
+  std::vector<SimNode*> out;
+  for (const auto& node : const_cast<Cluster&>(cluster_).nodes()) {
+    const bool is_gone = is_dead_ && node.get() == leaver_;
+    const bool is_in = watch_.newest() == nullptr ? node.get() != newcomer_
+                                                  : watch_.newest()->member(node->id()) != nullptr;
+    if (is_in && !is_gone) out.push_back(node.get());
+  }
+  return out;
+}
+
+/// Returns a random member, or null if there is none. If `is_up` is set, the member must be
+/// running.
+SimNode* Changes::some_member(bool is_up) {
+  auto all = members();
+  if (is_up) std::erase_if(all, [](const SimNode* node) { return !node->is_up(); });
+  if (all.empty()) return nullptr;
+  return all[static_cast<std::size_t>(random_.below(all.size()))];
+}
+
+void Changes::become_alike() {
+  if (bad_) return;
+  const bool is_done = run_until(
+      [this] { return watch_.newest() != nullptr && watch_.are_alike(members()); }, alike_bound);
+  if (!is_done && !bad_) bad_ = {"progress", "the nodes are not at one epoch"};
 }
 
 }  // namespace coterie::sim

@@ -12,6 +12,7 @@
 #include "tests/sim/oracles/epoch_watch.h"
 #include "tests/sim/oracles/oracles.h"
 #include "tests/sim/register_clients.h"
+#include "tests/sim/shuffled_owners.h"
 #include "tests/sim/workload.h"
 
 namespace coterie::sim {
@@ -45,7 +46,7 @@ class Changes {
     bool is_abort = false;  // aborts the change instead of crashing a node; needs is_before
   };
 
-  // These functions are in changes.cc.
+  // The phases of a run.
   [[nodiscard]] static Wish draw_wish(Random& random);
   [[nodiscard]] Cluster::Settings draw_cluster();
   void draw_resize(Cluster::Settings& settings);
@@ -63,13 +64,15 @@ class Changes {
   void read_all();
   void judge_registers();
 
-  // These functions are in changes_people.cc.
+  // What operators do to the ring and to the nodes.
   void note_damage();
   void lose_for_good();
   void start_removed();
   void make_forget();
   [[nodiscard]] std::optional<EpochContents> wanted(const Epoch& base);
-  [[nodiscard]] EpochContents shuffled(const Epoch& base);
+  [[nodiscard]] EpochContents shuffled(const Epoch& base) {
+    return with_shuffled_owners(base, is_dead_ ? leaver_id_ : NodeId{}, random_);
+  }
   void open();
   void compete(SimNode& one, const EpochContents& contents);
   void interfere();
@@ -79,7 +82,7 @@ class Changes {
   void propose(SimNode& node, EpochContents contents, std::string what);
   [[nodiscard]] bool is_fulfilled() const;
 
-  // These functions are in changes_events.cc.
+  // Starts and crashes of nodes at chosen moments.
   void start(SimNode& node);
   void crash(SimNode& node);
   void run_for(Duration time);
@@ -92,7 +95,6 @@ class Changes {
   void become_alike();
   [[nodiscard]] std::vector<SimNode*> members() const;
   [[nodiscard]] SimNode* some_member(bool is_up);
-  [[nodiscard]] bool are_alike() const;
   void tell(const std::string& what) { cluster_.story().tell("people", what); }
 
   std::uint64_t seed_;

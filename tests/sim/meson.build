@@ -1,5 +1,5 @@
 sim_cluster_lib = static_library('coterie_sim_cluster',
-  'beside.cc', 'changes.cc', 'changes_events.cc', 'changes_people.cc', 'register_clients.cc',
+  'beside.cc', 'changes.cc', 'register_clients.cc',
   'simulation.cc', 'workload.cc',
   'faults/fault_kinds.cc', 'faults/key_rotations.cc', 'faults/nemesis.cc',
   'nodes/client.cc', 'nodes/cluster.cc', 'nodes/node.cc', 'nodes/older.cc', 'nodes/shards.cc',

@@ -1,9 +1,9 @@
 #include "tests/sim/nodes/node.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
-#include <chrono>
 #include "base/check.h"
 #include "node/common/identity.h"
 #include "node/process/recover_as.h"

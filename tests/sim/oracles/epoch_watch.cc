@@ -188,4 +188,16 @@ void EpochWatch::forget(const SimNode& node) {
   std::erase_if(held_, [&node](const auto& entry) { return entry.first.first == node.index(); });
 }
 
+bool EpochWatch::are_alike(const std::vector<SimNode*>& all) const {
+  return std::ranges::all_of(all, [&](const SimNode* node) {
+    if (!node->is_ready() || node->is_broken()) return false;
+    const auto view = node->view();
+    if (view->epoch->number() != newest()->number()) return false;
+    return std::ranges::all_of(all, [&view](const SimNode* other) {
+      const auto seen = std::ranges::find(view->peers, other->id(), &PeerView::node);
+      return seen != view->peers.end() && seen->liveness == wire::Liveness::alive;
+    });
+  });
+}
+
 }  // namespace coterie::sim

@@ -37,6 +37,8 @@ class EpochWatch {
 
   /// Returns the newest epoch that any node has shown, or null if there is none yet.
   [[nodiscard]] const std::shared_ptr<const Epoch>& newest() const { return newest_; }
+  /// Returns true if all these nodes serve with the newest epoch, and see each other alive.
+  [[nodiscard]] bool are_alike(const std::vector<SimNode*>& all) const;
   /// Returns null if no node has shown this epoch.
   [[nodiscard]] std::shared_ptr<const Epoch> find(std::uint64_t number) const;
   [[nodiscard]] const std::optional<Violation>& bad() const { return bad_; }
