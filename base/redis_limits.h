@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstddef>
 
-/// The limits of the Redis protocol, documented in docs/guides/redis.md.
+/// The limits of the Redis protocol, documented in docs/reference/redis.md.
 namespace coterie::limits {
 
 // Limits for connections.

@@ -1,11 +1,11 @@
 #include "gossip/gossip.h"
 
 #include <algorithm>
-#include <utility>
-
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <variant>
+
 #include "base/check.h"
 #include "base/limits.h"
 #include "gossip/core.h"

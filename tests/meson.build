@@ -22,9 +22,9 @@ unit_main = declare_dependency(
 # The seams' simulated side, for unit tests and the simulator.
 subdir('sim/env')
 
-foreach room : ['base', 'wire', 'env', 'ring', 'gossip', 'storage', 'coordinator', 'registers', 'replica',
+foreach folder : ['base', 'wire', 'env', 'ring', 'gossip', 'storage', 'coordinator', 'registers', 'replica',
                 'transfer', 'node', 'client', 'admin', 'redis', 'accounts', 'bench', 'backup']
-  subdir('unit' / room)
+  subdir('unit' / folder)
 endforeach
 subdir('sim')
 subdir('explore')

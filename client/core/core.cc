@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <utility>
 
-#include <tuple>
 #include "base/limits.h"
 #include "client/core/backoff.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <string>
-
 #include <utility>
+
 #include "base/check.h"
 #include "base/limits.h"
 #include "node/process/node_sizes.h"

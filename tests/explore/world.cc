@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <bit>
 #include <optional>
-
 #include <string_view>
+
 #include "base/check.h"
 #include "base/codec.h"
 #include "node/replica/merge.h"

@@ -1,10 +1,10 @@
 #include "node/coordinator/reads/gets.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
-#include <array>
 #include "base/limits.h"
 #include "base/spare_buffers.h"
 #include "node/coordinator/common/asked_quorum.h"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+
 #include "node/coordinator/common/asked_quorum.h"
 
 namespace coterie::coordinator {

@@ -1,11 +1,11 @@
 #include "node/coordinator/reads/scans.h"
 
 #include <algorithm>
+#include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
-#include <optional>
-#include <span>
 #include "base/codec.h"
 #include "base/limits.h"
 #include "node/coordinator/common/asked_quorum.h"

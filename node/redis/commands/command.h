@@ -140,7 +140,7 @@ constexpr Command data_row(std::string_view name, int arity, std::uint32_t flags
           .help = help};
 }
 
-/// A group of related commands, such as those for lists. `COMMAND DOCS` and docs/guides/redis.md
+/// A group of related commands, such as those for lists. `COMMAND DOCS` and docs/reference/redis.md
 /// show these groups.
 struct Group {
   std::string_view name;

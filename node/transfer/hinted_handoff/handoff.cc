@@ -4,6 +4,7 @@
 #include <set>
 #include <span>
 #include <utility>
+
 #include "ring/transition/entries.h"
 #include "ring/transition/place_quorum.h"
 #include "storage/records/key.h"

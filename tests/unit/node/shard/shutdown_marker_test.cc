@@ -7,7 +7,7 @@
 #include "tests/sim/env/file.h"
 #include "tests/sim/env/world.h"
 
-namespace coterie::run_note_test {
+namespace coterie::shutdown_marker_test {
 
 namespace {
 
@@ -112,4 +112,4 @@ TEST_CASE("the note has the bytes it always had; damage and newer formats are to
   CHECK(refused.error().code == ErrorCode::unsupported_version);
 }
 
-}  // namespace coterie::run_note_test
+}  // namespace coterie::shutdown_marker_test

@@ -5,7 +5,7 @@
 
 #include "tests/unit/node/control/ring_world.h"
 
-namespace coterie::strangers_test {
+namespace coterie::unheard_nodes_test {
 
 namespace {
 
@@ -219,4 +219,4 @@ TEST_CASE("an old copy that is started while the node is away does not spoil the
   CHECK(newest.control().is_compared());
 }
 
-}  // namespace coterie::strangers_test
+}  // namespace coterie::unheard_nodes_test

@@ -6,7 +6,7 @@
 
 #include "tests/unit/node/control/ring_world.h"
 
-namespace coterie::known_kinds_test {
+namespace coterie::linearizable_support_test {
 
 namespace {
 
@@ -95,4 +95,4 @@ TEST_CASE("not even force begins a resize while a member runs an older version")
   CHECK(ring.order(ring.at(1), commit));
 }
 
-}  // namespace coterie::known_kinds_test
+}  // namespace coterie::linearizable_support_test
