@@ -38,6 +38,7 @@ class Peer:
         self.ports = ports
         self.log = os.path.join(directory, name + ".log")
         self.config = os.path.join(directory, name + ".toml")
+        # [doors] is the old name of [listen]. Nodes of every release accept it.
         doors = "\n".join(f'{door} = "127.0.0.1:{ports[door]}"' for door in DOORS)
         buckets = "\n".join(f'[[bucket]]\nname = "{bucket}"\ndurability = "{bucket}"\n'
                             for bucket in BUCKETS)

@@ -135,7 +135,7 @@ CompareArguments::CompareArguments(CLI::App& app, tool::Access& access)
       "sweep", "Find the peak rate, and measure latency in open loops at parts of it");
   raw.sweep
       ->add_option("-s,--seed", raw.seeds,
-                   "client door of any node, as host:port; may be given several times")
+                   "client address of any node, as host:port; may be given several times")
       ->delimiter(',')
       ->allow_extra_args(false);
   raw.sweep->add_option(

@@ -23,7 +23,8 @@ int complain(const Error& error) {
   std::fprintf(stderr, "coterie-bench: %s\n", error.message.c_str());
   switch (error.code) {
     case ErrorCode::unavailable:
-      std::fprintf(stderr, "Is a node running there? --seed names the client door of any node.\n");
+      std::fprintf(stderr,
+                   "Is a node running there? --seed names the client address of any node.\n");
       return static_cast<int>(Exit::unavailable);
     case ErrorCode::invalid_argument:
     case ErrorCode::not_found:

@@ -23,6 +23,7 @@ std::string address(std::uint16_t port) {
 std::string configuration(const System& system, const Place& place,
                           const std::vector<std::uint16_t>& ports, std::size_t i) {
   const std::string number = std::to_string(i);
+  // [doors] is the old name of [listen]. Nodes of every release accept it.
   std::string out = "[node]\ndata_directory = \"" + place.directory + "/peer" + number +
                     "\"\nshards = " + std::to_string(place.shards) + "\nzone = \"" + number +
                     "\"\n[doors]\n";

@@ -47,7 +47,7 @@ Error failure_of(httplib::Error error, bool is_in_time) {
       return {.code = ErrorCode::unknown_outcome,
               .message = is_in_time
                              ? "it closed the connection without an HTTP answer; this may be "
-                               "another door of the node, for clients or other nodes"
+                               "another port of the node, for clients or other nodes"
                              : "it accepted the connection, but did not answer in time"};
     case httplib::Error::Write:
       return {.code = ErrorCode::unknown_outcome,

@@ -41,7 +41,7 @@ void add_command(CLI::App& app, const Command& command, Options& options) {
   command.declare(list);
   added
       ->add_option("-n,--node", options.node,
-                   "admin address (doors.admin) of any node, HOST:PORT; or set COTERIE_ADMIN")
+                   "admin address (listen.admin) of any node, HOST:PORT; or set COTERIE_ADMIN")
       ->capture_default_str();
   added->add_flag("--json", options.json, "print JSON; docs/guides/operations.md describes it");
   if (about.logs_in) coterie::tool::add_access_options(*added, options.access);

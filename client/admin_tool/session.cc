@@ -25,8 +25,8 @@ int unreachable(const Options& options, const std::string& why) {
   return complain(
       options, exit_unreachable,
       "cannot reach the node at " + options.node + ": " + why +
-          "\nCheck that coterie-node is running there, and that this address is its doors.admin: "
-          "see its configuration file or its log."
+          "\nCheck that coterie-node is running there, and that this is its admin address "
+          "(listen.admin): see its configuration file or its log."
           "\nTo ask another node: cluster-admin " +
           options.command + " --node HOST:PORT (or set COTERIE_ADMIN)");
 }
@@ -47,7 +47,7 @@ std::optional<Error> error_in(const Fetched& answer) {
 }
 
 std::string no_admin_door(const Fetched& answer) {
-  return "a web server answers there, but it is not the admin door of a node (HTTP status " +
+  return "a web server answers there, but it is not the admin port of a node (HTTP status " +
          std::to_string(answer.status) + ")";
 }
 
@@ -106,8 +106,8 @@ int not_understood(const Options& options, const std::string& why) {
   return complain(
       options, exit_unreachable,
       "cannot read the answer of " + options.node + ": " + why +
-          "\nCheck that this address is the doors.admin of a node, and that the node and "
-          "cluster-admin have the same version.");
+          "\nCheck that this is the admin address (listen.admin) of a node, and that the node "
+          "and cluster-admin have the same version.");
 }
 
 bool wants_color() {

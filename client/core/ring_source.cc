@@ -189,7 +189,7 @@ void RingSource::end_round() {
   events_.on_unreachable({.code = ErrorCode::unavailable,
                           .message = "cannot reach any node of the cluster (" + all +
                                      "). Check that the nodes are running, and that each seed is "
-                                     "the doors.client of a node"});
+                                     "the client address (listen.client) of a node"});
 }
 
 void RingSource::on_silence() {

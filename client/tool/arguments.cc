@@ -121,9 +121,10 @@ void take_environment(Arguments& out) {
 
 void add_common(CLI::App& command, Arguments& out, Raw& raw, bool reads, bool writes) {
   command
-      .add_option("-s,--seed", out.seeds,
-                  "address of any node (its doors.client), HOST:PORT; may be given several times. "
-                  "The variable COTERIE_SEEDS sets the default, with commas between addresses")
+      .add_option(
+          "-s,--seed", out.seeds,
+          "client address (listen.client) of any node, HOST:PORT; may be given several times. "
+          "The variable COTERIE_SEEDS sets the default, with commas between addresses")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->capture_default_str();

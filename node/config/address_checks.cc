@@ -19,10 +19,10 @@ struct Door {
   /// Returns a configuration error with the message `what`. The error names this door's setting,
   /// such as redis.listen.
   [[nodiscard]] Complaint complaint(const std::string& what) const {
-    return key == "redis" ? Complaint{"redis", "listen", what} : Complaint{"doors", key, what};
+    return key == "redis" ? Complaint{"redis", "listen", what} : Complaint{"listen", key, what};
   }
   [[nodiscard]] std::string setting() const {
-    return key == "redis" ? "redis.listen" : "doors." + key;
+    return key == "redis" ? "redis.listen" : "listen." + key;
   }
 };
 
@@ -82,9 +82,8 @@ void check_listening(const Door& door, const Config& config, const Surroundings&
         door.listens.text() +
         " is not a loopback address, and everybody who reaches it could use the cluster; set " +
         missing +
-        " (see docs/guides/security.md), listen on 127.0.0.1, or set doors.insecure = true if you "
-        "trust "
-        "the network");
+        " (see docs/guides/security.md), listen on 127.0.0.1, or set listen.insecure = true if "
+        "you trust the network");
   }
 }
 
@@ -111,12 +110,12 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
     for (const Door& other : doors) {
       if (&other == &door) break;
       if (collide(door.listens, other.listens)) {
-        out.push_back(door.complaint("has the same port as doors." + other.key +
-                                     "; each door needs its own port"));
+        out.push_back(door.complaint("has the same port as listen." + other.key +
+                                     "; give each of them its own port"));
       } else if (door.announced == other.announced) {
         out.push_back({"advertise", door.key,
-                       door.announced.text() + " is also the advertised address of doors." +
-                           other.key + "; each door needs its own address"});
+                       door.announced.text() + " is also the advertised address of listen." +
+                           other.key + "; give each of them its own address"});
       }
     }
   }

@@ -58,7 +58,7 @@ std::vector<std::string> ignored_settings(const Config& config, const Epoch& epo
   std::vector<std::string> out;
   const Config held = with_cluster(config, epoch);
   for (const auto& setting : all_settings()) {
-    const std::string name = std::string(setting.section) + "." + std::string(setting.key);
+    const std::string name = setting.name().text();
     if (!config.stated.contains(name) || setting.show(config) == setting.show(held)) continue;
     const char* advice = name == "cluster.replicas"
                              ? "remove the line; only `cluster-admin replicas` changes the number"

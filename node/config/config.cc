@@ -76,16 +76,37 @@ std::size_t edits_between(std::string_view a, std::string_view b) {
   return row[b.size()];
 }
 
-std::string unknown(std::string_view name, const std::vector<std::string_view>& known) {
-  std::string_view nearest = known.front();
-  for (const auto candidate : known) {
-    if (edits_between(name, candidate) < edits_between(name, nearest)) nearest = candidate;
+/// The name of a section or a key. Both fields are equal if it was never renamed.
+struct KnownName {
+  std::string_view name;
+  std::string_view old_name;
+
+  [[nodiscard]] bool matches(std::string_view text) const {
+    return text == name || text == old_name;
   }
-  if (edits_between(name, nearest) <= 3) {
-    return "this setting does not exist; did you mean " + std::string(nearest) + "?";
+};
+
+KnownName known_key(const Setting& setting) {
+  return {setting.key, old_name_of(setting.name()).key};
+}
+
+KnownName known_key(const BucketSetting& setting) {
+  return {setting.key, setting.key};
+}
+
+/// Describes an unknown name. Recognizes a mistyped old name too, but suggests only present names.
+std::string unknown(std::string_view name, const std::vector<KnownName>& known) {
+  const auto edits = [name](const KnownName& candidate) {
+    return std::min(edits_between(name, candidate.name), edits_between(name, candidate.old_name));
+  };
+  const KnownName nearest = std::ranges::min(known, {}, edits);
+  if (edits(nearest) <= 3) {
+    return "this setting does not exist; did you mean " + std::string(nearest.name) + "?";
   }
   std::string all;
-  for (const auto candidate : known) all += (all.empty() ? "" : ", ") + std::string(candidate);
+  for (const auto& candidate : known) {
+    all += (all.empty() ? "" : ", ") + std::string(candidate.name);
+  }
   return "this setting does not exist; the settings here are " + all;
 }
 
@@ -94,11 +115,11 @@ void read_table(const toml::table& table, const std::string& prefix, const Setti
                 Target& target, Complaints& complaints) {
   for (const auto& [key, node] : table) {
     const std::string setting = prefix + std::string(key.str());
-    std::vector<std::string_view> known;
+    std::vector<KnownName> known;
     bool found = false;
     for (const auto& candidate : settings) {
-      known.push_back(candidate.key);
-      if (candidate.key != key.str()) continue;
+      known.push_back(known_key(candidate));
+      if (!known.back().matches(key.str())) continue;
       found = true;
       const auto value = value_of(node);
       const auto set =
@@ -115,11 +136,12 @@ void read_table(const toml::table& table, const std::string& prefix, const Setti
 void read_section(const std::string& name, const toml::node& node, Config& config,
                   Complaints& complaints) {
   std::vector<Setting> settings;
-  std::vector<std::string_view> sections = {"bucket"};
+  std::vector<KnownName> sections = {{"bucket", "bucket"}};
   for (const auto& setting : all_settings()) {
-    if (setting.section == name) settings.push_back(setting);
-    if (std::ranges::find(sections, setting.section) == sections.end()) {
-      sections.push_back(setting.section);
+    const KnownName section{setting.section, old_name_of(setting.name()).section};
+    if (section.matches(name)) settings.push_back(setting);
+    if (std::ranges::find(sections, section.name, &KnownName::name) == sections.end()) {
+      sections.push_back(section);
     }
   }
   if (settings.empty()) {
@@ -174,10 +196,29 @@ void read_buckets(const toml::node& node, Config& config, Complaints& complaints
   }
 }
 
+const toml::node* node_at(const toml::table& file, SettingName name) {
+  return file[name.section][name.key].node();
+}
+
+void check_old_names(const toml::table& file, Complaints& complaints) {
+  for (const auto& setting : all_settings()) {
+    const SettingName old_name = old_name_of(setting.name());
+    const auto* present = node_at(file, setting.name());
+    const auto* old = node_at(file, old_name);
+    if (present == nullptr || old == nullptr || present == old) continue;
+    complaints.add(line_of(*old), old_name.text(),
+                   "is the old name of " + setting.name().text() + ", which line " +
+                       std::to_string(line_of(*present)) + " sets too; remove one of the two");
+  }
+}
+
+/// Adds errors, each under the name that the file uses for its setting.
 void add_all(const std::vector<Complaint>& found, const toml::table& file, Complaints& out) {
   for (const Complaint& each : found) {
-    const auto node = file[each.section][each.key];
-    out.add(node ? line_of(*node.node()) : 0, each.section + "." + each.key, each.what);
+    SettingName name{each.section, each.key};
+    if (node_at(file, old_name_of(name)) != nullptr) name = old_name_of(name);
+    const auto* node = node_at(file, name);
+    out.add(node != nullptr ? line_of(*node) : 0, name.text(), each.what);
   }
 }
 
@@ -232,16 +273,17 @@ void add_default_bucket(Config& config) {
 
 std::set<std::string> stated_in(const toml::table& file) {
   std::set<std::string> out;
-  const auto add = [&out](const std::string& prefix, const toml::table& settings) {
-    for (const auto& [key, value] : settings) out.insert(prefix + "." + std::string(key.str()));
-  };
-  for (const auto& [name, node] : file) {
-    if (const auto* section = node.as_table()) add(std::string(name.str()), *section);
+  for (const auto& setting : all_settings()) {
+    const SettingName name = setting.name();
+    if (node_at(file, name) != nullptr || node_at(file, old_name_of(name)) != nullptr) {
+      out.insert(name.text());
+    }
   }
   if (const auto* buckets = file["bucket"].as_array()) {
     for (const auto& bucket : *buckets) {
       const auto& settings = *bucket.as_table();
-      add("bucket." + settings["name"].value_or(std::string()), settings);
+      const std::string prefix = "bucket." + settings["name"].value_or(std::string()) + ".";
+      for (const auto& [key, value] : settings) out.insert(prefix + std::string(key.str()));
     }
   }
   return out;
@@ -254,6 +296,7 @@ Result<Config> read_config(const toml::table& file, std::string_view name,
   for (const auto& [key, node] : file) {
     if (key.str() != "bucket") read_section(std::string(key.str()), node, config, complaints);
   }
+  check_old_names(file, complaints);
   check_whole(config, file, surroundings, complaints);
   if (const auto buckets = file["bucket"]) {
     read_buckets(*buckets.node(), config, complaints);
@@ -339,7 +382,7 @@ Result<Config> load_config(const std::string& path, bool is_member) {
 std::vector<SettingText> settings_of(const Config& config) {
   std::vector<SettingText> out;
   for (const auto& setting : all_settings()) {
-    out.push_back({.name = std::string(setting.section) + "." + std::string(setting.key),
+    out.push_back({.name = setting.name().text(),
                    .value = setting.show(config),
                    .unit = std::string(setting.unit),
                    .meaning = std::string(setting.meaning)});

@@ -13,6 +13,23 @@ using Show = std::function<std::string(const Config&)>;
 
 using namespace values;
 
+struct RenamedSetting {
+  SettingName name;
+  SettingName old_name;
+};
+
+constexpr RenamedSetting renamed_settings[] = {
+    {{"listen", "client"}, {"doors", "client"}},
+    {{"listen", "peer"}, {"doors", "peer"}},
+    {{"listen", "gossip"}, {"doors", "gossip"}},
+    {{"listen", "admin"}, {"doors", "admin"}},
+    {{"listen", "insecure"}, {"doors", "insecure"}},
+    {{"anti_entropy", "bytes_per_second"}, {"anti_entropy", "bytes_a_second"}},
+    {{"streams", "bytes_per_second"}, {"streams", "bytes_a_second"}},
+    {{"handoff", "bytes_per_second"}, {"handoff", "bytes_a_second"}},
+    {{"scrub", "bytes_per_second"}, {"scrub", "bytes_a_second"}},
+};
+
 std::string list_of(const std::vector<Address>& list) {
   std::string out = "[";
   for (const auto& entry : list) {
@@ -60,7 +77,7 @@ void add_node(std::vector<Setting>& out) {
 void add_doors(std::vector<Setting>& out) {
   const auto door = [&out](std::string_view key, std::string_view meaning,
                            Address Config::Doors::*member) {
-    out.push_back({"doors", key, "host:port", meaning,
+    out.push_back({"listen", key, "host:port", meaning,
                    set_with(
                        address, [member](Config & c) -> auto& { return c.doors.*member; }),
                    [member](const Config& c) { return quoted((c.doors.*member).text()); }});
@@ -76,9 +93,9 @@ void add_doors(std::vector<Setting>& out) {
   door("admin",
        "The address at which it listens for `cluster-admin` and for requests for metrics (HTTP).",
        &Config::Doors::admin);
-  out.push_back({"doors", "insecure", "",
-                 "Allows doors to listen beyond loopback although TLS and accounts are not "
-                 "required. Everybody who reaches such a door can use it. "
+  out.push_back({"listen", "insecure", "",
+                 "Allows the node to listen beyond loopback although TLS and accounts are not "
+                 "required. Everybody who reaches such a port can use it. "
                  "Set it only in a trusted network.",
                  set_with(
                      truth, [](Config & c) -> auto& { return c.doors.insecure; }),
@@ -88,7 +105,7 @@ void add_doors(std::vector<Setting>& out) {
 void add_advertise(std::vector<Setting>& out) {
   out.push_back({"advertise", "host", "host",
                  "The name or IP address at which clients and other nodes reach this node. It "
-                 "holds for every door without a setting of its own below. If it is empty, the "
+                 "holds for every port without a setting of its own below. If it is empty, the "
                  "node advertises the addresses at which it listens.",
                  set_with(
                      host, [](Config & c) -> auto& { return c.advertise.host; }),
@@ -106,11 +123,11 @@ void add_advertise(std::vector<Setting>& out) {
   };
   door("client",
        "The address that clients connect to, if it differs from `advertise.host` with the port in "
-       "`doors.client`.",
+       "`listen.client`.",
        &Config::Advertise::client);
-  door("peer", "The same for replication between nodes (`doors.peer`).", &Config::Advertise::peer);
-  door("gossip", "The same for gossip (`doors.gossip`).", &Config::Advertise::gossip);
-  door("admin", "The same for `cluster-admin` (`doors.admin`).", &Config::Advertise::admin);
+  door("peer", "The same for replication between nodes (`listen.peer`).", &Config::Advertise::peer);
+  door("gossip", "The same for gossip (`listen.gossip`).", &Config::Advertise::gossip);
+  door("admin", "The same for `cluster-admin` (`listen.admin`).", &Config::Advertise::admin);
   door("redis", "The same for clients of Redis Cluster (`redis.listen`).",
        &Config::Advertise::redis);
 }
@@ -153,8 +170,8 @@ void add_redis(std::vector<Setting>& out) {
 
 void add_admin(std::vector<Setting>& out) {
   out.push_back({"admin", "allowed_hosts", "names",
-                 "Further host names that a request to the admin door may use. `localhost` and the "
-                 "names in `[doors]` and `[advertise]` are always allowed. `*.example.org` allows "
+                 "Further host names that a request to the admin port may use. `localhost` and the "
+                 "names in `[listen]` and `[advertise]` are always allowed. `*.example.org` allows "
                  "all names that end with `.example.org`.",
                  set_with(
                      host_names, [](Config & c) -> auto& { return c.admin.allowed_hosts; }),
@@ -223,7 +240,7 @@ void add_anti_entropy(std::vector<Setting>& out) {
          "from writes in progress disappear meanwhile.",
          &Part::pause_ms, 0, 60000);
   number(
-      "bytes_a_second", "bytes",
+      "bytes_per_second", "bytes",
       "The most data that each shard sends and receives in a second to compare and repair copies.",
       &Part::bytes_a_second, 1024, std::int64_t{1} << 40);
   number("cpu_percent", "percent",
@@ -238,7 +255,7 @@ void add_anti_entropy(std::vector<Setting>& out) {
 }
 
 void add_streams(std::vector<Setting>& out) {
-  out.push_back({"streams", "bytes_a_second", "bytes a second",
+  out.push_back({"streams", "bytes_per_second", "bytes per second",
                  "The most data that this node receives in a second for partitions that a change "
                  "of the ring gives to it.",
                  set_with(
@@ -260,7 +277,7 @@ void add_rest(std::vector<Setting>& out) {
                      whole(1 << 20, std::int64_t{1} << 36),
                      [](Config & c) -> auto& { return c.limits.in_flight_bytes; }),
                  [](const Config& c) { return std::to_string(c.limits.in_flight_bytes); }});
-  out.push_back({"handoff", "bytes_a_second", "bytes a second",
+  out.push_back({"handoff", "bytes_per_second", "bytes per second",
                  "The most data that this node sends in a second to nodes that missed writes, for "
                  "all of them together.",
                  set_with(
@@ -291,7 +308,7 @@ void add_rest(std::vector<Setting>& out) {
        set_with(
            whole(0, 366 * 86400), [](Config & c) -> auto& { return c.scrub.interval_s; }),
        [](const Config& c) { return std::to_string(c.scrub.interval_s); }});
-  out.push_back({"scrub", "bytes_a_second", "bytes",
+  out.push_back({"scrub", "bytes_per_second", "bytes",
                  "The most data that a scrub reads in a second, for all shards together.",
                  set_with(
                      whole(1 << 16, std::int64_t{1} << 40),
@@ -389,6 +406,13 @@ const std::vector<Setting>& all_settings() {
   return settings;
 }
 
+SettingName old_name_of(SettingName name) {
+  for (const auto& renamed : renamed_settings) {
+    if (renamed.name == name) return renamed.old_name;
+  }
+  return name;
+}
+
 const std::vector<BucketSetting>& bucket_settings() {
   static const std::vector<BucketSetting> settings = {
       {"name", "name", "The name by which clients address the bucket. Required.",
@@ -451,8 +475,11 @@ std::string settings_table() {
   };
   const Config config;
   for (const auto& setting : all_settings()) {
-    add(std::string(setting.section) + "." + std::string(setting.key), setting.show(config),
-        setting.unit, setting.meaning);
+    std::string meaning(setting.meaning);
+    if (const SettingName old = old_name_of(setting.name()); old != setting.name()) {
+      meaning += " Old name: `" + old.text() + "`.";
+    }
+    add(setting.name().text(), setting.show(config), setting.unit, meaning);
   }
   const Bucket bucket;
   for (const auto& setting : bucket_settings()) {

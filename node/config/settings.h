@@ -14,6 +14,15 @@ namespace coterie {
 /// The types of values that a configuration file may contain.
 using SettingValue = std::variant<bool, std::int64_t, std::string, std::vector<std::string>>;
 
+struct SettingName {
+  std::string_view section;
+  std::string_view key;
+
+  /// Returns the full name, such as "node.shards".
+  [[nodiscard]] std::string text() const { return std::string(section) + "." + std::string(key); }
+  friend bool operator==(const SettingName&, const SettingName&) = default;
+};
+
 /// Says how one setting is read, checked and shown.
 struct Setting {
   std::string_view section;
@@ -23,7 +32,14 @@ struct Setting {
   /// Stores a value in the Config. If the value is invalid, the error says what is expected.
   std::function<Result<void>(Config&, const SettingValue&)> set;
   std::function<std::string(const Config&)> show;
+
+  [[nodiscard]] SettingName name() const { return {section, key}; }
 };
+
+/// Returns the name that a setting had in earlier releases, or `name` if it was never renamed. A
+/// configuration file may use either name. People see the present name, but JSON documents, the
+/// audit log and stored files keep the old one, because programs read them.
+[[nodiscard]] SettingName old_name_of(SettingName name);
 
 /// Returns all settings except the per-bucket ones.
 [[nodiscard]] const std::vector<Setting>& all_settings();

@@ -309,7 +309,7 @@ Result<void> Control::admits(const wire::Hello& theirs) const {
   }
   if (is_peer && epoch->member(theirs.node) == nullptr) {
     return fail(ErrorCode::refused, "this cluster has no member " + to_hex(theirs.node) +
-                                        "; only members may connect to the peer door");
+                                        "; only members may connect to the peer port");
   }
   if (is_peer && transition::is_removed(*epoch, theirs.node)) {
     return fail(ErrorCode::refused, "node " + to_hex(theirs.node) +

@@ -76,7 +76,7 @@ void ControlRequests::on_frame(ConnectionId connection, const wire::FrameHeader&
   const auto* const row = std::ranges::find(Table::rows, header.kind, &Row::kind);
   if (row != Table::rows.end()) return row->take(*this, frame);
   answer(frame,
-         fail(ErrorCode::invalid_argument, "the gossip door does not accept this kind of request"));
+         fail(ErrorCode::invalid_argument, "the gossip port does not accept this kind of request"));
 }
 
 void ControlRequests::answer(const Frame& request, Result<Bytes> answer) {

@@ -73,7 +73,7 @@ void PeerCalls::on_peer_lost(const PeerLinks::Target& peer) {
     if (pending.asked == peer) lost.push_back(id);
   }
   for (const auto id : lost) {
-    settle(id, fail(ErrorCode::unavailable, "the connection to the node's peer door was lost"));
+    settle(id, fail(ErrorCode::unavailable, "the connection to the node's peer port was lost"));
   }
 }
 

@@ -195,7 +195,7 @@ Result<ShardIndex> Lifecycle::admit(const wire::Hello& hello, wire::Role role) c
   if (auto admitted = control_.admits(hello); !admitted) return std::unexpected(admitted.error());
   if (hello.role != role) {
     return fail(ErrorCode::refused,
-                "this is another door of the node; use the address that its configuration names "
+                "this is another port of the node; use the address that its configuration names "
                 "for this purpose");
   }
   if (!is_serving())

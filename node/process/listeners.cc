@@ -25,9 +25,9 @@ Listeners::Listeners(const Parts& parts)
     : parts_(parts), gossip_transport_(parts.loop, parts.lifecycle.control(), {.tls = parts.tls}) {}
 
 Result<void> Listeners::open(const Config::Doors& at) {
-  const auto gossip_at = to_listen_on("doors.gossip", at.gossip);
-  const auto peer_at = to_listen_on("doors.peer", at.peer);
-  const auto client_at = to_listen_on("doors.client", at.client);
+  const auto gossip_at = to_listen_on("listen.gossip", at.gossip);
+  const auto peer_at = to_listen_on("listen.peer", at.peer);
+  const auto client_at = to_listen_on("listen.client", at.client);
   for (const auto* address : {&gossip_at, &peer_at, &client_at}) {
     if (!*address) return std::unexpected(address->error());
   }

@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/local_user.h"
+#include "node/config/settings.h"
 #include "node/native/native_guard.h"
 #include "node/process/node.h"
 #include "node/shard/shard.h"
@@ -35,7 +36,10 @@ struct ShardAccounts final : NativeGuard {
 
 std::map<std::string, std::string> former_settings(BytesView stored) {
   std::map<std::string, std::string> out;
-  for (const SettingText& setting : settings_of(Config{})) out[setting.name] = setting.value;
+  const Config defaults;
+  for (const Setting& setting : all_settings()) {
+    out[old_name_of(setting.name()).text()] = setting.show(defaults);
+  }
   ByteReader reader(stored);
   if (reader.u8() != settings_format) return out;
   while (reader.ok() && reader.left() > 0) {
@@ -126,11 +130,13 @@ void NodeAccounts::audit_settings(const Config& config) {
   Bytes present;
   ByteWriter writer(present);
   writer.u8(settings_format);
-  for (const SettingText& setting : settings_of(config)) {
-    writer.sized(setting.name);
-    writer.sized(setting.value);
-    const std::string& before = former[setting.name];
-    if (before != setting.value) entry.details[setting.name] = before + " -> " + setting.value;
+  for (const Setting& setting : all_settings()) {
+    const std::string name = old_name_of(setting.name()).text();
+    const std::string value = setting.show(config);
+    writer.sized(name);
+    writer.sized(value);
+    const std::string& before = former[name];
+    if (before != value) entry.details[name] = before + " -> " + value;
   }
   // On the first start, every non-default setting counts as changed. The resulting long audit entry
   // would clutter the normal log, so write it only if there is a separate audit file.

@@ -43,7 +43,7 @@ void inspect(PeerCalls& calls, const wire::ReplicaInspect& message, std::span<co
       ++question->awaited;
     } else {
       question->answers.push_back(
-          {node, fail(ErrorCode::unavailable, "the node's peer door cannot be reached")});
+          {node, fail(ErrorCode::unavailable, "the node's peer port cannot be reached")});
     }
   }
   if (question->awaited == 0) question->done(std::move(question->answers));

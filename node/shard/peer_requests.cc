@@ -191,7 +191,7 @@ void PeerRequests::on_frame(ConnectionId connection, const wire::FrameHeader& he
   if (parts_.connections.peer(connection) == nullptr) {
     return refuse(connection, header.request_id,
                   {.code = ErrorCode::refused,
-                   .message = "only nodes may send this request, and only to the peer door"});
+                   .message = "only nodes may send this request, and only to the peer port"});
   }
   const Row& row = *Table::find(header.kind);
   const bool may_wait = !parts_.store.is_at_hand(Space::records, {});

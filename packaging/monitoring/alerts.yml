@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: The node {{ $labels.instance }} does not answer Prometheus.
           description: >-
-            Start the node. If it runs, check doors.admin, admin.allowed_hosts and the account of
+            Start the node. If it runs, check listen.admin, admin.allowed_hosts and the account of
             Prometheus.
 
       - alert: CoterieClusterDown

@@ -10,7 +10,7 @@ rule_files:
 scrape_configs:
   - job_name: coterie
     static_configs:
-      # The address doors.admin of each node.
+      # The admin address (listen.admin) of each node.
       - targets: ["127.0.0.1:7403", "127.0.0.1:7413", "127.0.0.1:7423"]
     # With TLS:
     #scheme: https

@@ -22,7 +22,7 @@ from redis_cluster import SETTINGS, RedisCluster  # noqa: E402
 
 KEY_WITH_MARKUP = '<b id="markup">a+b&c=%20 ü</b>'
 # Most requests count as slow, and a change of owners lasts long enough to be watched.
-SLOW = "[log]\nslow_ms = 1\n[streams]\nbytes_a_second = 65536\n"
+SLOW = "[log]\nslow_ms = 1\n[streams]\nbytes_per_second = 65536\n"
 PASSWORD = "pässword: for tests"
 
 

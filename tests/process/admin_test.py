@@ -280,7 +280,7 @@ class ClusterAdmin(unittest.TestCase):
         peer = self.peers[0]
         code, out, errors = run([ADMIN, "status", "--json", "--node", peer.address("client")])
         self.assertEqual(code, 5)
-        self.assertIn("another door", errors)
+        self.assertIn("another port", errors)
         self.assertEqual(json.loads(out)["error"]["code"], "unavailable")
 
     def test_names_that_are_not_utf_8_are_refused(self):

@@ -113,6 +113,8 @@ class Peer:
 class Cluster:
     """Peers with their configurations below a temporary directory. Use it in a `with` statement."""
 
+    listen_section = "listen"
+
     def __init__(self, peers=3, shards=1, extra="", partitions=64):
         self.directory = tempfile.mkdtemp(prefix="coterie-test-")
         self.shards = shards
@@ -131,7 +133,8 @@ class Cluster:
             doors += "\ninsecure = true"
         with open(peer.config, "w", encoding="utf-8") as out:
             out.write(f'[node]\ndata_directory = "{peer.data}"\nshards = {self.shards}\n'
-                      f'zone = "{zone}"\n[doors]\n{doors}\n[cluster]\nname = "test"\n{cluster}')
+                      f'zone = "{zone}"\n[{self.listen_section}]\n{doors}\n'
+                      f'[cluster]\nname = "test"\n{cluster}')
 
     def make_peers(self, count, first=0):
         ports = free_ports(len(DOORS) * count)

@@ -131,7 +131,7 @@ class Growth(unittest.TestCase):
             load = Load(cluster, in_flight=4, a_second=400)
             self.addCleanup(load.process.kill)
             load.wait_for(200)
-            cluster.more = "\n[streams]\nbytes_a_second = 1024\n"
+            cluster.more = "\n[streams]\nbytes_per_second = 1024\n"
             self.stage_three(cluster)
             self.commit(first)
             for peer in cluster.peers[1:]:

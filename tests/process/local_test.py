@@ -63,6 +63,14 @@ class Local(unittest.TestCase):
         self.assertEqual(self.local("delete"), [])
         self.assertFalse(self.directory.exists())
 
+    def test_files_with_the_old_name_of_listen_are_read(self):
+        node = self.local("start --nodes 1 --free-ports")[0]
+        config = pathlib.Path(node["config"])
+        self.assertIn("[listen]", config.read_text())
+        config.write_text(config.read_text().replace("[listen]", "[doors]"))
+        self.assertEqual(self.local("restart 1")[0]["addresses"], node["addresses"])
+        self.assertEqual(running(self.local("start --nodes 2")), [1, 2])
+
     def test_only_its_own_nodes_get_signals(self):
         nodes = self.local("start --nodes 1 --free-ports")
         copy = self.scratch / "copy"

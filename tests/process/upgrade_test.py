@@ -9,7 +9,7 @@ import pathlib
 import sys
 import unittest
 
-from cluster import COTERIE, NODE, run, wait_until
+from cluster import ADMIN, COTERIE, NODE, run, wait_until
 from load import Load
 from safe_cluster import SafeCluster
 
@@ -31,6 +31,8 @@ def released_node():
 
 class ReleasedCluster(SafeCluster):
     """Three nodes of the earlier release, with a gossip key of their operator."""
+
+    listen_section = "doors"  # the only name that the release knows
 
     def __init__(self):
         super().__init__(shards=2, partitions=16)
@@ -86,6 +88,35 @@ class Upgrade(unittest.TestCase):
             cluster.start()
             cluster.wait_well()
             self.assertEqual(cluster.records(), before)
+
+    def test_old_names_of_settings_are_no_change(self):
+        """Neither the upgrade nor writing the present names makes the audit log report anything."""
+        with ReleasedCluster() as cluster:
+            peer = cluster.peers[0]
+            config = pathlib.Path(peer.config)
+            config.write_text(config.read_text() + "[scrub]\nbytes_a_second = 100000\n")
+            cluster.start()
+            self.assertIn("scrub.bytes_a_second", self.shown_settings(peer))
+
+            def restart_with(old, new):
+                self.assertEqual(peer.terminate(), 0)
+                os.remove(peer.log)
+                config.write_text(config.read_text().replace(old, new))
+                peer.program = NODE
+                peer.start()
+                cluster.wait_ready()
+                return peer.log_text()
+
+            for old, new in (("", ""), ("[doors]", "[listen]"), ("_a_second", "_per_second")):
+                self.assertNotRegex(restart_with(old, new), r"doors|listen\.|_second")
+                self.assertIn("scrub.bytes_per_second", self.shown_settings(peer))
+            self.assertRegex(restart_with("= 100000", "= 200000"),
+                             r"scrub\.bytes_a_second\W+100000 -> 200000")
+
+    def shown_settings(self, peer):
+        code, out, errors = run([ADMIN, "config", "--node", peer.address("admin")])
+        self.assertEqual(code, 0, errors)
+        return out
 
     def test_node_by_node_to_this_build_to_tls_and_to_accounts(self):
         with ReleasedCluster() as cluster:

@@ -86,7 +86,7 @@ std::string take_session_error() {
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
       return "the other side refuses our certificate; check its cluster (O), kind (OU) and hosts";
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-      return "this door is for nodes, and demands the certificate of a node";
+      return "this port is for nodes, and demands the certificate of a node";
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
       return "the other side has shown no certificate";
     case SSL_R_UNSUPPORTED_PROTOCOL:

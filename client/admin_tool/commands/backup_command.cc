@@ -52,7 +52,7 @@ std::string undelivered_writes(const Members& members, std::int64_t began_ms) {
     if (node.at("member") != true || !is_living) continue;
     const auto id = node.at("id").get<std::string>();
     if (!holds_writes.contains(id)) {
-      out += "; the admin door of node " + id.substr(0, 8) + " does not answer";
+      out += "; the admin port of node " + id.substr(0, 8) + " does not answer";
     } else if (holds_writes.at(id)) {
       out += "; node " + id.substr(0, 8) + " has not delivered some writes to their owners";
     }

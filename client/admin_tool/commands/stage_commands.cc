@@ -15,7 +15,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr const char* yes_help = "show the plan and commit it at once, if it has no problem";
-constexpr const char* newcomer_help = "address of the new node: its doors.gossip, HOST:PORT";
+constexpr const char* newcomer_help = "gossip address (listen.gossip) of the new node, HOST:PORT";
 
 /// Returns the order that tells a node to stage a change. The kind of the change is the name of the
 /// command that the user typed, such as "join".
@@ -166,7 +166,7 @@ Command join_command() {
        .details = "The new node must be running with an empty data directory and without "
                   "cluster.initial_members.",
        .examples = R"(
-  cluster-admin join 10.0.0.4:7402            stage a node, by its doors.gossip)"},
+  cluster-admin join 10.0.0.4:7402            stage a node, by its gossip address)"},
       [](OptionList& list, JoinOptions& own) {
         list.add("ADDRESS", own.address, newcomer_help, {.is_required = true});
         list.add("--weight", own.weight,

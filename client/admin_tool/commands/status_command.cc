@@ -50,7 +50,7 @@ Command status_command() {
        .examples = R"(
   cluster-admin status                        exit code 0: all is well
   cluster-admin status --watch                repeat it every second
-  cluster-admin status --node 10.0.0.2:7403   ask the node with this doors.admin
+  cluster-admin status --node 10.0.0.2:7403   ask the node with this admin address
   cluster-admin status --json | jq .verdict)"},
       declare_watch, run_status);
 }

@@ -90,7 +90,7 @@ Examination read_status(const Json& status) {
     out.nodes.push_back(read_member(member));
     if (member.at("report").is_null()) {
       out.unchecked.push_back("the problems and certificates of node " + out.nodes.back().name() +
-                              ", because its admin door did not answer");
+                              ", because its admin port did not answer");
     }
   }
   return out;

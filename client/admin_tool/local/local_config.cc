@@ -142,7 +142,7 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
   file << "# You may edit this file. `cluster-admin local restart` makes the node read it.\n"
        << "# Every setting: coterie-node --print-settings\n\n"
        << "[node]\ndata_directory = 'data'\nshards = 1\n"
-       << "zone = " << toml::value(directory.filename().string()) << "\n\n[doors]\n";
+       << "zone = " << toml::value(directory.filename().string()) << "\n\n[listen]\n";
   for (const auto& [name, door] : local_doors) {
     file << name << " = " << toml::value((config.*door).text()) << "\n";
   }
@@ -170,10 +170,12 @@ Result<LocalConfig> read_local_config(const std::filesystem::path& directory) {
   LocalConfig config{.cluster = file["cluster"]["name"].value_or(""),
                      .has_tls = *file["tls"]["certificate"].value_or("") != '\0'};
   for (const auto& [name, door] : local_doors) {
-    const auto address = Address::parse(file["doors"][name].value_or(""));
+    // Earlier releases wrote the section [listen] under its old name.
+    const char* section = file["doors"][name] ? "doors" : "listen";
+    const auto address = Address::parse(file[section][name].value_or(""));
     if (!address) {
       return fail(ErrorCode::invalid_argument,
-                  path + ": doors." + name + ": " + address.error().message);
+                  path + ": " + section + "." + name + ": " + address.error().message);
     }
     config.*door = *address;
   }

@@ -149,7 +149,7 @@ std::string summary(const Json& plan) {
   } else if (bytes > 0) {
     out += "; no speed has been measured yet";
     if (plan.contains("seconds_least") && !plan.at("seconds_least").is_null())
-      out += ", but streams.bytes_a_second allows no less than " + time("seconds_least");
+      out += ", but streams.bytes_per_second allows no less than " + time("seconds_least");
   }
   return out + "\n";
 }

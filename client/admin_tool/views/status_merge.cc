@@ -195,7 +195,7 @@ Json merge(const Fetched& asked, const std::vector<OtherAnswer>& others) {
     try {
       add_answer(merged, other.id, *other.answer, offset);
     } catch (const Json::exception&) {
-      (*node)["report_error"] = "its admin door sent an answer that is not a status";
+      (*node)["report_error"] = "its admin port sent an answer that is not a status";
     }
   }
   find_lagging(merged);

@@ -47,7 +47,7 @@ Result<Rendered> users_view(const std::string& document, bool use_color) {
   std::string text =
       all.at("users").empty() ? "there are no users\n" : table_of_users(all.at("users"), use_color);
   if (!all.at("without_log_in").empty()) {
-    Table table({{"host"}, {"door"}, {"last request"}});
+    Table table({{"host"}, {"port"}, {"last request"}});
     for (const Json& each : all.at("without_log_in")) {
       table.add({{each.at("host").get<std::string>()},
                  {each.at("door").get<std::string>()},

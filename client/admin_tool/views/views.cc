@@ -274,7 +274,8 @@ std::string explain_text(const Json& document, bool use_color) {
 std::string config_text(const Json& document, bool use_color) {
   Table table({{"setting"}, {"value"}, {"unit"}, {"meaning"}});
   for (const auto& setting : document.at("settings")) {
-    table.add({{text_or_dash(setting.at("name"))},
+    // A node of an earlier release sends only `name`, and knows its settings only by that name.
+    table.add({{text_or_dash(setting.value("documented_name", setting.at("name")))},
                {setting.at("value").dump()},
                {text_or_dash(setting.at("unit"))},
                {text_or_dash(setting.at("meaning")), Color::faint}});

@@ -411,11 +411,12 @@ std::string health_document(const NodeStatus& status) {
 std::string config_document(const Config& config) {
   Json out = document();
   Json settings = Json::array();
-  for (const auto& setting : settings_of(config)) {
-    settings.push_back({{"name", setting.name},
-                        {"value", value_of(setting.value)},
+  for (const auto& setting : all_settings()) {
+    settings.push_back({{"name", old_name_of(setting.name()).text()},
+                        {"value", value_of(setting.show(config))},
                         {"unit", setting.unit},
-                        {"meaning", setting.meaning}});
+                        {"meaning", setting.meaning},
+                        {"documented_name", setting.name().text()}});
   }
   out["settings"] = std::move(settings);
   Json buckets = Json::array();

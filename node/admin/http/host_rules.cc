@@ -70,7 +70,7 @@ Result<void> HostRules::check(std::string_view host, std::string_view origin) co
       scheme == std::string_view::npos ? "" : host_of(origin.substr(scheme + 3));
   if (!site.empty() && (site == asked || is_known(site))) return {};
   std::string words =
-      "web pages of other sites may not use the admin door; this request came from " +
+      "web pages of other sites may not use the admin port; this request came from " +
       shown(origin);
   if (!site.empty()) {
     words +=
@@ -82,10 +82,10 @@ Result<void> HostRules::check(std::string_view host, std::string_view origin) co
 
 HostRules host_rules(const Config& config, const std::string& machine) {
   std::vector<std::string> names = config.admin.allowed_hosts;
-  // Add the host names in [doors] and [advertise]. The values of these settings are in quotation
+  // Add the host names in [listen] and [advertise]. The values of these settings are in quotation
   // marks, as in "\"node1.example.org:7400\"".
   for (const auto& [name, value, unit, meaning] : settings_of(config)) {
-    const bool is_address = name.starts_with("doors.") || name.starts_with("advertise.");
+    const bool is_address = name.starts_with("listen.") || name.starts_with("advertise.");
     if (!is_address || value.size() < 2 || !value.starts_with('"')) continue;
     names.push_back(value.substr(1, value.size() - 2));
   }

@@ -245,7 +245,7 @@ httplib::Server::HandlerResponse screen(const HostRules& rules, const httplib::R
   } else if (request.get_header_value_count("Host") > 1) {
     refuse(response, 400, ErrorCode::invalid_argument, "the request has several Host headers");
   } else if (request.method != "GET" && request.method != "HEAD" && request.method != "POST") {
-    refuse(response, 405, ErrorCode::invalid_argument, "the admin door accepts only GET and POST");
+    refuse(response, 405, ErrorCode::invalid_argument, "the admin port accepts only GET and POST");
   } else {
     return httplib::Server::HandlerResponse::Unhandled;
   }
@@ -282,7 +282,7 @@ void add_handlers(httplib::Server& http, const HttpServer::Handler& handler,
     // Clear the parsed Range header, or httplib would repeat the error body for each range.
     const_cast<Request&>(request).ranges.clear();
     refuse(response, response.status, ErrorCode::invalid_argument,
-           "the admin door does not understand this request");
+           "the admin port does not understand this request");
   });
 }
 
@@ -363,7 +363,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(const Address& address, con
   }
   if (!is_bound) {
     const std::string why = errno == 0 ? "this path does not exist" : std::strerror(errno);
-    return fail(ErrorCode::io, "doors.admin: cannot listen on " + address.text() + ": " + why +
+    return fail(ErrorCode::io, "listen.admin: cannot listen on " + address.text() + ": " + why +
                                    "; stop the process that uses this address, or set another one");
   }
   server->thread = std::thread([serving = server.get(), bound] { serving->serve(bound); });

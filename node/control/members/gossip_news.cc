@@ -42,7 +42,7 @@ void GossipNews::report_conflict(const gossip::Member& member, const std::string
   seams_.log.warn("gossip",
                   who +
                       " has or had the same address as this node; if it still runs, give one of "
-                      "the two another address (doors.gossip or advertise.gossip)");
+                      "the two another address (listen.gossip or advertise.gossip)");
 }
 
 /// Logs that a node uses a different cluster name or gossip key, unless SilentNodes has already

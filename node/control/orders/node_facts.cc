@@ -99,7 +99,7 @@ Result<Member> member_of(const NodeFacts& facts, const Newcomer& wanted, const E
   }
   if (facts.gossip_address != at) {
     return refuse("the node at " + at + " advertises the gossip address " + facts.gossip_address +
-                  "; use that address, or correct advertise.gossip or doors.gossip on that node");
+                  "; use that address, or correct advertise.gossip or listen.gossip on that node");
   }
   if (auto fine = check_newcomer_knows(facts, epoch); !fine) {
     return std::unexpected(std::move(fine.error()));

@@ -47,7 +47,7 @@ void PurgePerformer::ask(NodeId owner, const Message& message, Done<Out> done,
     (*shared)(take(*reply));
   };
   if (parts_.calls.ask<Reply>(owner, message, limits::purge_patience, answered)) return;
-  (*shared)(fail(ErrorCode::unavailable, "the node's peer door cannot be reached"));
+  (*shared)(fail(ErrorCode::unavailable, "the node's peer port cannot be reached"));
 }
 
 void PurgePerformer::list(NodeId owner, PartitionId partition, BytesView from,

@@ -302,7 +302,7 @@ HandoffStatus::Target Handoff::status_of(NodeId target, HintKind kind, Instant n
     entry.why = "the target does not run or cannot be reached";
   } else if (reach == HandoffPort::Reach::unreachable) {
     entry.state = State::unreachable;
-    entry.why = "the target runs, but its peer door cannot be reached";
+    entry.why = "the target runs, but its peer port cannot be reached";
   } else if (stream != streams_.end() && stream->second.is_refused()) {
     entry.state = State::refused;
     entry.why = stream->second.why;

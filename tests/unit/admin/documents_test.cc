@@ -170,13 +170,18 @@ TEST_CASE("config: every setting with its type, and no secret") {
   const auto config = Json::parse(text);
   CHECK(config["settings"].size() == settings_of(status.config).size());
   std::map<std::string, Json> values;
+  std::map<std::string, Json> documented;
   for (const auto& setting : config["settings"]) {
-    CHECK(fields(setting) == Fields{"name", "value", "unit", "meaning"});
+    CHECK(fields(setting) == Fields{"name", "value", "unit", "meaning", "documented_name"});
     values[setting["name"].get<std::string>()] = setting["value"];
+    documented[setting["name"].get<std::string>()] = setting["documented_name"];
   }
   CHECK(values["node.data_directory"] == "d");
   CHECK(values["cluster.partitions"] == 1024);
   CHECK(values["doors.insecure"] == false);
+  CHECK(documented["doors.insecure"] == "listen.insecure");
+  CHECK(documented["scrub.bytes_a_second"] == "scrub.bytes_per_second");
+  CHECK(documented["node.zone"] == "node.zone");
   CHECK(values["cluster.initial_members"] == Json::parse(R"(["127.0.0.1:7402"])"));
   CHECK(values["cluster.gossip_key"] == "(secret)");
   CHECK(config["buckets"][0]["durability"] == "commit");

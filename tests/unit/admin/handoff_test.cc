@@ -30,7 +30,7 @@ NodeStatus with_hints() {
        .bytes = 700,
        .oldest = now - 90s,
        .state = State::unreachable,
-       .why = "nobody answers its peer door"},
+       .why = "nobody answers its peer port"},
       {.target = node_id(3), .hints = 1, .bytes = 64, .oldest = now, .state = State::away}};
   status.shards[1].handoff.needs_repair = 2;
   return status;
@@ -55,7 +55,7 @@ TEST_CASE("a target's hints are those of all shards, and what hinders one is sai
   CHECK(first["oldest_s"] == 90);
   CHECK(first["hints_a_second"] == 5);
   CHECK(first["state"] == "unreachable");
-  CHECK(first["why"] == "nobody answers its peer door");
+  CHECK(first["why"] == "nobody answers its peer port");
   CHECK(document["targets"][1]["state"] == "away");
 }
 
@@ -66,7 +66,7 @@ TEST_CASE("hints are shown from source to target, and whoever says nothing too")
   const auto view = admin_tool::handoff_view(merged, false);
   REQUIRE(view);
   for (const char* part :
-       {"unreachable: nobody answers its peer door", "17", "90 s", "away",
+       {"unreachable: nobody answers its peer port", "17", "90 s", "away",
         "2 copies are marked for repair", "did not answer: nothing listens there"}) {
     CAPTURE(part);
     CHECK(view->text.find(part) != std::string::npos);

@@ -108,7 +108,7 @@ TEST_CASE("what is wrong with a request is said in JSON") {
   REQUIRE(deleted);
   CHECK(deleted->status == 405);
   CHECK(Json::parse(deleted->body)["error"]["message"] ==
-        "the admin door accepts only GET and POST");
+        "the admin port accepts only GET and POST");
 }
 
 TEST_CASE("an order is a JSON object that says what to do, on all shards") {
@@ -280,7 +280,7 @@ TEST_CASE("a taken port is said at the start, with what to do") {
   CHECK(second.error().code == ErrorCode::io);
   CHECK(
       second.error().message ==
-      "doors.admin: cannot listen on " + door.http->address().text() +
+      "listen.admin: cannot listen on " + door.http->address().text() +
           ": Address already in use; stop the process that uses this address, or set another one");
   CHECK_FALSE(HttpServer::open({.host = "256.1.1.1", .port = 1}, [](const HttpRequest&) {
                 return HttpAnswer{};

@@ -82,7 +82,7 @@ TEST_CASE("silence, lost links, unknown nodes and wrong frames end a question to
   REQUIRE(world.done.size() == 2);
   CHECK(world.done[1][1].node == node_id(2));
   CHECK(world.done[1][1].found.error().message ==
-        "the connection to the node's peer door was lost");
+        "the connection to the node's peer port was lost");
   CHECK(world.done[1][2].found.error().code == ErrorCode::corrupt);
 
   world.ask({});

@@ -60,11 +60,11 @@ TEST_CASE("an owner that missed writes: not all is well, and after a while that 
   CHECK(sent.text ==
         "node 11111111 keeps 3 writes that node 22222222 missed; it is sending them now");
   const auto cut_off =
-      verdict_of(with_hints(40s, State::unreachable, "the target's peer door cannot be reached"));
+      verdict_of(with_hints(40s, State::unreachable, "the target's peer port cannot be reached"));
   CHECK(cut_off.level == Level::degraded);
   CHECK(cut_off.text ==
         "node 11111111 keeps 3 writes that node 22222222 missed; it cannot send them yet: the "
-        "target's peer door cannot be reached; `cluster-admin handoff` shows more");
+        "target's peer port cannot be reached; `cluster-admin handoff` shows more");
   // Another message already says that the node is away.
   CHECK(verdict_of(with_hints(40s, State::away, "")).problems.empty());
 }

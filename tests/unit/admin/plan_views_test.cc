@@ -137,10 +137,10 @@ TEST_CASE("a plan says how long it takes at the least until that has been measur
   unmeasured.bytes_a_second = 0;
   unmeasured.bytes_a_second_most = 8'000'000;
   const auto view = plan_view(document(answer_of({plan::Join{newcomer()}}, unmeasured)), {});
-  CHECK(
-      contains(view->text,
-               "480 MB; no speed has been measured yet, but streams.bytes_a_second allows no less "
-               "than 61 s\n"));
+  CHECK(contains(
+      view->text,
+      "480 MB; no speed has been measured yet, but streams.bytes_per_second allows no less "
+      "than 61 s\n"));
 }
 
 TEST_CASE("who lets a node join a cluster of one copy is told that it stays one") {

@@ -124,7 +124,7 @@ TEST_CASE("doors that do not answer, or answer something else, are named") {
                            {hex(3), Fetched{.status = 200, .body = "<html>", .at = noon}}});
   CHECK(status["nodes"][1]["report"].is_null());
   CHECK(status["nodes"][1]["report_error"] == "nothing listens there");
-  CHECK(status["nodes"][2]["report_error"] == "its admin door sent an answer that is not a status");
+  CHECK(status["nodes"][2]["report_error"] == "its admin port sent an answer that is not a status");
   const auto stranger = merged(status_of(), {{hex(2), answer_of(status_of(3))}});
   CHECK(stranger["nodes"][1]["report"].is_null());
   CHECK(stranger["nodes"][1]["report_error"] == "another node answers at its admin address");

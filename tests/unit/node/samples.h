@@ -39,7 +39,7 @@ inline std::shared_ptr<const Epoch> sample_epoch(std::size_t nodes = 3,
 /// 127.0.0.1, where x is the index.
 inline Config sample_config(std::size_t index) {
   const auto ten = "74" + std::to_string(index);
-  const std::string text = "[node]\ndata_directory = \"d\"\n[doors]\nclient = \"127.0.0.1:" + ten +
+  const std::string text = "[node]\ndata_directory = \"d\"\n[listen]\nclient = \"127.0.0.1:" + ten +
                            "0\"\npeer = \"127.0.0.1:" + ten + "1\"\ngossip = \"127.0.0.1:" + ten +
                            "2\"\nadmin = \"127.0.0.1:" + ten +
                            "3\"\n[cluster]\ninitial_members = [\"127.0.0.1:7402\", "

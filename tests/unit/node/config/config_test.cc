@@ -117,12 +117,13 @@ replicas = "three"
 }
 
 TEST_CASE("what does not fit together is refused") {
-  CHECK(contains(complaint("[doors]\nclient = \"127.0.0.1:1\"\n"), "node.data_directory"));
-  CHECK(contains(complaint("[node]\ndata_directory = \"d\"\n[doors]\nclient = \"10.0.0.1:7400\"\n"),
-                 "doors.insecure = true"));
+  CHECK(contains(complaint("[listen]\nclient = \"127.0.0.1:1\"\n"), "node.data_directory"));
   CHECK(
-      contains(complaint("[node]\ndata_directory = \"d\"\n[doors]\nclient = \"127.0.0.1:7401\"\n"),
-               "each door needs its own port"));
+      contains(complaint("[node]\ndata_directory = \"d\"\n[listen]\nclient = \"10.0.0.1:7400\"\n"),
+               "listen.insecure = true"));
+  CHECK(
+      contains(complaint("[node]\ndata_directory = \"d\"\n[listen]\nclient = \"127.0.0.1:7401\"\n"),
+               "give each of them its own port"));
   CHECK(contains(complaint("[node]\ndata_directory = \"d\"\n[cluster]\ninitial_members = "
                            "[\"127.0.0.1:9\"]\n"),
                  "does not contain the gossip address"));
@@ -155,21 +156,21 @@ TEST_CASE("the admin door's allowed hosts are names without ports") {
 namespace {
 
 const std::string open_doors =
-    "[node]\ndata_directory = \"d\"\n[doors]\ninsecure = true\nclient = \"0.0.0.0:7400\"\n"
+    "[node]\ndata_directory = \"d\"\n[listen]\ninsecure = true\nclient = \"0.0.0.0:7400\"\n"
     "peer = \"0.0.0.0:7401\"\ngossip = \"[::]:7402\"\nadmin = \"0.0.0.0:7403\"\n";
 
 std::string with_doors(const std::string& doors, const std::string& rest = "") {
-  return "[node]\ndata_directory = \"d\"\n[doors]\n" + doors + rest;
+  return "[node]\ndata_directory = \"d\"\n[listen]\n" + doors + rest;
 }
 
 }  // namespace
 
 TEST_CASE("all addresses may be listened on if others are told one") {
   const auto text = complaint(open_doors);
-  CHECK(contains(text, "one.toml:5: doors.client"));
+  CHECK(contains(text, "one.toml:5: listen.client"));
   CHECK(contains(text, "advertise.host = \"NAME\""));
   CHECK(parse_config(open_doors + "[advertise]\nhost = \"db1\"\n", ""));
-  CHECK(contains(complaint(open_doors + "[advertise]\nclient = \"db1:7400\"\n"), "doors.peer"));
+  CHECK(contains(complaint(open_doors + "[advertise]\nclient = \"db1:7400\"\n"), "listen.peer"));
   CHECK(contains(complaint(open_doors + "[advertise]\nhost = \"0.0.0.0\"\n"), "advertise.host"));
   CHECK(contains(complaint(with_doors("", "[advertise]\nclient = \"[::]:7400\"\n")),
                  "nobody can connect to ::"));
@@ -189,7 +190,7 @@ TEST_CASE("names are loopback if all their addresses are") {
     const auto text = with_doors("client = \"" + host + ":7400\"\n");
     const auto refused = parse_config(text, "", names);
     REQUIRE_FALSE(refused);
-    CHECK(contains(refused.error().message, "doors.insecure = true"));
+    CHECK(contains(refused.error().message, "listen.insecure = true"));
     CHECK(parse_config(text + "insecure = true\n", "", names));
   }
 }
@@ -197,20 +198,20 @@ TEST_CASE("names are loopback if all their addresses are") {
 TEST_CASE("addresses that can never work are refused") {
   CHECK(contains(complaint(with_doors("client = \"127.0.0.1:0\"\n")), "from 1 to 65535"));
   CHECK(contains(complaint(with_doors("client = \"10.0.0.300:1\"\n")), "neither a host name"));
-  CHECK(
-      contains(complaint(with_doors("client = \"localhost:7401\"\n")), "same port as doors.peer") ==
-      false);  // the error is about doors.peer, and names doors.client
   CHECK(contains(complaint(with_doors("client = \"localhost:7401\"\n")),
-                 "same port as doors.client"));
+                 "same port as listen.peer") ==
+        false);  // the error is about doors.peer, and names doors.client
+  CHECK(contains(complaint(with_doors("client = \"localhost:7401\"\n")),
+                 "same port as listen.client"));
   CHECK(contains(complaint(open_doors + "[advertise]\nhost = \"a\"\nclient = \"a:7401\"\n"),
-                 "also the advertised address of doors.client"));
+                 "also the advertised address of listen.client"));
   CHECK(
       contains(complaint(with_doors("", "[advertise]\nhost = \"db1:7400\"\n")), "without a port"));
   const auto members = [](const std::string& list) {
     return complaint(with_doors("", "[cluster]\ninitial_members = " + list + "\n"));
   };
   CHECK(contains(members("[\"127.0.0.1:7402\", \" 127.0.0.1:7402 \"]"), "appears twice"));
-  CHECK(contains(members("[\"127.0.0.1:7402\", \"127.0.0.1:7403\"]"), "this node's doors.admin"));
+  CHECK(contains(members("[\"127.0.0.1:7402\", \"127.0.0.1:7403\"]"), "this node's listen.admin"));
   CHECK(contains(members("[\"127.0.0.1:7402\", \"10.0.0.1:0\"]"), "nobody can connect"));
   const std::string label(60, 'a');
   const std::string name = label + "." + label + "." + label + "." + label;
@@ -272,13 +273,65 @@ TEST_CASE("the Redis port is off unless it is set, and is checked like a door") 
   const std::string redis = sound + "[redis]\n";
   CHECK(contains(complaint(redis + "listen = \"192.0.2.1:6379\""),
                  "one.toml:6: redis.listen: 192.0.2.1:6379 is not a loopback address"));
-  CHECK(contains(complaint(redis + "listen = \"127.0.0.1:7400\""), "same port as doors.client"));
+  CHECK(contains(complaint(redis + "listen = \"127.0.0.1:7400\""), "same port as listen.client"));
   CHECK(contains(complaint(redis + "databases = [\"a\", \"a\"]"), "different bucket names"));
   CHECK(contains(complaint(redis + "atomic = [\"a\"]"), "is not in redis.databases"));
   const auto open = parse_config(
       redis +
-          "listen = \"0.0.0.0:6379\"\n[doors]\ninsecure = true\n[advertise]\nredis = \"db1:6380\"",
+          "listen = \"0.0.0.0:6379\"\n[listen]\ninsecure = true\n[advertise]\nredis = \"db1:6380\"",
       "one.toml");
   REQUIRE(open);
   CHECK(coterie::announced(*open).redis.text() == "db1:6380");
+}
+
+TEST_CASE("the old name of a setting means the same as its present name") {
+  const auto read = [](const std::string& listen, const std::string& rate) {
+    std::string text = "[node]\ndata_directory = \"d\"\n[" + listen +
+                       "]\nclient = \"10.0.0.1:1\"\npeer = \"10.0.0.1:2\"\n"
+                       "gossip = \"10.0.0.1:3\"\nadmin = \"10.0.0.1:4\"\ninsecure = true\n";
+    for (const char* section : {"anti_entropy", "streams", "handoff", "scrub"}) {
+      text += std::string("[") + section + "]\n" + rate + " = 123456\n";
+    }
+    return parse_config(text, "one.toml");
+  };
+  for (const auto& config : {read("listen", "bytes_per_second"), read("doors", "bytes_a_second")}) {
+    REQUIRE(config);
+    CHECK(config->doors.client.port == 1);
+    CHECK(config->doors.peer.port == 2);
+    CHECK(config->doors.gossip.port == 3);
+    CHECK(config->doors.admin.port == 4);
+    CHECK(config->anti_entropy.bytes_a_second == 123456);
+    CHECK(config->streams.bytes_a_second == 123456);
+    CHECK(config->handoff.bytes_a_second == 123456);
+    CHECK(config->scrub.bytes_a_second == 123456);
+    CHECK(config->stated.contains("listen.client"));
+    CHECK(config->stated.contains("scrub.bytes_per_second"));
+  }
+}
+
+TEST_CASE("a file may mix old and present names, but not for one setting") {
+  const std::string old = sound + "[doors]\nclient = \"127.0.0.1:1\"\n";
+  const auto mixed = parse_config(old + "[listen]\npeer = \"127.0.0.1:2\"\n", "one.toml");
+  REQUIRE(mixed);
+  CHECK(mixed->doors.client.port == 1);
+  CHECK(mixed->doors.peer.port == 2);
+  CHECK(complaint(old + "[listen]\nclient = \"127.0.0.1:1\"\n") ==
+        "one.toml:6: doors.client: is the old name of listen.client, which line 8 sets too; "
+        "remove one of the two");
+  CHECK(contains(complaint(sound + "[scrub]\nbytes_per_second = 70000\nbytes_a_second = 80000\n"),
+                 "one.toml:7: scrub.bytes_a_second: is the old name of scrub.bytes_per_second"));
+}
+
+TEST_CASE("an error names a setting as the file does, and suggests only present names") {
+  CHECK(contains(complaint(sound + "[doors]\nclient = 1\n"), "one.toml:6: doors.client: "));
+  CHECK(contains(complaint(sound + "[doors]\nclient = \"10.0.0.1:1\"\n"),
+                 "one.toml:6: doors.client: 10.0.0.1:1 is not a loopback address"));
+  CHECK(contains(complaint(sound + "[scrub]\nbytes_a_second = 1\n"),
+                 "one.toml:6: scrub.bytes_a_second: "));
+  CHECK(contains(complaint(sound + "[door]\n"), "did you mean listen?"));
+  CHECK(contains(complaint(sound + "[doors]\nclint = 1\n"), "did you mean client?"));
+  CHECK(contains(complaint(sound + "[scrub]\nbytes_a_secnd = 1\n"),
+                 "did you mean bytes_per_second?"));
+  CHECK(complaint(sound + "[scrub]\nspeed = 1\n").ends_with("are interval_s, bytes_per_second"));
+  CHECK_FALSE(contains(complaint(sound + "[unheard_of]\n"), "doors"));
 }

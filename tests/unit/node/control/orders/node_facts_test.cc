@@ -53,7 +53,7 @@ TEST_CASE("nodes that may not become members are told from each other, and what 
   CHECK(has(refusal(other_name), "cluster.name"));
   auto other_address = facts(NodeStanding::waiting);
   other_address.gossip_address = "10.0.0.1:1";
-  CHECK(has(refusal(other_address), "doors.gossip"));
+  CHECK(has(refusal(other_address), "listen.gossip"));
   CHECK(has(refusal(facts(NodeStanding::damaged)), "has data"));
   CHECK(has(refusal(facts(NodeStanding::forming)), "initial_members"));
   auto member = facts(NodeStanding::member);
