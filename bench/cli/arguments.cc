@@ -14,7 +14,6 @@
 #include "base/limits.h"
 #include "bench/cli/compare_arguments.h"
 #include "bench/cli/exit_codes.h"
-#include "bench/protocols/protocol.h"
 #include "client/cli/command_line.h"
 #include "client/cli/seed_list.h"
 
@@ -113,11 +112,6 @@ Result<void> check_protocol(const Settings& settings) {
   }
   if (settings.is_adding || settings.mix.read_modify_write > 0) {
     return wrong("--add and workload f need --protocol coterie");
-  }
-  if (settings.protocol == "etcd" &&
-      settings.values.most * settings.pipeline > etcd_grpc_window_bytes) {
-    return wrong("with --protocol etcd, --value-size times --pipeline may be at most " +
-                 std::to_string(etcd_grpc_window_bytes));
   }
   return {};
 }

@@ -26,7 +26,6 @@ Result<LoadedSystem> LoadedSystem::start(const System& system, const Options& op
   if (!running) return std::unexpected(running.error());
   subject.running_.emplace(std::move(*running));
   subject.pids_ = subject.running_->pids();
-  subject.has_pipeline_ = system.has_pipeline;
   if (auto loaded = subject.load(options.settings, interrupted); !loaded) {
     return std::unexpected(loaded.error());
   }
@@ -46,7 +45,7 @@ Result<void> LoadedSystem::load(Settings settings, const std::atomic<bool>& inte
   settings.pipeline = load_pipeline;
   settings.is_loading = true;
   settings.is_running = false;
-  adapt(settings);
+  settings.server_pids = pids_;
   Target target{.make_session = {}, .space = space_};
   if (running_) target.make_session = running_->sessions(settings, *space_);
   auto report = run(settings, no_events, interrupted, target);
@@ -63,20 +62,13 @@ Result<PhaseReport> LoadedSystem::measure(Settings settings,
   settings.is_loading = false;
   settings.is_running = true;
   settings.records = records();
-  adapt(settings);
+  settings.server_pids = pids_;
   Target target{.make_session = {}, .space = space_};
   if (running_) target.make_session = running_->sessions(settings, *space_);
   auto report = run(settings, no_events, interrupted, target);
   if (!report) return std::unexpected(report.error());
   if (!report->run) return fail(ErrorCode::closed, "interrupted");
   return std::move(*report->run);
-}
-
-void LoadedSystem::adapt(Settings& settings) const {
-  settings.server_pids = pids_;
-  if (has_pipeline_) return;
-  settings.connections *= settings.pipeline;
-  settings.pipeline = 1;
 }
 
 }  // namespace coterie::bench

@@ -44,12 +44,10 @@ class LoadedSystem {
  private:
   explicit LoadedSystem(const Settings& settings);
   Result<void> load(Settings settings, const std::atomic<bool>& interrupted);
-  void adapt(Settings& settings) const;
 
   std::optional<TemporaryDirectory> directory_;
   // Declared after directory_, so that the servers stop before their directory is removed.
   std::optional<RunningSystem> running_;
-  bool has_pipeline_ = true;
   std::vector<int> pids_;
   std::shared_ptr<KeySpace> space_;
 };

@@ -41,9 +41,6 @@ struct System {
   std::string_view title;  // the display name, including the relevant settings
   std::string_view program;
   std::string_view package;  // name of the Debian package; empty for Coterie
-  /// False if a connection can have only one request in flight. The benchmark then opens more
-  /// connections instead of pipelining.
-  bool has_pipeline = true;
   Result<RunningSystem> (*start)(const System& system, const Place& place);
 };
 

@@ -152,7 +152,7 @@ Result<RunningSystem> start_etcd(const System& system, const Place& place) {
     members += (i == 0 ? "peer" : ",peer") + std::to_string(i) + "=" + url(peers + i);
   }
   RunningSystem running;
-  WireTarget target{.servers = {}, .make_protocol = etcd_protocol, .route = {}};
+  WireTarget target{.servers = {}, .make_protocol = etcd_grpc_protocol, .route = {}};
   for (std::size_t i = 0; i < peers; ++i) {
     target.servers.push_back(loopback((*ports)[i]));
     const std::string name = "peer" + std::to_string(i);

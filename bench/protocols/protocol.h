@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -33,6 +32,8 @@ class Protocol {
   virtual void write(std::string_view key, std::string_view value, std::string& out) = 0;
   /// Adds bytes that have arrived from the server.
   virtual void feed(std::string_view bytes) = 0;
+  /// Appends bytes to `out` that must not wait for the next request. Call it after feed().
+  virtual void resume(std::string& /*out*/) {}
   /// Returns the next answer, or nullopt if it is still incomplete. Returns an error if the bytes
   /// are not a valid answer.
   [[nodiscard]] virtual Result<std::optional<Answer>> next() = 0;
@@ -48,13 +49,9 @@ using MakeProtocol = std::function<std::unique_ptr<Protocol>()>;
 [[nodiscard]] std::unique_ptr<Protocol> waiting_resp_protocol();
 /// Returns the protocol for memcached, which uses the meta commands `mg` and `ms`.
 [[nodiscard]] std::unique_ptr<Protocol> memcache_protocol();
-/// Returns the protocol for etcd's HTTP gateway: JSON over one persistent connection.
-[[nodiscard]] std::unique_ptr<Protocol> etcd_protocol();
 /// Returns the gRPC protocol that etcd's own clients use. The nghttp2 library handles the HTTP/2
-/// frames. The values of all requests in flight on one connection must total at most
-/// etcd_grpc_window_bytes.
+/// frames.
 [[nodiscard]] std::unique_ptr<Protocol> etcd_grpc_protocol();
-inline constexpr std::size_t etcd_grpc_window_bytes = 16U << 10;
 
 /// Returns the slot of a key in a Redis cluster: its CRC16 modulo 16384.
 [[nodiscard]] std::uint16_t redis_slot(std::string_view key);

@@ -1,5 +1,6 @@
 #include <nghttp2/nghttp2.h>
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <utility>
@@ -12,6 +13,9 @@ namespace {
 
 /// A gRPC message begins with one byte of flags and four bytes of length.
 constexpr std::size_t grpc_prefix_bytes = 5;
+/// A quarter of HTTP/2's initial window. The server stops sending when the window is used up, so
+/// the client acknowledges this many received bytes without waiting for the next request.
+constexpr std::size_t unacknowledged_bytes_most = 16U << 10;
 
 /// Encodes a protobuf field of type `bytes`.
 std::string bytes_field(int number, std::string_view bytes) {
@@ -49,7 +53,7 @@ nghttp2_nv http2_header(std::string_view name, std::string_view value) {
 }
 
 /// Speaks gRPC to etcd. HTTP/2 acknowledgements, such as answers to pings, are not sent at once but
-/// with the next request.
+/// with the next request, unless flow control would stall a large request or answer.
 class EtcdGrpcProtocol final : public Protocol {
  public:
   EtcdGrpcProtocol() {
@@ -78,6 +82,13 @@ class EtcdGrpcProtocol final : public Protocol {
   void feed(std::string_view bytes) override {
     const auto* first = reinterpret_cast<const std::uint8_t*>(bytes.data());
     if (nghttp2_session_mem_recv(session_, first, bytes.size()) < 0) is_broken_ = true;
+    unacknowledged_bytes_ += bytes.size();
+  }
+
+  void resume(std::string& out) override {
+    const bool has_unsent = std::ranges::any_of(
+        streams_, [](const auto& each) { return !each.second.request.empty(); });
+    if (has_unsent || unacknowledged_bytes_ >= unacknowledged_bytes_most) send(out);
   }
 
   [[nodiscard]] Result<std::optional<Answer>> next() override {
@@ -144,6 +155,11 @@ class EtcdGrpcProtocol final : public Protocol {
         nghttp2_submit_request(session_, nullptr, headers.data(), headers.size(), &body, nullptr);
     if (id < 0) is_broken_ = true;
     streams_[id] = std::move(stream);
+    send(out);
+  }
+
+  void send(std::string& out) {
+    unacknowledged_bytes_ = 0;
     for (;;) {
       const std::uint8_t* bytes = nullptr;
       const ssize_t size = nghttp2_session_mem_send(session_, &bytes);
@@ -154,6 +170,7 @@ class EtcdGrpcProtocol final : public Protocol {
 
   Streams streams_;
   nghttp2_session* session_ = nullptr;
+  std::size_t unacknowledged_bytes_ = 0;
   bool is_broken_ = false;
 };
 

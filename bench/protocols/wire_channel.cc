@@ -98,6 +98,7 @@ void WireChannel::receive() {
     return break_off({.code = ErrorCode::unavailable, .message = "the server has closed"});
   }
   protocol_->feed({buffer.data(), static_cast<std::size_t>(got)});
+  protocol_->resume(out_);
   events_.on_batch(true);
   hand_out();
   events_.on_batch(false);

@@ -20,6 +20,27 @@ std::vector<Answer> answers_of(Protocol& protocol, std::string_view bytes) {
   return out;
 }
 
+enum class Http2 : char { data = 0, headers = 1, settings = 4, window_update = 8 };
+
+std::string http2_frame(Http2 type, char stream, const std::string& payload, char flags = 0) {
+  const auto high = static_cast<char>(payload.size() >> 8);
+  const auto low = static_cast<char>(payload.size());
+  return std::string{0, high, low, static_cast<char>(type), flags, 0, 0, 0, stream} + payload;
+}
+
+/// Returns the frame that begins an answer, with the HTTP status 200.
+std::string grpc_head(char stream) {
+  constexpr char ends_headers = 4;
+  return http2_frame(Http2::headers, stream, "\x88", ends_headers);
+}
+
+std::string grpc_answer(char stream, const std::string& message, char status) {
+  constexpr char ends_stream = 5;
+  const std::string trailer = std::string("\0\x0bgrpc-status\x01", 14) + status;
+  return grpc_head(stream) + http2_frame(Http2::data, stream, message) +
+         http2_frame(Http2::headers, stream, trailer, ends_stream);
+}
+
 }  // namespace
 
 TEST_CASE("Redis' protocol") {
@@ -61,29 +82,45 @@ TEST_CASE("memcached's meta protocol") {
   CHECK_FALSE(protocol->next());
 }
 
-TEST_CASE("etcd's gateway") {
-  const auto protocol = etcd_protocol();
+TEST_CASE("etcd's gRPC: a found key, a missing key and a refusal") {
+  const auto protocol = etcd_grpc_protocol();
   std::string out;
-  protocol->write("abcd", "xy", out);
-  CHECK(out.ends_with("\r\n\r\n{\"key\":\"YWJjZA==\",\"value\":\"eHk=\"}"));
-  CHECK(out.contains("POST /v3/kv/put HTTP/1.1\r\n"));
-  CHECK(out.contains("Content-Length: 33\r\n"));
   for (int i = 0; i < 3; ++i) protocol->read("abc", out);
-  CHECK(out.ends_with("{\"key\":\"YWJj\"}"));
-  const std::string head = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n";
+  CHECK(
+      out.ends_with("\x0a\x03"
+                    "abc"));
+  const std::string only_header("\0\0\0\0\x02\x0a\0", 7);
   const auto answers = answers_of(
-      *protocol, head + "Content-Length: 2\r\n\r\n{}" + head +
-                     "content-length: 9\r\n\r\n{\"kvs\":1}" + head +
-                     "Transfer-Encoding: chunked\r\n\r\n3\r\n{\"k\r\n6\r\nvs\":1}\r\n0\r\n\r\n" +
-                     "HTTP/1.1 503 Unavailable\r\nContent-Length: 4\r\n\r\nbusy");
-  REQUIRE(answers.size() == 4);
-  CHECK_FALSE(answers[0].is_missing);  // an answer to a write is never "missing"
-  CHECK_FALSE(answers[1].is_missing);
-  CHECK_FALSE(answers[2].is_missing);
-  CHECK(answers[3].refusal == "busy");
-  protocol->read("abc", out);
-  CHECK(answers_of(*protocol, head + "Content-Length: 2\r\n\r\n{}").at(0).is_missing);
-  protocol->read("abc", out);
-  protocol->feed("SSH-2.0\r\n\r\n");
-  CHECK_FALSE(protocol->next());
+      *protocol, http2_frame(Http2::settings, 0, "") + grpc_answer(1, only_header + "more", '0') +
+                     grpc_answer(3, only_header, '0') + grpc_answer(5, "", '8'));
+  REQUIRE(answers.size() == 3);
+  CHECK_FALSE(answers[0].is_missing);
+  CHECK_FALSE(answers[0].refusal);
+  CHECK(answers[1].is_missing);
+  CHECK(answers[2].refusal);
+}
+
+TEST_CASE("etcd's gRPC: a large request goes on when the server widens the window") {
+  const auto protocol = etcd_grpc_protocol();
+  std::string out;
+  protocol->write("key", std::string(100'000, 'v') + "end", out);
+  CHECK_FALSE(out.ends_with("end"));
+  const std::string wider("\0\x01\0\0", 4);
+  protocol->feed(http2_frame(Http2::settings, 0, "") + http2_frame(Http2::window_update, 0, wider) +
+                 http2_frame(Http2::window_update, 1, wider));
+  protocol->resume(out);
+  CHECK(out.ends_with("end"));
+}
+
+TEST_CASE("etcd's gRPC: only a large answer is acknowledged before the next request") {
+  const auto protocol = etcd_grpc_protocol();
+  std::string out;
+  protocol->read("key", out);
+  out.clear();
+  protocol->feed(http2_frame(Http2::settings, 0, "") + grpc_head(1));
+  protocol->resume(out);
+  CHECK(out.empty());
+  for (int i = 0; i < 3; ++i) protocol->feed(http2_frame(Http2::data, 1, std::string(16'000, 'v')));
+  protocol->resume(out);
+  CHECK(out.contains(http2_frame(Http2::window_update, 1, "size").substr(0, 9)));
 }
