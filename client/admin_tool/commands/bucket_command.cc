@@ -29,11 +29,6 @@ std::string plain(const Json& value) {
   return value.is_string() ? value.get<std::string>() : value.dump();
 }
 
-std::pair<std::uint64_t, std::uint64_t> epoch_in(const Json& object) {
-  const auto& epoch = object.at("epoch");
-  return {number(epoch, "lineage"), number(epoch, "number")};
-}
-
 }  // namespace
 
 void wait_for_others(const Options& options) {
@@ -54,24 +49,20 @@ void wait_for_others(const Options& options) {
 }
 
 Result<std::string> nodes_behind(const std::string& document) {
-  try {
-    const Json members = Json::parse(document);
-    const auto ours = epoch_in(members.at("cluster"));
+  return read_document<Json>(document, [&](const Json& members) {
+    const auto ours = epoch_of(members.at("cluster"));
     std::string out;
     for (const auto& node : members.at("nodes")) {
       const bool counts = node.at("member").get<bool>() && node.at("state") == "alive";
-      if (!counts || node.at("epoch").is_null() || epoch_in(node) >= ours) continue;
+      if (!counts || node.at("epoch").is_null() || epoch_of(node) >= ours) continue;
       out += (out.empty() ? "" : ", ") + node.at("name").get<std::string>();
     }
     return out;
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 Result<Rendered> buckets_view(const std::string& document, bool use_color) {
-  try {
-    const Json ring = Json::parse(document);
+  return read_document<Json>(document, [&](const Json& ring) {
     Table table({{"bucket"},
                  {"r", true},
                  {"w", true},
@@ -93,9 +84,7 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {seconds == 0 ? "never" : seconds_text(seconds)}});
     }
     return Rendered{.text = table.text(use_color)};
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 namespace {

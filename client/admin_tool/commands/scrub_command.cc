@@ -121,18 +121,15 @@ int run_scrub(const Options& options, const ScrubOptions& own) {
 }  // namespace
 
 Result<Rendered> scrub_view(const std::string& merged, bool use_color) {
-  try {
-    auto out = scrub_rendered(Json::parse(merged), use_color);
+  return read_document<Json>(merged, [&](const Json& document) {
+    auto out = scrub_rendered(document, use_color);
     out.text += silent_text(merged, use_color);
     return out;
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 Result<Progress> scrub_progress(const std::string& merged, const std::vector<std::string>& ids) {
-  try {
-    const auto document = Json::parse(merged);
+  return read_document<Json>(merged, [&](const Json& document) {
     Progress out{.silent = document.at("silent").size()};
     for (const auto& node : document.at("nodes")) {
       const bool is_asked = std::ranges::find(ids, node.at("node").get<std::string>()) != ids.end();
@@ -143,9 +140,7 @@ Result<Progress> scrub_progress(const std::string& merged, const std::vector<std
       out.line += state_of(node);
     }
     return out;
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 Command scrub_command() {

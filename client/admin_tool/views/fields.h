@@ -1,14 +1,51 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <type_traits>
+#include <utility>
 
+#include "base/error.h"
+
+/// Helpers that read the JSON documents of nodes. `Json` is a template parameter so that this
+/// header need not include nlohmann/json.
 namespace coterie::admin_tool {
 
-/// Returns a numeric field of a node's JSON response. Throws a nlohmann/json exception if the field
-/// is missing. `Json` is a template parameter so that this header need not include that library.
+/// Parses `text` and returns what `read` makes of the document. `read` may throw the exceptions of
+/// nlohmann/json, as the functions below do if a field is missing or has another type.
+/// Error: `corrupt` if the text is not JSON, or if `read` throws such an exception.
+template <class Json, class Read>
+[[nodiscard]] Result<std::invoke_result_t<Read, const Json&>> read_document(const std::string& text,
+                                                                            Read read) {
+  try {
+    return read(Json::parse(text));
+  } catch (const typename Json::exception& error) {
+    return fail(ErrorCode::corrupt, error.what());
+  }
+}
+
 template <class Json>
 [[nodiscard]] std::uint64_t number(const Json& object, const char* field) {
   return object.at(field).template get<std::uint64_t>();
+}
+
+/// A lineage and a number. Later epochs compare greater.
+using EpochNumbers = std::pair<std::uint64_t, std::uint64_t>;
+
+/// Returns the field "epoch" of `object`, or zeros if it is null.
+template <class Json>
+[[nodiscard]] EpochNumbers epoch_of(const Json& object) {
+  const Json& epoch = object.at("epoch");
+  if (epoch.is_null()) return {0, 0};
+  return {number(epoch, "lineage"), number(epoch, "number")};
+}
+
+/// Formats the field "epoch" of `object`, as in "1.42". Returns "-" if it is null.
+template <class Json>
+[[nodiscard]] std::string epoch_text(const Json& object) {
+  if (object.at("epoch").is_null()) return "-";
+  const auto [lineage, count] = epoch_of(object);
+  return std::to_string(lineage) + "." + std::to_string(count);
 }
 
 }  // namespace coterie::admin_tool

@@ -306,10 +306,6 @@ std::string beside(const Json& document) {
   return out;
 }
 
-std::string change_epoch_text(const Json& epoch) {
-  return epoch.at("lineage").dump() + "." + epoch.at("number").dump();
-}
-
 std::string where_of(const Json& document) {
   return "node " + document.at("name").get<std::string>();
 }
@@ -362,7 +358,7 @@ Rendered with_plan(const Json& document, const PlanLook& look) {
   out.text = warning_lines(plan, look.use_color);
   if (!out.text.empty()) out.text += "\n";
   out.text += "plan " + painted(hash, Color::good, look.use_color) + " for epoch " +
-              change_epoch_text(document.at("epoch")) + ", ";
+              epoch_text(document) + ", ";
   const bool moves = number(plan, "changing") > 0;
   out.text += is_staged ? "staged at " + where_of(document) + ":\n"
               : moves
@@ -384,15 +380,6 @@ Rendered with_plan(const Json& document, const PlanLook& look) {
                 " --force" + look.again + "\n";
   }
   return out;
-}
-
-template <class Render>
-Result<Rendered> plan_rendered(const std::string& document, Render render) {
-  try {
-    return render(Json::parse(document));
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
 }
 
 bool is_staged_of(const Json& staged, const std::string& node) {
@@ -465,13 +452,13 @@ std::string warnings_of(const std::string& document, const std::string& hash) {
 }
 
 Result<Rendered> plan_view(const std::string& document, const PlanLook& look) {
-  return plan_rendered(document, [&look](const Json& json) {
+  return read_document<Json>(document, [&look](const Json& json) {
     return json.at("plan").is_null() ? without_plan(json, look) : with_plan(json, look);
   });
 }
 
 Result<Rendered> staged_view(const std::string& document, const PlanLook& look) {
-  return plan_rendered(document, [&look](const Json& json) {
+  return read_document<Json>(document, [&look](const Json& json) {
     const auto& staged = json.at("staged");
     Rendered out;
     if (!look.removed.empty() && !is_staged_of(staged, look.removed)) {

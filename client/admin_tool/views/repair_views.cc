@@ -101,8 +101,7 @@ Rendered repair_rendered(const Json& merged, bool use_color) {
 
 Result<RepairProgress> repair_progress(const std::string& merged,
                                        const std::vector<std::string>& ids) {
-  try {
-    const auto document = Json::parse(merged);
+  return read_document<Json>(merged, [&](const Json& document) {
     RepairProgress out{.silent = document.at("silent").size()};
     for (const auto& node : document.at("nodes")) {
       const auto& command = node.at("command");
@@ -110,9 +109,7 @@ Result<RepairProgress> repair_progress(const std::string& merged,
       if (is_asked && !command.is_null()) add(out, command);
     }
     return out;
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 std::string progress_text(const RepairProgress& progress) {
@@ -132,13 +129,11 @@ std::string progress_text(const RepairProgress& progress) {
 }
 
 Result<Rendered> repair_view(const std::string& merged, bool use_color) {
-  try {
-    auto out = repair_rendered(Json::parse(merged), use_color);
+  return read_document<Json>(merged, [&](const Json& document) {
+    auto out = repair_rendered(document, use_color);
     out.text += silent_text(merged, use_color);
     return out;
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 }  // namespace coterie::admin_tool

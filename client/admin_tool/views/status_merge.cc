@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/limits.h"
+#include "client/admin_tool/views/fields.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -207,9 +208,8 @@ Json merge(const Fetched& asked, const std::vector<OtherAnswer>& others) {
 }  // namespace
 
 Result<std::vector<OtherDoor>> other_doors(const std::string& status) {
-  try {
+  return read_document<Json>(status, [&](const Json& document) {
     std::vector<OtherDoor> out;
-    const Json document = Json::parse(status);
     for (const auto& node : document.at("nodes")) {
       const auto& door = node.at("addresses").at("admin");
       const auto& state = node.at("state");
@@ -220,9 +220,7 @@ Result<std::vector<OtherDoor>> other_doors(const std::string& status) {
       out.push_back({node.at("id").get<std::string>(), *address, node.at("member").get<bool>()});
     }
     return out;
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 Result<std::string> merge_status(const Fetched& asked, const std::vector<OtherAnswer>& others) {

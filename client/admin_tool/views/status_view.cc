@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/admin_tool/views/fields.h"
 #include "client/admin_tool/views/table.h"
 #include "client/admin_tool/views/views.h"
 
@@ -97,15 +98,13 @@ std::string thin_lines(const Json& partitions) {
 
 std::string cluster_lines(const Json& status) {
   const auto& cluster = status.at("cluster");
-  const auto& epoch = cluster.at("epoch");
   std::string out = "cluster " + cluster.at("name").get<std::string>();
-  if (epoch.is_null()) return out + ", no epoch yet\n";
+  if (cluster.at("epoch").is_null()) return out + ", no epoch yet\n";
   const auto copies = cluster.at("replicas").get<std::uint64_t>();
   const std::string resize = cluster.contains("new_replicas")
                                  ? " (changing to " + cluster.at("new_replicas").dump() + ")"
                                  : "";
-  out += ", epoch " + std::to_string(epoch.at("lineage").get<std::uint64_t>()) + "." +
-         std::to_string(epoch.at("number").get<std::uint64_t>()) +
+  out += ", epoch " + epoch_text(cluster) +
          (cluster.at("epoch_agreed").get<bool>() ? " (all agree)" : " (NOT all agree)") + ", " +
          std::to_string(copies) + (copies == 1 ? " copy" : " copies") + resize + ", quorum " +
          std::to_string(status.at("partitions").at("quorum").get<std::uint64_t>()) + "\n";
@@ -251,13 +250,6 @@ Cell skew_cell(const Json& node) {
   return {(ms > 0 ? "+" : "") + std::to_string(ms) + " ms"};
 }
 
-std::string node_epoch_text(const Json& node) {
-  const auto& epoch = node.at("epoch");
-  if (epoch.is_null()) return "-";
-  return std::to_string(epoch.at("lineage").get<std::uint64_t>()) + "." +
-         std::to_string(epoch.at("number").get<std::uint64_t>());
-}
-
 std::string client_address(const Json& node) {
   const auto& address = node.at("addresses").at("client");
   if (!address.is_null()) return address.get<std::string>();
@@ -304,7 +296,7 @@ std::string node_table(const Json& status, bool use_color) {
          {client_address(node)},
          state_cell(node),
          seen_cell(node),
-         {with_epoch ? node_epoch_text(node) : ""},
+         {with_epoch ? epoch_text(node) : ""},
          {with_weight ? with_commas(node.at("weight").get<std::uint64_t>()) : ""},
          {is_member ? with_commas(node.at("partitions").get<std::uint64_t>()) : "no member"},
          figure(report, "records", with_commas),
@@ -336,8 +328,7 @@ std::string silent_doors(const Json& status) {
 }  // namespace
 
 Result<Rendered> status_view(const std::string& document, bool use_color) {
-  try {
-    const Json status = Json::parse(document);
+  return read_document<Json>(document, [&](const Json& status) {
     Rendered out{.is_well = status.at("verdict").at("level") == "ok"};
     out.text = headline(status, use_color) + "\n" + cluster_lines(status) +
                background_lines(status) + contention_line(status) + tls_lines(status) + "\n" +
@@ -345,9 +336,7 @@ Result<Rendered> status_view(const std::string& document, bool use_color) {
     const std::string silent = silent_doors(status);
     if (!silent.empty()) out.text += "\n" + silent;
     return out;
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 }  // namespace coterie::admin_tool

@@ -20,14 +20,6 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::size_t streams_shown = 12;
 
-using EpochNumbers = std::pair<std::uint64_t, std::uint64_t>;
-
-EpochNumbers epoch_of(const Json& node) {
-  const auto& epoch = node.at("epoch");
-  if (epoch.is_null()) return {0, 0};
-  return {number(epoch, "lineage"), number(epoch, "number")};
-}
-
 /// The changes of owners in progress, keyed by change number.
 using Changes = std::map<std::uint64_t, Json>;
 
@@ -269,8 +261,7 @@ std::string change_text(const Json& merged, const Json& change, bool with_all, b
 }
 
 Result<Rendered> transfers(const std::string& merged, bool with_all, bool use_color) {
-  try {
-    const Json document = Json::parse(merged);
+  return read_document<Json>(merged, [&](const Json& document) {
     Rendered out;
     const auto changes = changes_of(document);
     if (changes.empty()) {
@@ -286,9 +277,7 @@ Result<Rendered> transfers(const std::string& merged, bool with_all, bool use_co
     }
     out.text += silent_text(merged, use_color);
     return out;
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  });
 }
 
 }  // namespace

@@ -91,12 +91,9 @@ std::string silent_text(const std::string& merged, bool use_color) {
 }
 
 Result<Rendered> handoff_view(const std::string& merged, bool use_color) {
-  try {
-    return Rendered{.text = handoff_text(Json::parse(merged), use_color) +
-                            silent_text(merged, use_color)};
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
+  return read_document<Json>(merged, [&](const Json& document) {
+    return Rendered{.text = handoff_text(document, use_color) + silent_text(merged, use_color)};
+  });
 }
 
 }  // namespace coterie::admin_tool

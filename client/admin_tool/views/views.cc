@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/limits.h"
+#include "client/admin_tool/views/fields.h"
 #include "client/admin_tool/views/stream_views.h"
 #include "client/admin_tool/views/table.h"
 
@@ -17,21 +18,6 @@ using Json = nlohmann::ordered_json;
 std::string text_or_dash(const Json& value) {
   if (value.is_null()) return "-";
   return value.is_string() ? value.get<std::string>() : value.dump();
-}
-
-template <class Render>
-Result<Rendered> rendered(const std::string& document, Render render) {
-  try {
-    return Rendered{.text = render(Json::parse(document))};
-  } catch (const Json::exception& error) {
-    return fail(ErrorCode::corrupt, error.what());
-  }
-}
-
-std::string epoch_text(const Json& epoch) {
-  if (epoch.is_null()) return "-";
-  return std::to_string(epoch.at("lineage").get<std::uint64_t>()) + "." +
-         std::to_string(epoch.at("number").get<std::uint64_t>());
 }
 
 /// Returns a table cell that shows how far the clock of `node` is ahead of or behind the clock of
@@ -73,7 +59,7 @@ std::string members_text(const Json& document, bool use_color) {
                {text_or_dash(node.at("weight"))},
                {text_or_dash(node.at("partitions"))},
                {node.value("voter", false) ? "yes" : ""},
-               {epoch_text(node.at("epoch"))},
+               {epoch_text(node)},
                {text_or_dash(addresses.at("client"))},
                {text_or_dash(addresses.at("peer"))},
                {text_or_dash(addresses.at("gossip"))},
@@ -95,7 +81,7 @@ std::string names_of(const Json& ids) {
 
 std::string ring_text(const Json& document, bool use_color) {
   const auto& partitions = document.at("partitions");
-  std::string out = "epoch " + epoch_text(document.at("cluster").at("epoch")) + ", " +
+  std::string out = "epoch " + epoch_text(document.at("cluster")) + ", " +
                     with_commas(document.at("partitions_total").get<std::uint64_t>()) +
                     " partitions, " + text_or_dash(document.at("cluster").at("replicas")) +
                     " copies of each\n\n";
@@ -253,8 +239,7 @@ std::string explain_text(const Json& document, bool use_color) {
   }
   out += "\ntoken " + text_or_dash(placement.at("token")) + " is in partition " +
          text_or_dash(placement.at("partition")) + " (configuration " +
-         text_or_dash(placement.at("configuration")) + ", epoch " +
-         epoch_text(placement.at("epoch")) + ")\n";
+         text_or_dash(placement.at("configuration")) + ", epoch " + epoch_text(placement) + ")\n";
   const auto stage = placement.value("stage", "stable");  // Older builds do not send this field.
   if (stage != "stable") {
     out += "the owners of this partition are changing (" + stage_words(stage) +
@@ -292,19 +277,23 @@ std::string config_text(const Json& document, bool use_color) {
 }  // namespace
 
 Result<Rendered> members_view(const std::string& document, bool use_color) {
-  return rendered(document, [&](const Json& json) { return members_text(json, use_color); });
+  return read_document<Json>(
+      document, [&](const Json& json) { return Rendered{.text = members_text(json, use_color)}; });
 }
 
 Result<Rendered> ring_view(const std::string& document, bool use_color) {
-  return rendered(document, [&](const Json& json) { return ring_text(json, use_color); });
+  return read_document<Json>(
+      document, [&](const Json& json) { return Rendered{.text = ring_text(json, use_color)}; });
 }
 
 Result<Rendered> explain_view(const std::string& document, bool use_color) {
-  return rendered(document, [&](const Json& json) { return explain_text(json, use_color); });
+  return read_document<Json>(
+      document, [&](const Json& json) { return Rendered{.text = explain_text(json, use_color)}; });
 }
 
 Result<Rendered> config_view(const std::string& document, bool use_color) {
-  return rendered(document, [&](const Json& json) { return config_text(json, use_color); });
+  return read_document<Json>(
+      document, [&](const Json& json) { return Rendered{.text = config_text(json, use_color)}; });
 }
 
 std::string error_text(const std::string& document) {
