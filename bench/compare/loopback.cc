@@ -21,7 +21,7 @@ namespace {
 constexpr std::uint16_t lowest_port = 10'000;
 constexpr int tries_most = 10'000;
 
-sockaddr_in loopback(std::uint16_t port) {
+sockaddr_in loopback_socket_address(std::uint16_t port) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -31,7 +31,7 @@ sockaddr_in loopback(std::uint16_t port) {
 
 FileDescriptor bound(int type, std::uint16_t port) {
   FileDescriptor socket(::socket(AF_INET, type | SOCK_CLOEXEC, 0));
-  const sockaddr_in address = loopback(port);
+  const sockaddr_in address = loopback_socket_address(port);
   if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
     return {};
   }
@@ -68,7 +68,7 @@ Result<std::vector<std::uint16_t>> free_ports(std::size_t count) {
 
 bool accepts(std::uint16_t port) {
   const FileDescriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const sockaddr_in address = loopback(port);
+  const sockaddr_in address = loopback_socket_address(port);
   return ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
 }
 
@@ -76,7 +76,7 @@ std::optional<std::string> http_get(std::uint16_t port, const std::string& path)
   const FileDescriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const timeval patience{.tv_sec = 2, .tv_usec = 0};
   ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-  const sockaddr_in address = loopback(port);
+  const sockaddr_in address = loopback_socket_address(port);
   if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
     return std::nullopt;
   }
