@@ -15,7 +15,7 @@ constexpr std::uint8_t format = 1;
 constexpr std::size_t step_least = 8;
 constexpr std::size_t result_least = 4;
 
-Step read_step(ByteReader& reader) {
+Step read_batch_step(ByteReader& reader) {
   Step step{.sort_key = reader.sized()};
   step.condition = static_cast<Condition>(reader.u8());
   step.revision = reader.varint();
@@ -157,7 +157,7 @@ Result<Batch> decode_batch(BytesView bytes) {
   Batch out;
   out.steps.reserve(count);
   for (std::uint64_t i = 0; i < count; ++i) {
-    out.steps.push_back(read_step(reader));
+    out.steps.push_back(read_batch_step(reader));
     if (auto good = check_step(out.steps.back()); reader.ok() && !good) {
       return std::unexpected(good.error());
     }

@@ -9,51 +9,41 @@ void Fields::refuse(std::string_view what, ErrorCode code) {
   error_ = Error{.code = code, .message = std::string(message_) + ": " + std::string(what)};
 }
 
-void Fields::refuse_size(std::size_t size, std::size_t most, std::string_view name,
-                         std::string_view unit) {
+void Fields::refuse_size(std::size_t size, std::size_t most, Name name, std::string_view unit) {
   refuse(std::string(name) + " has " + std::to_string(size) + std::string(unit) + "; at most " +
              std::to_string(most) + " are allowed",
          ErrorCode::too_large);
 }
 
-void Fields::refuse_value(std::string_view name, std::uint64_t value, std::string_view why) {
+void Fields::refuse_value(Name name, std::uint64_t value, std::string_view why) {
   refuse(std::string(name) + " is " + std::to_string(value) + "; " + std::string(why),
          ErrorCode::corrupt);
 }
 
-Evidence Fields::evidence(const fb::Evidence* evidence) {
-  if (evidence == nullptr) return {};
-  Evidence out{.agreed = !evidence->disagreed(),
-               .repaired = evidence->repaired(),
-               .hints = evidence->hints()};
-  const auto* answered = evidence->answered();
-  const std::uint32_t size = count(answered, limits::evidence_nodes, "evidence");
-  // FlatBuffers' verifier does not check the alignment of vectors of structs.
-  const bool aligned =
-      size == 0 || reinterpret_cast<std::uintptr_t>(answered->Data()) % alignof(fb::Id128) == 0;
-  if (!require(aligned, "a list of ids is not aligned to 8 bytes")) return out;
-  out.answered.reserve(size);
-  for (std::uint32_t i = 0; i < size; ++i) out.answered.push_back(to_id<NodeId>(answered->Get(i)));
-  return out;
+void Fields::refuse_empty(Name name) {
+  refuse(std::string(name) + " is empty", ErrorCode::corrupt);
 }
 
-SiblingViews Fields::siblings(
-    const flatbuffers::Vector<flatbuffers::Offset<fb::Sibling>>* siblings) {
-  SiblingViews out;
-  const std::uint32_t size = count(siblings, limits::siblings_a_frame, "the list of siblings");
-  out.reserve(size);
-  for (std::uint32_t i = 0; i < size; ++i) {
-    const fb::Sibling& sibling = *siblings->Get(i);
-    out.push_back({.value = bytes(sibling.value(), limits::value_bytes_most, "a value"),
-                   .timestamp = Timestamp{sibling.timestamp()},
-                   .expires_ms = sibling.expires_ms()});
+void Fields::refuse_above(Name name, std::uint64_t value, std::uint64_t most) {
+  refuse_value(name, value, "it must be at most " + std::to_string(most));
+}
+
+void Fields::read(std::uint8_t code, ErrorCode& out, Name /*name*/) {
+  require(code != 0, "the error code is missing");
+  // Treat an unknown error code from a newer build as `internal`, because this build cannot tell
+  // what it means.
+  const bool is_known = code <= std::to_underlying(last_error_code);
+  out = is_known ? static_cast<ErrorCode>(code) : ErrorCode::internal;
+}
+
+void Fields::read(const flatbuffers::Vector<std::uint8_t>* field, std::vector<TreeState>& out,
+                  Name name, std::size_t most) {
+  BytesView states;
+  read(field, states, name, most);
+  out.reserve(states.size());
+  for (const char state : states) {
+    read(static_cast<std::uint8_t>(state), out.emplace_back(), "the state of a tree");
   }
-  return out;
-}
-
-EpochNumber Fields::epoch_number(const fb::EpochNumber* number) {
-  if (number == nullptr) return {};
-  return {.lineage = number->lineage(), .number = number->number()};
 }
 
 }  // namespace coterie::wire

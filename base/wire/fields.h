@@ -2,97 +2,172 @@
 
 #include <messages_generated.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
-#include "base/check.h"
 #include "base/limits.h"
 #include "base/wire/codec.h"
 
 namespace coterie::wire {
 
-using BytesField = const flatbuffers::Vector<std::uint8_t>*;
+/// The generated code for one table of the schema. See mapping.h.
+template <class Table>
+struct Mapping;
 
-/// Reads fields from a verified FlatBuffers table and checks each against its limits. It keeps the
-/// first error, which decode_as() then returns instead of the message. Only the codecs use it.
+/// Returns true if the value says nothing. The attributes `nonempty` and `sparse` use this.
+template <class T>
+[[nodiscard]] bool is_empty(const T& value) {
+  if constexpr (requires { value.empty(); }) {
+    return value.empty();
+  } else {
+    return value == T{};
+  }
+}
+[[nodiscard]] inline bool is_empty(const Evidence& evidence) {
+  return evidence.answered.empty() && evidence.agreed && evidence.repaired == 0 &&
+         evidence.hints == 0;
+}
+
+// The first and the last value of each enum that this build accepts.
+constexpr auto known_values(Role) {
+  return std::pair(Role::client, Role::control);
+}
+constexpr auto known_values(Durability) {
+  return std::pair(Durability{}, Durability::interval);
+}
+constexpr auto known_values(Sloppy) {
+  return std::pair(Sloppy{}, Sloppy::no);
+}
+constexpr auto known_values(Liveness) {
+  return std::pair(Liveness::alive, Liveness::left);
+}
+constexpr auto known_values(TreeState) {
+  return std::pair(TreeState{}, TreeState::refused);
+}
+constexpr auto known_values(RecordState) {
+  return std::pair(RecordState{}, RecordState::damaged);
+}
+constexpr auto known_values(Purging) {
+  return std::pair(Purging::erase, Purging::trim);
+}
+constexpr auto known_values(NodeStanding) {
+  return std::pair(NodeStanding::waiting, NodeStanding::former);
+}
+constexpr auto known_values(EpochVerdict) {
+  return std::pair(EpochVerdict::granted, EpochVerdict::behind);
+}
+constexpr auto known_values(Broadcast::Topic) {
+  return std::pair(Broadcast::Topic{}, Broadcast::Topic{255});
+}
+
+/// Copies fields from a verified FlatBuffers table into a message's struct, and checks them. It
+/// keeps the first error, which decode() then returns instead of the message. There is one read()
+/// for each type of member, so a field whose type does not match its member does not compile.
 class Fields {
  public:
-  Fields(std::string_view message, std::size_t body_bytes)
-      : message_(message), untaken_bytes_(body_bytes) {}
+  using Name = std::string_view;
 
-  /// Reads a byte field, which is empty if absent. The total size of all fields must not exceed the
-  /// size of the frame body. Otherwise many fields of a small frame could point to the same bytes,
-  /// and copying them would use a lot of memory.
-  BytesView bytes(BytesField field, std::size_t most, std::string_view name) {
-    const BytesView bytes = take(field);
-    within(bytes.size(), most, name, " bytes");
-    return bytes;
+  Fields(Name message, std::size_t body_bytes) : message_(message), untaken_bytes_(body_bytes) {}
+
+  // Numbers.
+
+  template <std::integral T>
+  void read(T value, T& out, Name /*name*/) {
+    out = value;
   }
-  /// Reads a record's key as nodes store it (storage/records/key.h).
-  BytesView stored_key(BytesField field) {
-    const BytesView key = bytes(field, limits::stored_key_bytes, "the key");
-    require(key.size() > limits::stored_key_bytes - limits::key_bytes, "the key is too short");
-    return key;
+  template <std::integral T>
+  void read(T value, T& out, Name name, std::uint64_t most) {
+    if (value > most) [[unlikely]]
+      refuse_above(name, value, most);
+    out = value;
   }
-  /// Reads one bound of a range of stored keys. A bound may be one byte longer than the longest
-  /// key, because "just after key K" is written as K followed by a zero byte.
-  BytesView bound(BytesField field, std::string_view name) {
-    return bytes(field, limits::stored_key_bytes + 1, name);
+  template <class Tag, class T>
+  void read(T value, Id<Tag, T>& out, Name /*name*/) {
+    out.value = value;
   }
-  /// Reads the parts of a record's key. The partition key must not be empty.
-  Key key(std::uint32_t bucket, BytesField partition_key, BytesField sort_key) {
-    const Key key{.bucket = BucketId{bucket},
-                  .partition_key = take(partition_key),
-                  .sort_key = take(sort_key)};
-    require(!key.partition_key.empty(), "the partition key is empty");
-    within(key.partition_key.size() + key.sort_key.size(), limits::key_bytes,
-           "partition key and sort key together", " bytes");
-    return key;
+  template <class Enum>
+  requires std::is_enum_v<Enum>
+  void read(std::uint8_t value, Enum& out, Name name) {
+    out = static_cast<Enum>(value);
+    const auto [first, last] = known_values(out);
+    if (out < first || out > last) [[unlikely]] {
+      refuse_value(name, value, "this build does not know this value");
+    }
   }
-  Quorum quorum(std::uint8_t count, std::string_view name) {
+  void read(std::uint8_t count, Quorum& out, Name name) {
     if (count > limits::replicas_most && count < Quorum::quorum) [[unlikely]] {
       refuse_value(name, count, "it must be 0 to 7, 254 (quorum) or 255 (all)");
     }
-    return Quorum{count};
+    out.count = count;
   }
-  Durability durability(std::uint8_t value) {
-    if (value > static_cast<std::uint8_t>(Durability::interval)) [[unlikely]] {
-      refuse_value("durability", value, "this build does not know this value");
-    }
-    return static_cast<Durability>(value);
-  }
-  Sloppy sloppy(std::uint8_t value) {
-    if (value > static_cast<std::uint8_t>(Sloppy::no)) [[unlikely]] {
-      refuse_value("sloppy", value, "this build does not know this value");
-    }
-    return static_cast<Sloppy>(value);
-  }
-  PartitionId partition(std::uint32_t value) {
+  void read(std::uint32_t value, PartitionId& out, Name name) {
     if (value >= limits::partitions_most) [[unlikely]] {
-      refuse_value("partition", value, "no ring has so many partitions");
+      refuse_value(name, value, "no ring has so many partitions");
     }
-    return PartitionId{value};
+    out.value = value;
   }
-  ReplicaScope scope(const fb::Scope& scope) {
-    return {.partition = partition(scope.partition()),
-            .configuration = ConfigurationNumber{scope.configuration()},
-            .generation = Generation{scope.generation()}};
+  void read(std::uint16_t value, ShardIndex& out, Name name) {
+    read(value, out.value, name, limits::shards_most - 1);
   }
-  Evidence evidence(const fb::Evidence* evidence);
-  SiblingViews siblings(const flatbuffers::Vector<flatbuffers::Offset<fb::Sibling>>* siblings);
-  EpochNumber epoch_number(const fb::EpochNumber* number);
-  std::uint64_t time_to_live_ms(std::uint64_t value) {
-    constexpr auto most = static_cast<std::uint64_t>(limits::time_to_live_most.count());
-    if (value > most) [[unlikely]] {
-      refuse_value("the time to live in milliseconds", value,
-                   "at most " + std::to_string(most) + " ms are allowed");
+  void read(std::uint64_t value, Timestamp& out, Name /*name*/) { out.value = value; }
+  void read(std::uint8_t code, ErrorCode& out, Name name);
+
+  // Structs and nested tables. If one is absent, its member keeps its default.
+
+  template <class Part, class T>
+  void read(const Part* part, T& out, Name /*name*/) {
+    if (part != nullptr) read_part(*part, out);
+  }
+  template <class Part, class T>
+  void read(const Part* part, std::optional<T>& out, Name /*name*/) {
+    if (part != nullptr) read_part(*part, out.emplace());
+  }
+
+  // Vectors. An absent vector is empty.
+
+  /// The total size of all byte fields must not exceed the size of the frame body. Otherwise many
+  /// fields of a small frame could point to the same bytes, and copying them would use a lot of
+  /// memory.
+  void read(const flatbuffers::Vector<std::uint8_t>* field, BytesView& out, Name name,
+            std::size_t most) {
+    if (field == nullptr || !require(field->size() <= untaken_bytes_, "its fields overlap")) return;
+    untaken_bytes_ -= field->size();
+    out = {reinterpret_cast<const char*>(field->data()), field->size()};
+    within(out.size(), most, name, " bytes");
+  }
+  void read(const flatbuffers::Vector<std::uint8_t>* field, std::vector<TreeState>& out, Name name,
+            std::size_t most);
+  template <std::integral T>
+  void read(const flatbuffers::Vector<T>* list, std::vector<T>& out, Name name, std::size_t most) {
+    if (list != nullptr && within(list->size(), most, name)) out.assign(list->begin(), list->end());
+  }
+  /// Reads a list of structs or tables up to the first error. Calls `after_entry` after each entry.
+  template <class Entry, class List, class Rule>
+  void read(const flatbuffers::Vector<Entry>* list, List& out, Name name, std::size_t most,
+            const Rule& after_entry) {
+    if (list == nullptr || list->size() == 0 || !within(list->size(), most, name)) return;
+    if constexpr (std::is_pointer_v<Entry>) {
+      // FlatBuffers' verifier does not check the alignment of vectors of structs.
+      const auto address = reinterpret_cast<std::uintptr_t>(list->Data());
+      if (!require(address % alignof(std::remove_pointer_t<Entry>) == 0,
+                   "a list is not aligned to 8 bytes"))
+        return;
     }
-    return value;
+    out.reserve(list->size());
+    for (std::uint32_t i = 0; i < list->size() && !error_; ++i) {
+      out.emplace_back();
+      read_part(*list->Get(i), out.back());
+      after_entry();
+    }
+  }
+  template <class Entry, class List>
+  requires(!std::integral<Entry>) void read(const flatbuffers::Vector<Entry>* list, List& out,
+                                            Name name, std::size_t most) {
+    read(list, out, name, most, [] {});
   }
 
   /// Returns `holds`. If it is false, records an error with the text `what`.
@@ -101,96 +176,63 @@ class Fields {
       refuse(what, code);
     return holds;
   }
-  /// Returns the length of the list. If it exceeds `most`, records an error and returns 0.
-  template <class Vector>
-  std::uint32_t count(const Vector* list, std::size_t most, std::string_view name) {
-    const std::uint32_t size = list == nullptr ? 0 : list->size();
-    return within(size, most, name, " entries") ? size : 0;
+  template <class T>
+  void require_nonempty(const T& value, Name name) {
+    if (is_empty(value)) [[unlikely]]
+      refuse_empty(name);
   }
-  /// Calls `read` for each entry of a list and returns the results. If there are more than `most`
-  /// entries, records an error and returns an empty list.
-  template <class Vector, class Read>
-  auto list(const Vector* list, std::size_t most, std::string_view name, const Read& read) {
-    std::vector<decltype(read(*list->Get(0)))> out;
-    const std::uint32_t size = count(list, most, name);
-    out.reserve(size);
-    for (std::uint32_t i = 0; i < size; ++i) out.push_back(read(*list->Get(i)));
-    return out;
+  /// Returns true if `size` is at most `most`. Otherwise records the error `too_large`.
+  bool within(std::size_t size, std::size_t most, Name name, std::string_view unit = " entries") {
+    if (size > most) [[unlikely]]
+      refuse_size(size, most, name, unit);
+    return size <= most;
   }
+  /// Records the error `corrupt` for a number.
+  [[gnu::noinline]] void refuse_value(Name name, std::uint64_t value, std::string_view why);
 
   [[nodiscard]] std::optional<Error>& error() { return error_; }
 
  private:
-  bool within(std::size_t size, std::size_t most, std::string_view name, std::string_view unit) {
-    if (size <= most) [[likely]]
-      return true;
-    refuse_size(size, most, name, unit);
-    return false;
+  template <class Table, class T>
+  void read_part(const Table& table, T& out) {
+    Mapping<Table>::read(table, out, *this);
   }
-
-  BytesView take(BytesField field) {
-    if (field == nullptr) return {};
-    if (!require(field->size() <= untaken_bytes_, "its fields overlap")) return {};
-    untaken_bytes_ -= field->size();
-    return {reinterpret_cast<const char*>(field->data()), field->size()};
+  template <class Tag>
+  void read_part(const fb::Id128& id, Id128<Tag>& out) {
+    out = {.high = id.high(), .low = id.low()};
+  }
+  void read_part(const fb::EpochNumber& epoch, EpochNumber& out) {
+    out = {.lineage = epoch.lineage(), .number = epoch.number()};
+  }
+  void read_part(const fb::Scope& scope, ReplicaScope& out) {
+    read(scope.partition(), out.partition, "partition");
+    out.configuration.value = scope.configuration();
+    out.generation.value = scope.generation();
+  }
+  void read_part(const fb::TreeRoot& root, TreeRoot& out) {
+    read(root.partition(), out.partition, "partition");
+    out.configuration.value = root.configuration();
+    out.hash = root.hash();
+  }
+  void read_part(const fb::EpochBallot& ballot, EpochBallot& out) {
+    out.round = ballot.round();
+    read_part(ballot.proposer(), out.proposer);
+  }
+  void read_part(const fb::LogMark& log, LogMark& out) {
+    out = {.log_id = log.log_id(), .synced = log.synced()};
   }
 
   // These functions handle rare errors. They are not inline, so that the code that reads every
   // frame stays short.
-  void refuse(std::string_view what, ErrorCode code);
-  void refuse_size(std::size_t size, std::size_t most, std::string_view name,
-                   std::string_view unit);
-  void refuse_value(std::string_view name, std::uint64_t value, std::string_view why);
+  [[gnu::noinline]] void refuse(std::string_view what, ErrorCode code);
+  [[gnu::noinline]] void refuse_empty(Name name);
+  [[gnu::noinline]] void refuse_above(Name name, std::uint64_t value, std::uint64_t most);
+  [[gnu::noinline]] void refuse_size(std::size_t size, std::size_t most, Name name,
+                                     std::string_view unit);
 
-  std::string_view message_;
+  Name message_;
   std::size_t untaken_bytes_;
   std::optional<Error> error_;
 };
-
-/// Reads an id. If the field is absent, the id is zero.
-template <class Id>
-[[nodiscard]] Id to_id(const fb::Id128* id) {
-  return id == nullptr ? Id{} : Id{.high = id->high(), .low = id->low()};
-}
-
-/// Caps a requested record count at the size of one scan page. 0, which means "a full page", is
-/// returned unchanged.
-[[nodiscard]] inline std::uint32_t page_records(std::uint32_t asked) {
-  return std::min(asked, static_cast<std::uint32_t>(limits::scan_page_records));
-}
-
-/// Returns the root table of `body`, or nullptr if the table is malformed or reaches beyond the
-/// body. `body` must be aligned to 8 bytes.
-template <class Table>
-[[nodiscard, gnu::flatten]] const Table* verified_root(BytesView body) {
-  check(reinterpret_cast<std::uintptr_t>(body.data()) % 8 == 0, "a frame's body is 8-byte aligned");
-  const auto* start = reinterpret_cast<const std::uint8_t*>(body.data());
-  if (body.size() > limits::frame_bytes) return nullptr;
-    // Defining this macro skips the verifier: a deliberate bug that the fuzzer must find.
-#ifndef COTERIE_PLANT_NO_LENGTH_CHECK
-  flatbuffers::Verifier::Options options;
-  // Tables are nested three deep: message, entry, sibling. The limit allows one spare level.
-  options.max_depth = 4;
-  options.max_tables = 2 + limits::scan_page_records + limits::siblings_a_frame;
-  flatbuffers::Verifier verifier(start, body.size(), options);
-  if (!verifier.VerifyBuffer<Table>(nullptr)) return nullptr;
-#endif
-  return flatbuffers::GetRoot<Table>(start);
-}
-
-/// Verifies `body` as a FlatBuffers table, and calls `read` to convert that table to a message.
-template <class T, class Table>
-[[nodiscard]] Result<T> decode_as(BytesView body, std::string_view name,
-                                  T (*read)(const Table&, Fields&)) {
-  const auto* table = verified_root<Table>(body);
-  Fields fields(name, body.size());
-  Result<T> message;
-  if (fields.require(table != nullptr, "its body is truncated or malformed")) {
-    *message = read(*table, fields);
-  }
-  if (fields.error()) [[unlikely]]
-    message = std::unexpected(std::move(*fields.error()));
-  return message;
-}
 
 }  // namespace coterie::wire

@@ -1,5 +1,7 @@
 #include "base/wire/frame.h"
 
+#include <messages_kinds.h>
+
 #include <array>
 #include <bit>
 #include <cstring>
@@ -33,78 +35,10 @@ void write_at(char* frame, std::size_t offset, T value) {
   std::memcpy(frame + offset, &value, sizeof value);
 }
 
-constexpr Kind all_kinds[] = {
-    Kind::hello,
-    Kind::error,
-    Kind::go_away,
-    Kind::get,
-    Kind::get_reply,
-    Kind::put,
-    Kind::put_reply,
-    Kind::scan,
-    Kind::scan_reply,
-    Kind::ring,
-    Kind::ring_reply,
-    Kind::apply,
-    Kind::apply_reply,
-    Kind::register_prepare,
-    Kind::register_prepare_reply,
-    Kind::epoch_prepare,
-    Kind::epoch_accept,
-    Kind::epoch_vote,
-    Kind::replica_write,
-    Kind::replica_write_reply,
-    Kind::replica_read,
-    Kind::replica_read_reply,
-    Kind::replica_scan,
-    Kind::replica_scan_reply,
-    Kind::replica_inspect,
-    Kind::replica_inspect_reply,
-    Kind::purge_list,
-    Kind::purge_list_reply,
-    Kind::purge_raise,
-    Kind::purge_raise_reply,
-    Kind::purge_apply,
-    Kind::purge_apply_reply,
-    Kind::stream_open,
-    Kind::stream_open_reply,
-    Kind::stream_batch,
-    Kind::stream_batch_reply,
-    Kind::change_evidence,
-    Kind::change_evidence_reply,
-    Kind::node_facts,
-    Kind::node_facts_reply,
-    Kind::life_mark,
-    Kind::life_mark_reply,
-    Kind::broadcast,
-    Kind::broadcast_reply,
-    Kind::log_in,
-    Kind::log_in_reply,
-    Kind::tree_roots,
-    Kind::tree_roots_reply,
-    Kind::tree_cells,
-    Kind::tree_cells_reply,
-    Kind::range_digests,
-    Kind::range_digests_reply,
-    Kind::range_pieces,
-    Kind::range_pieces_reply,
-    Kind::replica_records,
-    Kind::replica_records_reply,
-    Kind::push_pull,
-    Kind::push_pull_reply,
-    Kind::gossip_keys,
-    Kind::gossip_keys_reply,
-    Kind::birth_info,
-    Kind::birth_info_reply,
-    Kind::birth_accept,
-    Kind::epoch_fetch,
-    Kind::epoch_reply,
-};
-
 bool is_known(Kind kind) {
   static constexpr auto known = [] {
     std::array<bool, 256> out{};
-    for (const Kind each : all_kinds) out[static_cast<std::size_t>(each)] = true;
+    for_each_kind([&](Kind each, auto /*type*/) { out[static_cast<std::size_t>(each)] = true; });
     return out;
   }();
   const auto number = static_cast<std::size_t>(kind);

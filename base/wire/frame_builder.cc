@@ -44,22 +44,22 @@ Bytes seal_frame(Kind kind, const Envelope& envelope, BytesView built, BytesView
   return frame;
 }
 
-FrameBuilder::FrameBuilder() : builder_(cleared_builder()) {}
-
-FrameBuilder::FrameBuilder(BytesView bulk) : FrameBuilder() {
-  bulk_ = bulk;
-  bulk_offset_ = BytesOffset(builder_.PushElement(static_cast<std::uint32_t>(bulk.size())));
+FrameBuilder::FrameBuilder(std::optional<BytesView> bulk) : builder_(cleared_builder()) {
+  if (!bulk) return;
+  bulk_ = *bulk;
+  bulk_place_ = builder_.PushElement(static_cast<std::uint32_t>(bulk_.size()));
 }
 
-BytesOffset FrameBuilder::bytes(BytesView bytes) {
-  return bytes.empty() ? BytesOffset() : required(bytes);
+Place FrameBuilder::bytes(BytesView bytes) {
+  return bytes.empty() ? 0 : required(bytes);
 }
 
-BytesOffset FrameBuilder::required(BytesView bytes) {
-  return builder_.CreateVector(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
+Place FrameBuilder::required(BytesView bytes) {
+  return builder_.CreateVector(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()).o;
 }
 
-Bytes FrameBuilder::take(Kind kind, const Envelope& envelope) {
+Bytes FrameBuilder::finish(Kind kind, const Envelope& envelope, Place root) {
+  builder_.Finish(flatbuffers::Offset<void>(root));
   const std::size_t built = builder_.GetSize();
   check(built % 8 == 0, "a body is built in multiples of 8");
   Bytes frame = seal_frame(

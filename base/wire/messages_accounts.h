@@ -1,7 +1,6 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "base/wire/codec.h"
 
 namespace coterie::wire {
 
@@ -13,12 +12,5 @@ struct LogIn {
 };
 
 struct LogInReply {};
-
-[[nodiscard]] Bytes encode(const LogIn& message, const Envelope& envelope);
-[[nodiscard]] Bytes encode(const LogInReply& message, const Envelope& envelope);
-template <>
-[[nodiscard]] Result<LogIn> decode(BytesView body);
-template <>
-[[nodiscard]] Result<LogInReply> decode(BytesView body);
 
 }  // namespace coterie::wire

@@ -4,37 +4,35 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <optional>
+#include <utility>
 
 #include "base/check.h"
 #include "base/wire/frame_builder.h"
 
 namespace coterie::wire {
 
-/// A faster alternative to FrameBuilder for get and put messages. It produces the same bytes as
-/// FlatBufferBuilder, but in a small buffer on the stack. Callers must check fits() first, and must
-/// add a table's fields in the same order as the generated Create functions do. Only the codecs use
-/// this class. Their functions are marked gnu::flatten, so that most offsets are computed at
-/// compile time.
+/// A faster alternative to FrameBuilder for the messages that are `hot` in messages.fbs. It has the
+/// same methods and produces the same bytes, but in a small buffer on the stack. Callers must check
+/// fits() first.
 class SlimFrame {
  public:
-  /// A position in the frame, measured from the end of the buffer as in FlatBufferBuilder. 0 means
-  /// that the item is absent.
-  using Place = std::uint32_t;
-  using Field = flatbuffers::voffset_t;
-
   /// Returns true if byte fields with this total size fit into the buffer. The message's large
   /// value, bulk(), does not count.
   [[nodiscard]] static bool fits(std::size_t field_bytes) {
     return field_bytes <= room - tables_bytes;
   }
 
-  SlimFrame() = default;
-  explicit SlimFrame(BytesView bulk) : bulk_(bulk) {
-    push(static_cast<std::uint32_t>(bulk.size()));
+  explicit SlimFrame(std::optional<BytesView> bulk) {
+    if (!bulk) return;
+    bulk_ = *bulk;
+    push(static_cast<std::uint32_t>(bulk_.size()));
     bulk_place_ = size();
   }
 
-  [[nodiscard]] Place bulk() const { return bulk_place_; }
+  Place bulk(BytesView value) {
+    return bulk_place_ != 0 ? std::exchange(bulk_place_, 0) : bytes(value);
+  }
   Place bytes(BytesView bytes) { return bytes.empty() ? 0 : required(bytes); }
   Place required(BytesView bytes) {
     if (!bytes.empty()) {
@@ -59,12 +57,12 @@ class SlimFrame {
     vtable_bytes_ = 4;
   }
   template <class T>
-  void add(Field field, T value) {
+  void add_number(Field field, T value) {
     if (value == T{}) return;
     push(value);
     note(field);
   }
-  void add(Field field, bool value) { add(field, static_cast<std::uint8_t>(value)); }
+  void add_number(Field field, bool value) { add_number(field, static_cast<std::uint8_t>(value)); }
   void add_place(Field field, Place place) {
     if (place == 0) return;
     pad(4, 0);
@@ -113,7 +111,7 @@ class SlimFrame {
 
  private:
   static constexpr std::size_t room = 1024;
-  /// An upper bound on the size of the fixed fields, vtables and padding in a get or put message.
+  /// An upper bound on the size of the fixed fields, vtables and padding in a hot message.
   static constexpr std::size_t tables_bytes = 384;
   static constexpr std::size_t fields_most = 16;
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/account_limits.h"
+#include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
-#include "base/wire/messages_accounts.h"
 
 namespace coterie::client {
 

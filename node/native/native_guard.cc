@@ -6,8 +6,8 @@
 #include "base/account_limits.h"
 #include "base/limits.h"
 #include "base/wire/batch.h"
+#include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
-#include "base/wire/messages_accounts.h"
 
 namespace coterie {
 namespace {

@@ -38,8 +38,8 @@ planted_targets = [
   ['key', 'key', [storage], files('../../base/codec.cc', '../../storage/records/key.cc')],
   ['log_batch', 'log_batch', [storage], files('../../base/codec.cc', '../../storage/log/log_format.cc')],
   ['record', 'record', [storage], files('../../base/codec.cc', '../../storage/records/record.cc')],
-  ['wire_header', 'wire_header', [wire], files('../../base/wire/frame.cc')],
-  ['wire_message', 'wire_message', [wire_reencode], files('../../base/wire/codec_client.cc')],
+  ['wire_header', 'wire_header', [wire, wire_schema], files('../../base/wire/frame.cc')],
+  ['wire_message', 'wire_message', [wire_reencode], wire_codec[0]],
 ]
 
 fuzz_link_args = get_option('fuzz') ? ['-fsanitize=fuzzer'] : []

@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "base/wire/batch.h"
+#include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
-#include "base/wire/messages_accounts.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/native/native_guard.h"
 #include "tests/unit/accounts/bench.h"

@@ -47,7 +47,7 @@ Bytes body_with(flatbuffers::FlatBufferBuilder& builder, flatbuffers::Offset<Tab
   return Bytes(reinterpret_cast<const char*>(builder.GetBufferPointer()), builder.GetSize());
 }
 
-BytesOffset vector_of(flatbuffers::FlatBufferBuilder& builder, BytesView bytes) {
+auto vector_of(flatbuffers::FlatBufferBuilder& builder, BytesView bytes) {
   return builder.CreateVector(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
 }
 

@@ -10,4 +10,4 @@ test('unit wire', executable('unit_wire',
 
 # Run this by hand after an intended change of the format.
 executable('write_wire_samples', 'write_wire_samples.cc', wire_samples_sources,
-  implicit_include_directories: false, build_by_default: false, dependencies: wire)
+  implicit_include_directories: false, build_by_default: false, dependencies: [wire, wire_schema])

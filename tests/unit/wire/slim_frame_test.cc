@@ -45,22 +45,23 @@ Bytes built(const Put& message, const Envelope& envelope) {
   const auto id = to_fb(message.id);
   return frame.finish(Kind::put, envelope,
                       fb::CreatePut(*frame, &id, message.key.bucket.value, partition_key, sort_key,
-                                    context, frame.bulk(), message.is_delete, message.w.count,
-                                    static_cast<std::uint8_t>(message.durability),
+                                    context, frame.bulk(message.value), message.is_delete,
+                                    message.w.count, static_cast<std::uint8_t>(message.durability),
                                     message.time_to_live_ms, message.want_evidence,
-                                    message.forwarded, static_cast<std::uint8_t>(message.sloppy)));
+                                    message.forwarded, static_cast<std::uint8_t>(message.sloppy))
+                          .o);
 }
 
 Bytes built(const GetReply& message, const Envelope& envelope) {
   FrameBuilder frame(message.siblings.front().value);
   const auto& only = message.siblings.front();
   const std::vector tables{
-      fb::CreateSibling(*frame, frame.bulk(), only.timestamp.value, only.expires_ms)};
+      fb::CreateSibling(*frame, frame.bulk(only.value), only.timestamp.value, only.expires_ms)};
   const auto siblings = (*frame).CreateVector(tables);
   const auto context = frame.bytes(message.context);
   return frame.finish(
       Kind::get_reply, envelope,
-      fb::CreateGetReply(*frame, context, siblings, message.weak, 0, message.stand_ins));
+      fb::CreateGetReply(*frame, context, siblings, message.weak, 0, message.stand_ins).o);
 }
 
 Bytes built(const ReplicaWrite& message, const Envelope& envelope) {
@@ -70,9 +71,10 @@ Bytes built(const ReplicaWrite& message, const Envelope& envelope) {
   const auto intended = to_fb(message.intended);
   return frame.finish(
       Kind::replica_write, envelope,
-      fb::CreateReplicaWrite(*frame, &scope, key, frame.bulk(),
+      fb::CreateReplicaWrite(*frame, &scope, key, frame.bulk(message.record),
                              static_cast<std::uint8_t>(message.durability), message.is_repair,
-                             message.intended.is_zero() ? nullptr : &intended, message.owners));
+                             message.intended.is_zero() ? nullptr : &intended, message.owners)
+          .o);
 }
 
 }  // namespace
