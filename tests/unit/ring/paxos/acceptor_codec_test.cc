@@ -49,6 +49,8 @@ TEST_CASE("a voter's golden bytes") {
   const std::string none(48, '0');
   const Bytes bytes = encode_acceptor(promised());
   CHECK(hex_of(bytes).substr(0, bytes.size() * 2 - 16) == head + none + "00");
+  CHECK(bytes == sealed(bytes));
+  CHECK(decode_acceptor(sealed('\0' + bytes.substr(1))).error().code == ErrorCode::corrupt);
   const Bytes epoch = encode_epoch(*next(1));
   CHECK(hex_of(encode_acceptor(accepted())).find(hex_of(epoch)) ==
         head.size() + none.size() + 2 * (epoch.size() < 128 ? 1 : 2));
