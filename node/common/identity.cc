@@ -5,13 +5,16 @@
 #include <vector>
 
 #include "base/codec.h"
-#include "base/hash.h"
+#include "base/sealed_file.h"
 
 namespace coterie {
 namespace {
 
 constexpr std::string_view identity_path = "identity";
-constexpr std::uint16_t identity_format = 1;
+constexpr SealedFile identity_file{
+    .name = "the file `identity` in the data directory",
+    .format = 1,
+    .advice = "restore it from a backup of this node, or replace the node with an empty one"};
 constexpr std::string_view ballast_path = "ballast";
 constexpr std::uint64_t ballast_bytes = 4ULL << 20;
 /// If the disk is full, the node stores its incarnation in the name of an empty file, which begins
@@ -25,34 +28,23 @@ constexpr std::uint64_t incarnations_a_run = 1ULL << 20;
 Bytes encode(const Identity& identity) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u16(identity_format);
   writer.u64(identity.node.high);
   writer.u64(identity.node.low);
   writer.u16(identity.shards);
   writer.u64(identity.incarnation);
-  writer.u64(hash64(out));
-  return out;
+  return identity_file.seal(out);
 }
 
 Result<Identity> decode(BytesView bytes) {
-  ByteReader reader(bytes);
-  const std::uint16_t format = reader.u16();
-  if (reader.ok() && format > identity_format) {
-    return fail(ErrorCode::unsupported_version,
-                "the file `identity` in the data directory has format " + std::to_string(format) +
-                    ", which a newer coterie-node wrote; use that version or a later one");
-  }
+  const auto content = identity_file.unseal(bytes);
+  if (!content) return std::unexpected(content.error());
+  ByteReader reader(*content);
   Identity identity;
   identity.node.high = reader.u64();
   identity.node.low = reader.u64();
   identity.shards = reader.u16();
   identity.incarnation = reader.u64();
-  const std::uint64_t sum = reader.u64();
-  if (!reader.finished() || sum != hash64(bytes.substr(0, bytes.size() - 8))) {
-    return fail(ErrorCode::corrupt,
-                "the file `identity` in the data directory is damaged; restore it from a backup of "
-                "this node, or replace the node with an empty one");
-  }
+  if (!reader.finished()) return identity_file.damaged();
   return identity;
 }
 

@@ -4,13 +4,13 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "base/hash.h"
+#include "base/sealed_file.h"
 #include "node/common/identity.h"
 
 namespace coterie {
 namespace {
 
-constexpr std::uint16_t note_format = 1;
+constexpr SealedFile marker_file{.name = "the file `run` of a shard", .format = 1};
 
 /// Reads the ShutdownMarker that the previous run left on disk, or returns nullopt if there is
 /// none. A damaged file yields an empty note, which makes begin_run() assume a power loss.
@@ -29,30 +29,21 @@ Result<std::optional<ShutdownMarker>> load(FileSystem& files, const std::string&
 Bytes encode_shutdown_marker(const ShutdownMarker& note) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u16(note_format);
   writer.u8(note.has_ended ? 1 : 0);
   writer.u64(note.doubt);
   writer.u16(static_cast<std::uint16_t>(note.boot.size()));
   writer.raw(note.boot);
-  writer.u64(hash64(out));
-  return out;
+  return marker_file.seal(out);
 }
 
 Result<ShutdownMarker> decode_shutdown_marker(BytesView bytes) {
-  ByteReader reader(bytes);
-  const std::uint16_t format = reader.u16();
-  if (reader.ok() && format > note_format) {
-    return fail(ErrorCode::unsupported_version,
-                "the file `run` of a shard has format " + std::to_string(format) +
-                    ", which a newer coterie-node wrote; use that version or a later one");
-  }
+  const auto content = marker_file.unseal(bytes);
+  if (!content) return std::unexpected(content.error());
+  ByteReader reader(*content);
   const std::uint8_t has_ended = reader.u8();
   ShutdownMarker note{.has_ended = has_ended == 1, .doubt = reader.u64()};
   note.boot = reader.raw(reader.u16());
-  const std::uint64_t sum = reader.u64();
-  if (!reader.finished() || has_ended > 1 || sum != hash64(bytes.substr(0, bytes.size() - 8))) {
-    return fail(ErrorCode::corrupt, "the file `run` of a shard is damaged");
-  }
+  if (!reader.finished() || has_ended > 1) return marker_file.damaged();
   return note;
 }
 

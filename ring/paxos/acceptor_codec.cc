@@ -1,19 +1,17 @@
 #include "ring/paxos/acceptor_codec.h"
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "base/codec.h"
-#include "base/hash.h"
+#include "base/sealed_file.h"
 #include "ring/epoch_codec.h"
 
 namespace coterie::paxos {
 namespace {
 
-constexpr std::uint16_t format = 1;
-constexpr std::size_t checksum_bytes = 8;
+constexpr SealedFile vote_file{.name = "the stored vote", .format = 1};
 
 std::unexpected<Error> corrupt(std::string_view what) {
   return fail(ErrorCode::corrupt, "the stored vote is damaged: " + std::string(what));
@@ -38,29 +36,19 @@ Ballot read_ballot(ByteReader& reader) {
 Bytes encode_acceptor(const AcceptorState& state) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u16(format);
   writer.u32(state.slot.lineage);
   writer.u64(state.slot.number);
   write(writer, state.promised);
   write(writer, state.accepted);
   writer.sized(state.value == nullptr ? Bytes{} : encode_epoch(*state.value));
-  writer.u64(hash64(out));
-  return out;
+  return vote_file.seal(out);
 }
 
 Result<AcceptorState> decode_acceptor(BytesView bytes) {
-  const std::uint16_t version = ByteReader(bytes).u16();
-  if (version > format) {
-    return fail(ErrorCode::unsupported_version,
-                "the stored vote was written by a newer build; upgrade this node");
-  }
-  if (version == 0 || bytes.size() <= checksum_bytes) return corrupt("truncated");
-  const BytesView body = bytes.substr(0, bytes.size() - checksum_bytes);
-  if (ByteReader(bytes.substr(body.size())).u64() != hash64(body)) {
-    return corrupt("the checksum is wrong");
-  }
-  ByteReader reader(body);
-  reader.u16();
+  const auto content = vote_file.unseal(bytes);
+  if (!content) return std::unexpected(content.error());
+  if (ByteReader(bytes).u16() == 0) return corrupt("its format is 0");
+  ByteReader reader(*content);
   AcceptorState state;
   state.slot.lineage = reader.u32();
   state.slot.number = reader.u64();

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "base/hash.h"
 #include "base/limits.h"
+#include "base/sealed_file.h"
 
 namespace coterie {
 namespace {
 
-constexpr std::uint16_t marks_format = 1;
+constexpr SealedFile marks_file{.name = "the file `marks` in the data directory", .format = 1};
 
 auto vote_of(const wire::LifeMark& mark) {
   return std::tuple(mark.vote_slot, mark.promised.round, mark.promised.proposer,
@@ -146,31 +146,22 @@ Bytes LifeMarks::encode() {
   has_changed_ = has_weighty_change_ = false;
   Bytes out;
   ByteWriter writer(out);
-  writer.u16(marks_format);
   writer.u32(static_cast<std::uint32_t>(marks_.size()));
   for (const auto& [node, mark] : marks_) write_mark(writer, mark);
-  writer.u64(hash64(out));
-  return out;
+  return marks_file.seal(out);
 }
 
 Result<void> LifeMarks::decode(BytesView bytes) {
-  ByteReader reader(bytes);
-  const std::uint16_t format = reader.u16();
-  if (reader.ok() && format > marks_format) {
-    return fail(ErrorCode::unsupported_version,
-                "the file `marks` has format " + std::to_string(format) +
-                    ", which a newer coterie-node wrote; use that version or a later one");
-  }
+  const auto content = marks_file.unseal(bytes);
+  if (!content) return std::unexpected(content.error());
+  ByteReader reader(*content);
   const std::uint32_t count = reader.u32();
   std::map<NodeId, wire::LifeMark> marks;
   for (std::uint32_t i = 0; i < count && reader.ok(); ++i) {
     auto mark = read_mark(reader);
     marks.insert_or_assign(mark.node, std::move(mark));
   }
-  const std::uint64_t sum = reader.u64();
-  if (!reader.finished() || sum != hash64(bytes.substr(0, bytes.size() - 8))) {
-    return fail(ErrorCode::corrupt, "the file `marks` in the data directory is damaged");
-  }
+  if (!reader.finished()) return marks_file.damaged();
   marks_ = std::move(marks);
   return {};
 }

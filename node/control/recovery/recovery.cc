@@ -1,17 +1,19 @@
 #include "node/control/recovery/recovery.h"
 
 #include <algorithm>
-#include <string>
 
 #include "base/codec.h"
-#include "base/hash.h"
+#include "base/sealed_file.h"
 #include "node/common/identity.h"
 
 namespace coterie {
 namespace {
 
 constexpr const char* recovery_path = "recovery";
-constexpr std::uint16_t recovery_format = 1;
+constexpr SealedFile recovery_file{
+    .name = "the file `recovery` in the data directory",
+    .format = 1,
+    .advice = "start the node with --recover-as and --discard-data again, or replace the node"};
 
 }  // namespace
 
@@ -38,36 +40,24 @@ void further_votes(Recovery& recovery, const Epoch& newest,
 Bytes encode_recovery(const Recovery& recovery) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u16(recovery_format);
   writer.u64(recovery.life);
   writer.u8(static_cast<std::uint8_t>(recovery.votes));
   writer.u32(recovery.through.lineage);
   writer.u64(recovery.through.number);
-  writer.u64(hash64(out));
-  return out;
+  return recovery_file.seal(out);
 }
 
 Result<Recovery> decode_recovery(BytesView bytes) {
-  ByteReader reader(bytes);
-  const std::uint16_t format = reader.u16();
-  if (reader.ok() && format > recovery_format) {
-    return fail(ErrorCode::unsupported_version,
-                "the file `recovery` has format " + std::to_string(format) +
-                    ", which a newer coterie-node wrote; use that version or a later one");
-  }
+  const auto content = recovery_file.unseal(bytes);
+  if (!content) return std::unexpected(content.error());
+  ByteReader reader(*content);
   Recovery out;
   out.life = reader.u64();
   const std::uint8_t votes = reader.u8();
   out.votes = static_cast<Recovery::Votes>(votes);
   out.through.lineage = reader.u32();
   out.through.number = reader.u64();
-  const std::uint64_t sum = reader.u64();
-  const bool is_known = votes >= 1 && votes <= 3;
-  if (!reader.finished() || !is_known || sum != hash64(bytes.substr(0, bytes.size() - 8))) {
-    return fail(ErrorCode::corrupt,
-                "the file `recovery` in the data directory is damaged; start the node with "
-                "--recover-as and --discard-data again, or replace the node");
-  }
+  if (!reader.finished() || votes < 1 || votes > 3) return recovery_file.damaged();
   return out;
 }
 
