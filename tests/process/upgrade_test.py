@@ -14,6 +14,8 @@ from load import Load
 from safe_cluster import SafeCluster
 
 OLDEST_RELEASE = "54e9ad5"
+RELEASE = os.environ.get("COTERIE_RELEASE", OLDEST_RELEASE)
+FIRST_TO_DELETE_BUCKETS = "1b6c9efb"
 SKIPPED = 77
 GOSSIP_KEY = 'gossip_key = "000102030405060708090a0b0c0d0e0f"\n'
 
@@ -22,11 +24,16 @@ def released_node():
     directory = os.environ.get("COTERIE_RELEASE_BUILD")
     if not directory:
         script = pathlib.Path(__file__).resolve().with_name("build_release")
-        code, directory, errors = run([script, os.environ.get("COTERIE_RELEASE", OLDEST_RELEASE)])
+        code, directory, errors = run([script, RELEASE])
         if code != 0:
             print(("SKIP: " if code == SKIPPED else "") + errors)
             sys.exit(code)
     return os.path.join(directory.strip(), "coterie-node")
+
+
+def release_has(commit):
+    here = pathlib.Path(__file__).resolve().parent
+    return run(["git", "-C", here, "merge-base", "--is-ancestor", commit, RELEASE])[0] == 0
 
 
 class ReleasedCluster(SafeCluster):
@@ -161,7 +168,7 @@ class Upgrade(unittest.TestCase):
                 cluster.set_modes(peer, *modes)
             peer.start()
             cluster.wait_well()
-            if cluster.peers[-1].program != NODE:
+            if cluster.peers[-1].program != NODE and not release_has(FIRST_TO_DELETE_BUCKETS):
                 # An old node could not read the epoch that this command would make.
                 _, _, errors = cluster.try_admin("bucket", "delete", "relaxed", "--yes")
                 self.assertIn("install a newer version", errors)
