@@ -10,8 +10,8 @@
 #include "base/wire/messages.h"
 
 /// Messages for backup and restore. A backup is a sorted list of items, each with a key and a
-/// value. docs/guides/backup.md describes the encoding. Decoded structs point into the input
-/// buffer. All decoders fail with `corrupt` on invalid input.
+/// value. docs/reference/storage-formats.md describes the encoding. Decoded structs point into the
+/// input buffer. All decoders fail with `corrupt` on invalid input.
 namespace coterie::wire {
 
 /// The kind of an item, stored in the first byte of its value. The numbers are part of the backup

@@ -43,7 +43,7 @@ void add_command(CLI::App& app, const Command& command, Options& options) {
       ->add_option("-n,--node", options.node,
                    "admin address (listen.admin) of any node, HOST:PORT; or set COTERIE_ADMIN")
       ->capture_default_str();
-  added->add_flag("--json", options.json, "print JSON; docs/guides/operations.md describes it");
+  added->add_flag("--json", options.json, "print JSON; docs/reference/http.md describes it");
   if (about.logs_in) coterie::tool::add_access_options(*added, options.access);
   added->footer((about.examples.empty() ? "" : "Examples:" + about.examples + "\n\n") + exit_codes);
 }

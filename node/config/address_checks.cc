@@ -82,7 +82,7 @@ void check_listening(const Door& door, const Config& config, const Surroundings&
         door.listens.text() +
         " is not a loopback address, and everybody who reaches it could use the cluster; set " +
         missing +
-        " (see docs/guides/security.md), listen on 127.0.0.1, or set listen.insecure = true if "
+        " (see docs/guides/install.md), listen on 127.0.0.1, or set listen.insecure = true if "
         "you trust the network");
   }
 }

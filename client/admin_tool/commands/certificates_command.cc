@@ -254,7 +254,7 @@ Command certificates_command() {
       {.name = "certificates",
        .summary = "Make an authority, and TLS certificates for nodes and users",
        .details = "The command only writes files, and asks no node. It never overwrites a key. "
-                  "docs/guides/security.md shows all steps.",
+                  "docs/guides/install.md shows all steps.",
        .examples = R"(
   cluster-admin certificates init --cluster shop
                                               make the authority in ./certificates

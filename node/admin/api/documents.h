@@ -8,7 +8,7 @@
 #include "node/admin/health/verdict.h"
 #include "node/process/node.h"
 
-/// These functions return the JSON documents of the admin door. docs/guides/operations.md describes
+/// These functions return the JSON documents of the admin door. docs/reference/http.md describes
 /// them. Each begins with "format": 1. Later versions may add fields to a format, but never remove
 /// or change one.
 namespace coterie::admin {

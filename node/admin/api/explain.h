@@ -25,7 +25,7 @@ struct Question {
 /// sort_key or sort_key_base64. Errors: invalid_argument, too_large, unknown_bucket.
 [[nodiscard]] Result<Question> read_question(const HttpRequest& request, const Epoch& epoch);
 
-/// Returns the JSON response to an `explain` request; docs/guides/operations.md describes it.
+/// Returns the JSON response to an `explain` request; docs/reference/http.md describes it.
 /// `status.view` must be set.
 [[nodiscard]] std::string explain_document(const NodeStatus& status, const Question& question,
                                            std::span<const Inspection> owners, WallTime now);
