@@ -125,13 +125,12 @@ def syntax_only(build, arguments, name):
 
 def clang_tidy(build, options, tally):
     sources = compile_commands(build)
-    names = [name for name in files(".cc") if name in sources]
-    if not options.long:
-        try:
-            names = lint_mark.sources_for(lint_mark.changed_files(), names)
-        except lint_mark.UnknownMark as error:
-            tally.fail("house: clang-tidy", "it cannot tell what changed", str(error))
-            return
+    try:
+        changed = set(files(".cc", ".h")) if options.long else lint_mark.changed_files()
+    except lint_mark.UnknownMark as error:
+        tally.fail("house: clang-tidy", "it cannot tell what changed", str(error))
+        return
+    names = lint_mark.sources_for(changed, files(".cc"))
     if not names:
         say(f"  no C++ code changed since the commit in {lint_mark.MARK}")
         return
@@ -150,7 +149,8 @@ def clang_tidy(build, options, tally):
 def tidy_one(build, sources, name):
     """Returns the file and its problems. A clean result is kept until any input changes."""
     stamp = os.path.join(build.directory, "clang-tidy", name + ".clean")
-    key = fingerprint(build, sources[name])
+    # For a file that no target compiles, clang-tidy takes the flags of a file near it.
+    key = fingerprint(build, sources[name]) if name in sources else ""
     if key and os.path.exists(stamp):
         with open(stamp) as file:
             if file.read() == key:

@@ -37,7 +37,8 @@ def differing(commit):
 def code_of(text):
     """Returns what a move leaves as it was: the code without comments, includes and layout."""
     lines = cpp.without_comments(text).splitlines()
-    return "".join("".join(line.split()) for line in lines if not cpp.INCLUDE.match(line))
+    code = "".join("".join(line.split()) for line in lines if not cpp.INCLUDE.match(line))
+    return code, text.count("NOLINT")
 
 
 def changed_files():
@@ -53,7 +54,8 @@ def changed_files():
 
 
 def sources_for(changed, sources):
-    """Returns the sources to check: the changed ones, and a user of each changed header."""
+    """Returns the files to check: the changed sources, and one of `sources` for each changed
+    header. A header that none of them includes is checked by itself."""
     included = {}
 
     def headers_of(name):
@@ -64,12 +66,12 @@ def sources_for(changed, sources):
                     included[name] |= {target} | headers_of(target)
         return included[name]
 
-    chosen = {name for name in sources if name in changed}
+    chosen = {name for name in changed if name.endswith(".cc")}
     for header in sorted(name for name in changed if name.endswith(".h")):
         users = [name for name in sources if header in headers_of(name)]
         own = header.removesuffix(".h") + ".cc"
-        if users and not chosen.intersection(users):
-            chosen.add(own if own in users else users[0])
+        if not chosen.intersection(users):
+            chosen.add(own if own in users else users[0] if users else header)
     return sorted(chosen)
 
 

@@ -143,6 +143,9 @@ class LintMark(unittest.TestCase):
     def test_a_header_is_checked_through_a_source_that_reaches_it(self):
         self.assertEqual(lint_mark.sources_for({"a.h"}, ["c.cc", "b.cc"]), ["b.cc"])
 
+    def test_files_that_no_source_reaches_are_checked_too(self):
+        self.assertEqual(lint_mark.sources_for({"a.h", "new.cc"}, []), ["a.h", "new.cc"])
+
     def test_a_mark_outside_the_history_is_refused(self):
         self.write({lint_mark.MARK: "1" * 40})
         self.assertRaises(lint_mark.UnknownMark, lint_mark.changed_files)

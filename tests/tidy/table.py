@@ -114,7 +114,8 @@ ARROWS = {
     "bench/load": (*BENCH, "bench/machine", "bench/protocols", "bench/workload"),
     "bench/machine": MACHINE,
     # These programs measure single parts of a node.
-    "bench/micro": (*SDK, "storage/*", "node/*", "bench/machine"),
+    "bench/micro": (*SDK, *SHARD, "storage/*", "node/replica", "node/service", "node/shard/*",
+                    "node/transfer/*", "bench/machine"),
     "bench/plots": BASE,
     "bench/protocols": (*SDK, "bench/workload"),
     "bench/workload": SDK,
@@ -122,6 +123,8 @@ ARROWS = {
 
 # (folder, other folder) -> the only headers of the other folder that the folder may include.
 ONLY_HEADERS = {
+    **{(folder, "storage/records"): ("record.h", "register.h")
+       for folder in ("node/registers", "node/redis/commands", "node/redis/formats")},
     ("node/shard/copies", "storage/engine"): ("shard_trees.h",),
     ("node/native", "node/control/orders"): ("deletion_support.h",),
     ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
