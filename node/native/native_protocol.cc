@@ -178,18 +178,18 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
   return wire::encode(reply, {.request_id = request_id});
 }
 
-Result<service::Answer> NativeProtocol::keep(const wire::GetReply& reply) const {
+Result<service::Answer> NativeProtocol::to_answer(const wire::GetReply& reply) const {
   if (reply.siblings.size() > limits::siblings_a_frame) {
     return too_many_to_answer(reply.siblings.size());
   }
   return within_a_frame(wire::encode(reply, {}));
 }
 
-Result<service::Answer> NativeProtocol::keep(const wire::PutReply& reply) const {
+Result<service::Answer> NativeProtocol::to_answer(const wire::PutReply& reply) const {
   return within_a_frame(wire::encode(reply, {}));
 }
 
-Result<service::Answer> NativeProtocol::keep(const wire::ScanReply& reply) const {
+Result<service::Answer> NativeProtocol::to_answer(const wire::ScanReply& reply) const {
   for (const auto& entry : reply.entries) {
     if (entry.siblings.size() > limits::siblings_a_frame) {
       return too_many_to_answer(entry.siblings.size());
@@ -198,11 +198,11 @@ Result<service::Answer> NativeProtocol::keep(const wire::ScanReply& reply) const
   return within_a_frame(wire::encode(reply, {}));
 }
 
-Result<service::Answer> NativeProtocol::keep(const wire::ApplyReply& reply) const {
+Result<service::Answer> NativeProtocol::to_answer(const wire::ApplyReply& reply) const {
   return within_a_frame(wire::encode(reply, {}));
 }
 
-service::Answer NativeProtocol::keep(const Error& error) const {
+service::Answer NativeProtocol::to_answer(const Error& error) const {
   return {wire::encode(
       wire::ErrorReply{
           .code = error.code, .retry_after_ms = error.retry_after_ms, .message = error.message},

@@ -32,11 +32,11 @@ class NativeProtocol final : public service::ClientProtocol {
   [[nodiscard]] static bool takes(wire::Kind kind);
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
 
-  [[nodiscard]] Result<service::Answer> keep(const wire::GetReply& reply) const override;
-  [[nodiscard]] Result<service::Answer> keep(const wire::PutReply& reply) const override;
-  [[nodiscard]] Result<service::Answer> keep(const wire::ScanReply& reply) const override;
-  [[nodiscard]] Result<service::Answer> keep(const wire::ApplyReply& reply) const override;
-  [[nodiscard]] service::Answer keep(const Error& error) const override;
+  [[nodiscard]] Result<service::Answer> to_answer(const wire::GetReply& reply) const override;
+  [[nodiscard]] Result<service::Answer> to_answer(const wire::PutReply& reply) const override;
+  [[nodiscard]] Result<service::Answer> to_answer(const wire::ScanReply& reply) const override;
+  [[nodiscard]] Result<service::Answer> to_answer(const wire::ApplyReply& reply) const override;
+  [[nodiscard]] service::Answer to_answer(const Error& error) const override;
   [[nodiscard]] service::Answer translate(const wire::FrameHeader& header,
                                           BytesView body) const override;
   void send(ConnectionId connection, std::uint64_t request_id, service::Answer answer) override;

@@ -30,11 +30,11 @@ class ClientProtocol {
   // socket, or typed. The shard that serves a request calls them. The client may be connected to
   // another shard, so the functions must not use a connection. If one returns an error, the client
   // gets that error as its answer.
-  [[nodiscard]] virtual Result<Answer> keep(const wire::GetReply& reply) const = 0;
-  [[nodiscard]] virtual Result<Answer> keep(const wire::PutReply& reply) const = 0;
-  [[nodiscard]] virtual Result<Answer> keep(const wire::ScanReply& reply) const = 0;
-  [[nodiscard]] virtual Result<Answer> keep(const wire::ApplyReply& reply) const = 0;
-  [[nodiscard]] virtual Answer keep(const Error& error) const = 0;
+  [[nodiscard]] virtual Result<Answer> to_answer(const wire::GetReply& reply) const = 0;
+  [[nodiscard]] virtual Result<Answer> to_answer(const wire::PutReply& reply) const = 0;
+  [[nodiscard]] virtual Result<Answer> to_answer(const wire::ScanReply& reply) const = 0;
+  [[nodiscard]] virtual Result<Answer> to_answer(const wire::ApplyReply& reply) const = 0;
+  [[nodiscard]] virtual Answer to_answer(const Error& error) const = 0;
   /// Converts an answer from another node into the form of this protocol. The answer is a frame
   /// of the native protocol.
   [[nodiscard]] virtual Answer translate(const wire::FrameHeader& header, BytesView body) const = 0;

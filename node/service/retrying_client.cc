@@ -29,7 +29,7 @@ Error no_room_for(const Bytes& what) {
 template <class Reply>
 Result<AnyReply> decode_reply(BytesView body) {
   auto reply = wire::decode<Reply>(body);
-  if (!reply) return fail(ErrorCode::unknown_outcome, reply.error().message);
+  if (!reply) return std::unexpected(reply.error());
   return *std::move(reply);
 }
 
@@ -96,7 +96,7 @@ void RetryingClient::try_once(std::uint64_t id) {
   ++pending.tries;
   if (!pending.plain && !pending.call.only_reads && pending.number == 0) {
     pending.number = numbers_.take(pending.call.partition_key).value_or(0);
-    if (pending.number == 0) return send({}, id, keep(no_room_for("changes of this key")));
+    if (pending.number == 0) return send({}, id, to_answer(no_room_for("changes of this key")));
   }
   serve(id, pending);
   parts_.service.settle();
@@ -145,9 +145,9 @@ void RetryingClient::send(ConnectionId /*connection*/, std::uint64_t request_id,
   const Pending* pending = pending_.find(request_id);
   if (pending == nullptr) return;
   const bool is_dropped = pending->call.only_reads && arrived_bytes_ > limits::local_arrived_bytes;
-  arrived_.push_back(
-      {.id = request_id,
-       .answer = is_dropped ? keep(no_room_for("large answers in progress")) : std::move(answer)});
+  arrived_.push_back({.id = request_id,
+                      .answer = is_dropped ? to_answer(no_room_for("large answers in progress"))
+                                           : std::move(answer)});
   arrived_bytes_ += arrived_.back().answer.bytes.size();
   delivery_.set(Instant());
 }
@@ -195,19 +195,19 @@ coordinator::Admission::Connection* RetryingClient::load(ConnectionId connection
   return pending == nullptr ? nullptr : &pending->load;
 }
 
-Result<Answer> RetryingClient::keep(const wire::GetReply& reply) const {
+Result<Answer> RetryingClient::to_answer(const wire::GetReply& reply) const {
   return Answer::copy_of(reply);
 }
-Result<Answer> RetryingClient::keep(const wire::PutReply& reply) const {
+Result<Answer> RetryingClient::to_answer(const wire::PutReply& reply) const {
   return Answer::copy_of(reply);
 }
-Result<Answer> RetryingClient::keep(const wire::ScanReply& reply) const {
+Result<Answer> RetryingClient::to_answer(const wire::ScanReply& reply) const {
   return Answer::copy_of(reply);
 }
-Result<Answer> RetryingClient::keep(const wire::ApplyReply& reply) const {
+Result<Answer> RetryingClient::to_answer(const wire::ApplyReply& reply) const {
   return Answer::copy_of(reply);
 }
-Answer RetryingClient::keep(const Error& error) const {
+Answer RetryingClient::to_answer(const Error& error) const {
   return Answer::copy_of(std::unexpected(error));
 }
 
@@ -222,7 +222,7 @@ Answer RetryingClient::translate(const wire::FrameHeader& header, BytesView body
     case wire::Kind::apply_reply:
       return Answer::copy_of(decode_reply<wire::ApplyReply>(body));
     default:
-      return keep(decode_error(body));
+      return to_answer(decode_error(body));
   }
 }
 

@@ -39,11 +39,11 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void put(const wire::Put& put, Then<wire::PutReply> then) override;
   void scan(const wire::Scan& scan, Then<wire::ScanReply> then) override;
 
-  [[nodiscard]] Result<Answer> keep(const wire::GetReply& reply) const override;
-  [[nodiscard]] Result<Answer> keep(const wire::PutReply& reply) const override;
-  [[nodiscard]] Result<Answer> keep(const wire::ScanReply& reply) const override;
-  [[nodiscard]] Result<Answer> keep(const wire::ApplyReply& reply) const override;
-  [[nodiscard]] Answer keep(const Error& error) const override;
+  [[nodiscard]] Result<Answer> to_answer(const wire::GetReply& reply) const override;
+  [[nodiscard]] Result<Answer> to_answer(const wire::PutReply& reply) const override;
+  [[nodiscard]] Result<Answer> to_answer(const wire::ScanReply& reply) const override;
+  [[nodiscard]] Result<Answer> to_answer(const wire::ApplyReply& reply) const override;
+  [[nodiscard]] Answer to_answer(const Error& error) const override;
   [[nodiscard]] Answer translate(const wire::FrameHeader& header, BytesView body) const override;
   void send(ConnectionId connection, std::uint64_t request_id, Answer answer) override;
   [[nodiscard]] coordinator::Admission::Connection* load(ConnectionId connection) override;

@@ -403,14 +403,14 @@ void Service::fail(ClientHandle client, const Error& error) {
   ++counters_.failed;
   const Client* found = clients_.find(client.value);
   if (found == nullptr) return;
-  send(client, *found, protocol_of(*found).keep(error), {.error = &error});
+  send(client, *found, protocol_of(*found).to_answer(error), {.error = &error});
 }
 
 void Service::refuse(const Incoming& in, const Error& error) {
   if (in.client) return fail(*in.client, error);
   ++counters_.failed;
   auto& protocol = *protocols_[in.call.protocol.value];
-  Answer answer = protocol.keep(error);
+  Answer answer = protocol.to_answer(error);
   if (in.from.shard == options_.shard) {
     protocol.send(in.from.connection, in.call.request_id, std::move(answer));
   } else {

@@ -99,7 +99,8 @@ class Service {
   void serve(const Call& call, const wire::Apply& apply);
   /// Replies with an error to a request that could not be parsed.
   void refuse(const Call& call, const Error& error);
-  /// Call this after serve(), unless the shard itself is handling the current event.
+  /// Lets the shard report lost links and set its timer. Call this after serve(), unless the shard
+  /// itself is handling the current event.
   void settle() const { parts_.settle(); }
 
   // These functions receive requests and answers from other shards of this node (see Mesh).
@@ -111,9 +112,9 @@ class Service {
   void answer(coordinator::ClientHandle client, const Reply& reply) {
     const Client* found = clients_.find(client.value);
     if (found == nullptr) return;
-    auto kept = protocol_of(*found).keep(reply);
-    if (!kept) return fail(client, kept.error());
-    send(client, *found, *std::move(kept), ending_of(reply));
+    auto made = protocol_of(*found).to_answer(reply);
+    if (!made) return fail(client, made.error());
+    send(client, *found, *std::move(made), ending_of(reply));
   }
   void fail(coordinator::ClientHandle client, const Error& error);
 
