@@ -18,7 +18,8 @@ namespace coterie::wire {
 template <class Table>
 struct Mapping;
 
-/// Returns true if the value says nothing. The attributes `nonempty` and `sparse` use this.
+/// Returns true if the value is empty or is the default of its type. The attributes `nonempty` and
+/// `sparse` use this.
 template <class T>
 [[nodiscard]] bool is_empty(const T& value) {
   if constexpr (requires { value.empty(); }) {

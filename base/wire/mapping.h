@@ -55,8 +55,8 @@ Place write_tables(FrameBuilder& frame, const List& list) {
   return (*frame).CreateVector(tables).o;
 }
 
-// A SlimFrame takes a message only if its nested tables are empty and its lists have one entry. The
-// sizes of all other messages do not fit.
+// A SlimFrame takes a message only if its nested tables are empty and its lists have one entry. For
+// other messages, these functions deliberately return a size that is too large.
 
 template <class Table, class T>
 std::size_t slim_bytes_of_table(const T& value) {

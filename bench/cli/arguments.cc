@@ -157,8 +157,8 @@ void add_cluster_options(CLI::App& app, Settings& out, Raw& raw) {
   app.add_option(
          "-s,--seed", raw.seeds,
          "client address of any node, as host:port; may be given several times; without it, the "
-         "seeds "
-         "in the environment variable COTERIE_SEEDS, separated by commas, or else 127.0.0.1:7400")
+         "seeds in the environment variable COTERIE_SEEDS, separated by commas, or else "
+         "127.0.0.1:7400")
       ->delimiter(',')
       ->allow_extra_args(false);
   app.add_option("--protocol", out.protocol,

@@ -9,7 +9,7 @@
 
 namespace coterie {
 
-/// Hands the writes to the records of a shard's copies to the store. Puts, merges, repairs,
+/// Writes the records of a shard's copies to the store. Puts, merges, repairs,
 /// streams, votes, purges and erasures all end in write(). Used by one thread.
 class RecordWriter {
  public:
