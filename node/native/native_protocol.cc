@@ -217,7 +217,7 @@ service::Answer NativeProtocol::translate(const wire::FrameHeader& header, Bytes
 }
 
 void NativeProtocol::send(ConnectionId connection, std::uint64_t request_id,
-                          service::Answer answer) {
+                          service::Answer&& answer) {
   wire::set_request_id(request_id, answer.bytes.data());
   parts_.connections.send(connection, std::move(answer.bytes));
 }

@@ -40,7 +40,7 @@ class ClientProtocol {
   [[nodiscard]] virtual Answer translate(const wire::FrameHeader& header, BytesView body) const = 0;
 
   /// Sends an answer to the client, for its request `request_id`.
-  virtual void send(ConnectionId connection, std::uint64_t request_id, Answer answer) = 0;
+  virtual void send(ConnectionId connection, std::uint64_t request_id, Answer&& answer) = 0;
   /// Returns the number and size of the connection's requests in progress, or null if the
   /// connection has ended.
   [[nodiscard]] virtual coordinator::Admission::Connection* load(ConnectionId connection) = 0;

@@ -141,7 +141,7 @@ void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
   std::visit([&](const auto& typed) { parts_.service.serve(from, typed); }, request);
 }
 
-void RetryingClient::send(ConnectionId /*connection*/, std::uint64_t request_id, Answer answer) {
+void RetryingClient::send(ConnectionId /*connection*/, std::uint64_t request_id, Answer&& answer) {
   const Pending* pending = pending_.find(request_id);
   if (pending == nullptr) return;
   const bool is_dropped = pending->call.only_reads && arrived_bytes_ > limits::local_arrived_bytes;

@@ -45,7 +45,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   [[nodiscard]] Result<Answer> to_answer(const wire::ApplyReply& reply) const override;
   [[nodiscard]] Answer to_answer(const Error& error) const override;
   [[nodiscard]] Answer translate(const wire::FrameHeader& header, BytesView body) const override;
-  void send(ConnectionId connection, std::uint64_t request_id, Answer answer) override;
+  void send(ConnectionId connection, std::uint64_t request_id, Answer&& answer) override;
   [[nodiscard]] coordinator::Admission::Connection* load(ConnectionId connection) override;
   [[nodiscard]] std::string_view name() const override { return name_; }
 

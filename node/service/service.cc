@@ -418,7 +418,7 @@ void Service::refuse(const Incoming& in, const Error& error) {
   }
 }
 
-void Service::send(ClientHandle handle, const Client& client, Answer answer, Ending ending) {
+void Service::send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending) {
   // The reference `client` stays valid after its slot is released, because only the next request
   // overwrites the slot.
   clients_.release(handle.value);

@@ -204,7 +204,7 @@ class Service {
     return *protocols_[client.protocol.value];
   }
   /// Ends a request, and sends its answer to where the request came from.
-  void send(ClientHandle handle, const Client& client, Answer answer, Ending ending);
+  void send(ClientHandle handle, const Client& client, Answer&& answer, Ending ending);
   static Ending ending_of(const wire::GetReply& get) {
     return {.siblings = std::max<std::size_t>(get.siblings.size(), 1)};
   }
