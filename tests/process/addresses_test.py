@@ -66,8 +66,9 @@ class Names(unittest.TestCase):
                 code, out, errors = run([COTERIE, "get", f"--seed={peer.address('client')}",
                                          "--r", "all", "a"])
                 self.assertEqual((code, out), (0, "1"), errors)
-            code, out, errors = run([ADMIN, "--node", moved.address("admin"), "status"])
-            self.assertEqual(code, 0, out + errors)
+            # A probe that still went to the old address may raise one more short suspicion.
+            status = [ADMIN, "--node", moved.address("admin"), "status"]
+            wait_until(lambda: run(status)[0] == 0, "all is well")
 
 
 class Announced(unittest.TestCase):
