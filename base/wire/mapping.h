@@ -102,6 +102,10 @@ Bytes encode(const T& message, const Envelope& envelope) {
   }
 }
 
+// codec.h calls these two before their Message is known. The generated code instantiates them.
+extern template Bytes encode(const Hello&, const Envelope&);
+extern template Bytes encode(const GoAway&, const Envelope&);
+
 template <class T>
 Bytes encode(const T& message, Kind kind, const Envelope& envelope) {
   check(std::ranges::count(Message<T>::kinds, kind) == 1, "the message is a body of this kind");
