@@ -136,7 +136,7 @@ void NodeAccounts::audit_settings(const Config& config) {
     writer.sized(name);
     writer.sized(value);
     const std::string& before = former[name];
-    if (before != value) entry.details[name] = before + " -> " + value;
+    if (before != value) entry.details[name] = std::string(before).append(" -> ").append(value);
   }
   // On the first start, every non-default setting counts as changed. The resulting long audit entry
   // would clutter the normal log, so write it only if there is a separate audit file.

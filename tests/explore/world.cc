@@ -628,10 +628,11 @@ std::string World::read_violation(const std::vector<std::size_t>& asked) const {
   for (std::size_t op = 0; op < ops_.size(); ++op) {
     if (!ops_[op].is_acknowledged) continue;
     const auto bit = 1U << op;
-    const auto number = std::to_string(op);
-    if ((shown & ops_[op].seen) != 0) return "what write " + number + " replaced is back: " + by;
+    if ((shown & ops_[op].seen) != 0) {
+      return "what write " + std::to_string(op) + " replaced is back: " + by;
+    }
     if (ops_[op].is_delete || ((shown | overwritten) & bit) != 0) continue;
-    return "the acknowledged write " + number + " is gone: " + by;
+    return "the acknowledged write " + std::to_string(op) + " is gone: " + by;
   }
   return {};
 }

@@ -34,7 +34,7 @@ Verdict verdict_of(const NodeStatus& status) {
   return judge(facts_of(status));
 }
 
-Record record(std::vector<std::pair<std::uint64_t, std::chrono::seconds>> writes) {
+Record record(const std::vector<std::pair<std::uint64_t, std::chrono::seconds>>& writes) {
   Record out;
   for (const auto& [actor, ago] : writes) {
     const Dot dot{.actor = ActorId{actor}, .sequence = 1};
