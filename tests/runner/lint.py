@@ -1,7 +1,5 @@
-"""House rules on all files, layout, self-contained headers, and clang-tidy on what changed."""
+"""House rules on all files, layout, and self-contained headers."""
 
-import concurrent.futures
-import hashlib
 import json
 import os
 import re
@@ -9,11 +7,9 @@ import shlex
 import subprocess
 import sys
 
-from . import lint_mark
 from .counting import count, describe
 from .lint_mark import git
 from .programs import run_limited
-from .tally import say
 
 LIMIT_S = 900
 
@@ -45,12 +41,13 @@ def clang_format(tally):
 
 
 def compile_commands(build):
-    """Maps each source file, relative to the root, to the arguments with which it is compiled."""
+    """Maps each source file, relative to the root, to the arguments with which it is compiled.
+    If tests compile a file again, with a planted bug, the product's arguments count."""
     with open(os.path.join(build.directory, "compile_commands.json")) as file:
         entries = json.load(file)
     top = os.getcwd()
     return {os.path.relpath(os.path.realpath(os.path.join(entry["directory"], entry["file"])), top):
-            shlex.split(entry["command"]) for entry in entries}
+            shlex.split(entry["command"]) for entry in reversed(entries)}
 
 
 def everything_is_compiled(build, tally):
@@ -121,61 +118,3 @@ def syntax_only(build, arguments, name):
     kept = [argument for argument in kept if argument != "ccache"]
     return shlex.join([*kept, "-fsyntax-only", "-x", "c++", "-include", os.path.abspath(name),
                        "/dev/null"])
-
-
-def clang_tidy(build, options, tally):
-    sources = compile_commands(build)
-    try:
-        changed = set(files(".cc", ".h")) if options.long else lint_mark.changed_files()
-    except lint_mark.UnknownMark as error:
-        tally.fail("house: clang-tidy", "it cannot tell what changed", str(error))
-        return
-    names = lint_mark.sources_for(changed, files(".cc"))
-    if not names:
-        say(f"  no C++ code changed since the commit in {lint_mark.MARK}")
-        return
-    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        results = list(pool.map(lambda name: tidy_one(build, sources, name), names))
-    bad = [(name, output) for name, output in results if output]
-    for name, output in bad:
-        tally.fail(f"house: clang-tidy {name}", "it warns", output,
-                   f"clang-tidy-19 -p {build.directory} {name}")
-    if len(names) > len(bad):
-        tally.ok("house: clang-tidy", f"{len(names) - len(bad)} of {len(names)} files are clean")
-    if not bad and lint_mark.advance():
-        say(f"  {lint_mark.MARK} now names this commit. Commit it, to spare the next run the work.")
-
-
-def tidy_one(build, sources, name):
-    """Returns the file and its problems. A clean result is kept until any input changes."""
-    stamp = os.path.join(build.directory, "clang-tidy", name + ".clean")
-    # For a file that no target compiles, clang-tidy takes the flags of a file near it.
-    key = fingerprint(build, sources[name]) if name in sources else ""
-    if key and os.path.exists(stamp):
-        with open(stamp) as file:
-            if file.read() == key:
-                return name, ""
-    command = ["clang-tidy-19", "--quiet", "--warnings-as-errors=*", "-p", build.directory, name]
-    output, exit_code, _ = run_limited(command, build.environment(), ".", LIMIT_S)
-    if exit_code != 0:
-        return name, output or f"exit code {exit_code}"
-    os.makedirs(os.path.dirname(stamp), exist_ok=True)
-    with open(stamp, "w") as file:
-        file.write(key)
-    return name, ""
-
-
-def fingerprint(build, arguments):
-    """Returns a hash of all that clang-tidy depends on: the preprocessed file, flags and checks."""
-    command = [argument for argument in arguments if argument not in ("ccache", "-c", "-MD")]
-    for option in ("-o", "-MF", "-MQ"):
-        if option in command:
-            at = command.index(option)
-            del command[at:at + 2]
-    done = subprocess.run([*command, "-E", "-P", "-C"], cwd=build.directory, stdout=subprocess.PIPE,
-                          stderr=subprocess.DEVNULL)
-    if done.returncode != 0:
-        return ""
-    with open(".clang-tidy", "rb") as checks:
-        everything = done.stdout + checks.read() + " ".join(arguments).encode()
-    return hashlib.sha256(everything).hexdigest()

@@ -8,7 +8,7 @@ import pathlib
 import tempfile
 import unittest
 
-from . import lint_mark
+from . import clang_tidy, lint_mark
 from .counting import count, count_planted
 from .programs import Interrupted, Programs
 from .tally import Tally
@@ -149,6 +149,19 @@ class LintMark(unittest.TestCase):
     def test_a_mark_outside_the_history_is_refused(self):
         self.write({lint_mark.MARK: "1" * 40})
         self.assertRaises(lint_mark.UnknownMark, lint_mark.changed_files)
+
+
+class Bundles(unittest.TestCase):
+    def test_each_file_is_in_one_bundle_with_files_of_its_target(self):
+        many = [f"a{number}.cc" for number in range(clang_tidy.BUNDLE_FILES + 1)]
+        flags = {"b.cc": ("-Ib",)} | {name: ("-Ia",) for name in many}
+        self.assertEqual(clang_tidy.bundles([*many, "b.cc", "c.h", "d.h"], flags),
+                         [many[:-1], many[-1:], ["b.cc"], ["c.h"], ["d.h"]])
+
+    def test_a_warning_names_the_file_and_line_of_the_source(self):
+        said = clang_tidy.with_real_places("/x.cc:2:7: one\n/x.cc:3:1: two\ny.h:3:1: three",
+                                           "/x.cc", ["a.cc", "b.cc"], ["1\n2\n", "1\n"])
+        self.assertEqual(said, "a.cc:2:7: one\nb.cc:1:1: two\ny.h:3:1: three")
 
 
 if __name__ == "__main__":

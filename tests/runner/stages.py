@@ -3,7 +3,7 @@
 import os
 import time
 
-from . import fuzzing, lint, python_lint
+from . import clang_tidy, fuzzing, lint, python_lint
 from .build import Build
 from .execute import run_all
 from .tally import say
@@ -167,7 +167,7 @@ def house(options, tally, traces):
         return
     lint.everything_is_compiled(build, tally)
     lint.headers(build, options, tally)
-    lint.clang_tidy(build, options, tally)
+    clang_tidy.check(build, options, tally)
 
 
 STAGES = {"quick": quick, "first": first, "release": release, "sanitizers": sanitizers,
