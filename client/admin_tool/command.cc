@@ -8,7 +8,15 @@ namespace {
 
 CLI::Option& ruled(CLI::Option& option, const OptionRule& rule) {
   if (rule.is_required) option.required();
-  if (!rule.choices.empty()) option.check(CLI::IsMember(rule.choices));
+  if (!rule.choices.empty()) {
+    // An option with an empty value counts as not given, as in --resolver="$UNSET".
+    const CLI::Validator is_choice = CLI::IsMember(rule.choices);
+    option.check(CLI::Validator(
+        [is_choice, is_option = option.nonpositional()](std::string& text) {
+          return is_option && text.empty() ? std::string() : is_choice(text);
+        },
+        is_choice.get_description()));
+  }
   if (!rule.value_if_missing.empty()) option.expected(0, 1)->default_str(rule.value_if_missing);
   if (!rule.may_be_empty) {
     option.check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; });

@@ -1,7 +1,11 @@
 #include "client/cli/command_line.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
 #include <sstream>
 #include <utility>
@@ -50,15 +54,21 @@ Result<std::string> count_of(const std::string& text, const TimeRule& rule) {
   if (*time < rule.least || *time > rule.most) {
     return wrong("is not between " + time_text(rule.least) + " and " + time_text(rule.most));
   }
-  if (is_bare_number(text) && *time < rule.bare_least) {
-    return wrong("without a unit means " + time_text(*time) +
-                 ", which is too short to be useful. Write " + text + "s for seconds, or " +
-                 time_text(*time) + " if you mean it");
-  }
   if (*time % rule.unit == std::chrono::milliseconds(0)) return std::to_string(*time / rule.unit);
   if (!rule.takes_parts) return wrong("is not a whole number of seconds");
   return std::to_string(static_cast<double>(time->count()) /
                         static_cast<double>(rule.unit.count()));
+}
+
+/// Rewrites a number without a unit, such as .5, +5 or 1e3, in the form that parse_time() reads.
+void write_plainly(std::string& text) {
+  char* end = nullptr;
+  const double number = std::strtod(text.c_str(), &end);
+  if (text.empty() || *end != '\0' || !std::isfinite(number) || number < 0) return;
+  std::array<char, 32> digits{};
+  const auto written =
+      std::to_chars(digits.data(), digits.data() + digits.size(), number, std::chars_format::fixed);
+  if (written.ec == std::errc{}) text.assign(digits.data(), written.ptr);
 }
 
 void print_json(const std::string& mistake) {
@@ -170,6 +180,7 @@ bool complain_of_command(const CLI::App& app, const std::vector<std::string>& wo
 void take_time(CLI::Option& option, const TimeRule& rule) {
   option.type_name("TIME")->transform(CLI::Validator(
       [&option, rule](std::string& text) {
+        if (!parse_time(text, rule.unit)) write_plainly(text);
         const auto count = count_of(text, rule);
         if (!count) return count.error().message;
         if (is_bare_number(text)) warn_of_bare_number(option.get_name(), text, rule.unit);

@@ -43,9 +43,6 @@ struct TimeRule {
   std::chrono::milliseconds most = limits::time_to_live_most;
   /// True if the option accepts fractions of `unit`, such as 0.5.
   bool takes_parts = false;
-  /// The shortest time that the user may type without a unit. This catches mistakes, such as typing
-  /// 5 for 5 seconds when the unit is milliseconds.
-  std::chrono::milliseconds bare_least{0};
 };
 
 /// Makes the option accept a time in the form that parse_time() reads. If the user types a number

@@ -238,7 +238,7 @@ CLI::App* add_put(CLI::App& app, Arguments& out, Raw& raw) {
                                  "time until the value expires: 500ms, 5s, 10m, 1h, 7d; a number "
                                  "without a unit is milliseconds. Without this option, or with 0, "
                                  "the bucket decides"),
-            {.unit = 1ms, .bare_least = 10ms});
+            {.unit = 1ms});
   return command;
 }
 

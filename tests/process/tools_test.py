@@ -147,14 +147,16 @@ class Tools(unittest.TestCase):
         self.assertEqual(shown["expires_ms"] - shown["timestamp_ms"], 3600_000)
         _, err = self.ends(USAGE, "put", "--time-to-live", "1 hour", "hour", "x")
         self.assertIn('"1 hour" is not a time; write it like 5s', err)
-        # A bare number keeps its unit, which is said. One that nobody can mean is refused.
+        # A bare number keeps its unit, which is said.
         _, err = self.ends(DONE, "put", "--time-to-live", "3000", "hour", "x")
         self.assertIn("3000 means 3000 ms", err)
-        _, err = self.ends(USAGE, "put", "--time-to-live", "3", "hour", "x")
-        self.assertIn("Write 3s for seconds", err)
+        _, err = self.ends(DONE, "put", "--time-to-live", "3", "hour", "x")
+        self.assertIn("3 means 3 ms; write 3s for seconds", err)
+        self.assertIn("1000 ms", self.ends(DONE, "put", "--deadline", "+1e3", "hour", "x")[1])
         self.ends(DONE, "put", "--time-to-live", "3ms", "hour", "x")
         peer = self.cluster.peers[0]
         code, _, err = run([ADMIN, "bucket", "create", "hours", "--time-to-live", "1h",
+                            "--resolver=",
                             "--node", peer.address("admin")])
         self.assertEqual(code, DONE, err)
         settings = {bucket["name"]: bucket for bucket in peer.get("/v1/ring")["buckets"]}
