@@ -26,4 +26,13 @@ namespace coterie {
   return true;
 }
 
+/// Returns a line without the byte-order mark and the line ends that an editor or a shell has
+/// added.
+[[nodiscard]] inline BytesView bare_line(BytesView line) {
+  constexpr BytesView mark = "\xef\xbb\xbf";
+  if (line.starts_with(mark)) line.remove_prefix(mark.size());
+  while (line.ends_with('\n') || line.ends_with('\r')) line.remove_suffix(1);
+  return line;
+}
+
 }  // namespace coterie

@@ -186,8 +186,6 @@ void add_reading(CLI::App& command, Arguments& out, Raw& raw, const std::string&
            "the first line decide",
            {"tsv", "csv", "jsonl", "json"});
   add_file_options(command, out.file, raw.file);
-  command.add_option("--skip", out.skip,
-                     "skip this number of records at the beginning of the file");
   take_time(*command
                  .add_option("--retry-for", out.retry_for_s,
                              "stop if the cluster stays unavailable for this time: 30s, 1h; a "

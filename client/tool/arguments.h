@@ -60,7 +60,6 @@ struct Arguments {
   std::optional<Format> format;
   std::size_t in_flight = 128;
   FileChoice file;
-  std::uint64_t skip = 0;  // records to skip at the beginning of the file
   std::int64_t retry_for_s = 60;
   bool overwrite = false;
   bool is_dry_run = false;

@@ -1,5 +1,6 @@
 #include "client/tool/file_options.h"
 
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -39,6 +40,14 @@ void add_file_options(CLI::App& command, FileChoice& choice, RawFileOptions& raw
   command.add_option("--encoding", choice.encoding,
                      "encoding of the file, such as windows-1252 (iconv --list names all); with "
                      "bytes, all bytes are stored unchanged");
+  command.add_option("--skip", choice.skip,
+                     "skip this number of records at the beginning of the file; if a title makes "
+                     "the file unreadable, skip this number of lines");
+  command.add_option_function<std::uint64_t>(
+      "--skip-lines", [&choice](const std::uint64_t& lines) { choice.title_lines = lines; },
+      "skip this number of lines above the header or the first record");
+  command.add_flag("--skip-bad-lines", choice.skips_bad_lines,
+                   "use the good lines of a file that has bad ones; the exit code is still 2");
 }
 
 Result<void> interpret_file_options(const RawFileOptions& raw, FileChoice& choice) {

@@ -64,40 +64,45 @@ RecordFlow::Options flow_options(const Arguments& arguments) {
 std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summary& summary) {
   auto file = RecordFile::open(arguments.file);
   if (!file) return complain(arguments, file.error());
-  const auto problems = file->check();
-  if (!problems) return complain(arguments, problems.error());
-  if (problems->count > 0) {
-    for (const auto& line : problems->first) std::fprintf(stderr, "coterie: %s\n", line.c_str());
-    std::fprintf(stderr,
-                 "coterie: %s of %s records cannot be read, so none was used. Correct the file or "
-                 "the options\n",
-                 grouped(problems->count).c_str(), grouped(file->total()).c_str());
-    const Tally tally{.bad_lines = problems->count};
-    if (arguments.json) std::printf("%s\n", summary.json(tally, {}).c_str());
-    return Exit::usage;
+  const Problems& problems = file->problems();
+  for (const auto& line : problems.first) std::fprintf(stderr, "coterie: %s\n", line.c_str());
+  if (problems.count > 0) {
+    const bool goes_on = arguments.file.skips_bad_lines;
+    std::fprintf(stderr, "coterie: %s of %s records cannot be read, %s\n",
+                 grouped(problems.count).c_str(), grouped(file->total() + problems.count).c_str(),
+                 goes_on ? "and are left out"
+                         : "so none was used. Correct the file or the options; --skip-bad-lines "
+                           "uses the other records");
+    if (!goes_on) {
+      const Tally tally{.bad_lines = problems.count};
+      if (arguments.json) std::printf("%s\n", summary.json(tally, {}).c_str());
+      return Exit::usage;
+    }
   }
   for (const auto& note : file->notes()) std::fprintf(stderr, "coterie: %s\n", note.c_str());
-  if (auto skipped = file->skip(arguments.skip); !skipped)
-    return complain(arguments, skipped.error());
   return std::move(*file);
 }
 
-std::uint64_t records_left(const Arguments& arguments, const RecordFile& file) {
-  return file.total() - std::min(file.total(), arguments.skip);
+std::uint64_t records_left(const RecordFile& file) {
+  return file.total() - file.skipped();
 }
 
 /// If the command stopped before it was finished, prints how to resume it.
 void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run& run,
-                  std::uint64_t total) {
+                  const RecordFile& file) {
   const Tally& tally = flow.tally();
   const std::uint64_t done = flow.settled_records();
-  if (!flow.is_stopped() || done == total) return;
+  if (!flow.is_stopped() || done == records_left(file)) return;
   const std::string why = run.signal != 0 ? "interrupted" : "the cluster stays unavailable";
-  const std::uint64_t skip = arguments.skip + done;
+  const std::uint64_t skip = file.skipped() + done;
+  // Without --skip-lines, --skip would count lines in such a file.
+  const bool has_flaws = file.title_lines() > 0 || file.problems().count > 0;
+  const std::string lines =
+      has_flaws ? "--skip-lines " + std::to_string(file.title_lines()) + " " : "";
   std::fprintf(
       stderr,
-      "coterie: %s. To continue after the first %s records, repeat the command with --skip %s\n",
-      why.c_str(), grouped(skip).c_str(), std::to_string(skip).c_str());
+      "coterie: %s. To continue after the first %s records, repeat the command with %s--skip %s\n",
+      why.c_str(), grouped(skip).c_str(), lines.c_str(), std::to_string(skip).c_str());
   if (arguments.command == Command::import && !arguments.overwrite && tally.good > done) {
     std::fprintf(
         stderr,
@@ -107,8 +112,9 @@ void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run&
 }
 
 Exit report(const Arguments& arguments, const RecordFlow& flow, const Run& run,
-            const Summary& summary) {
-  const Tally& tally = flow.tally();
+            const RecordFile& file, const Summary& summary) {
+  Tally tally = flow.tally();
+  tally.bad_lines = file.problems().count;
   for (const auto& line : tally.complaints) std::fprintf(stderr, "coterie: %s\n", line.c_str());
   if (tally.complaints_left_out > 0) {
     std::fprintf(stderr, "coterie: and %s more\n", grouped(tally.complaints_left_out).c_str());
@@ -125,7 +131,8 @@ Exit report(const Arguments& arguments, const RecordFlow& flow, const Run& run,
   if (run.signal != 0) Interruption::end_by(run.signal);
   if (!run.outcome) return exit_of(run.outcome.error());
   if (tally.failed + tally.different + tally.missing > 0) return Exit::failed;
-  return tally.unknown > 0 ? Exit::unknown : Exit::success;
+  if (tally.unknown > 0) return Exit::unknown;
+  return tally.bad_lines > 0 ? Exit::usage : Exit::success;
 }
 
 }  // namespace
@@ -143,10 +150,10 @@ Exit run_import(const Arguments& arguments, client::Client& client) {
        .flow = flow_options(arguments)},
       calls, [&file] { return file.next(); }, clock);
   Progress progress(arguments.progress, "acknowledged", clock.now());
-  const std::uint64_t total = records_left(arguments, file);
+  const std::uint64_t total = records_left(file);
   const Run run = drive(import.flow(), client, total, progress, clock);
-  explain_stop(arguments, import.flow(), run, total);
-  return report(arguments, import.flow(), run, summary);
+  explain_stop(arguments, import.flow(), run, file);
+  return report(arguments, import.flow(), run, file, summary);
 }
 
 Exit run_dry_import(const Arguments& arguments) {
@@ -154,7 +161,7 @@ Exit run_dry_import(const Arguments& arguments) {
   auto opened = open_file(arguments, Summary::of_import());
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
   auto& file = std::get<RecordFile>(opened);
-  const std::uint64_t total = records_left(arguments, file);
+  const std::uint64_t total = records_left(file);
   const std::uint64_t shown = std::min(total, shown_most);
   for (std::uint64_t i = 0; i < shown; ++i) {
     const auto record = file.next();
@@ -163,7 +170,7 @@ Exit run_dry_import(const Arguments& arguments) {
   }
   std::fprintf(stderr, "coterie: %s records would be written", grouped(total).c_str());
   std::fprintf(stderr, shown < total ? "; these are the first %s\n" : "\n", grouped(shown).c_str());
-  return Exit::success;
+  return file.problems().count > 0 ? Exit::usage : Exit::success;
 }
 
 Exit run_compare(const Arguments& arguments, client::Client& client) {
@@ -176,10 +183,10 @@ Exit run_compare(const Arguments& arguments, client::Client& client) {
   Compare compare(
       arguments.bucket, flow_options(arguments), calls, [&file] { return file.next(); }, clock);
   Progress progress(arguments.progress, "compared", clock.now());
-  const std::uint64_t total = records_left(arguments, file);
+  const std::uint64_t total = records_left(file);
   const Run run = drive(compare.flow(), client, total, progress, clock);
-  explain_stop(arguments, compare.flow(), run, total);
-  return report(arguments, compare.flow(), run, summary);
+  explain_stop(arguments, compare.flow(), run, file);
+  return report(arguments, compare.flow(), run, file, summary);
 }
 
 }  // namespace coterie::tool

@@ -31,7 +31,7 @@ struct Tally {
   std::uint64_t missing = 0;
   /// Records that were skipped because they had expired.
   std::uint64_t expired = 0;
-  /// Records that cannot be read. If there are any, the whole file is refused.
+  /// Records that cannot be read. Without --skip-bad-lines, the whole file is then refused.
   std::uint64_t bad_lines = 0;
   /// Writes that succeeded on a retry, after an earlier attempt had an unknown outcome.
   std::uint64_t settled = 0;

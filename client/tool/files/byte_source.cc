@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <array>
@@ -21,25 +20,6 @@ using namespace std::string_view_literals;
 
 constexpr std::size_t copy_bytes = 1U << 18;
 
-class Descriptor {
- public:
-  explicit Descriptor(int number) : number_(number) {}
-  Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-  Descriptor& operator=(Descriptor&& other) noexcept {
-    std::swap(number_, other.number_);
-    return *this;
-  }
-  ~Descriptor() {
-    if (number_ >= 0) ::close(number_);
-  }
-  [[nodiscard]] int get() const { return number_; }
-  /// Releases ownership of the descriptor, so that the destructor does not close it.
-  void release() { number_ = -1; }
-
- private:
-  int number_;
-};
-
 Error system_error(ErrorCode code, const std::string& what) {
   return {.code = code, .message = what + ": " + std::strerror(errno)};
 }
@@ -55,13 +35,14 @@ Result<void> write_all(int file, std::string_view bytes) {
 }
 
 /// Copies the input to an unnamed temporary file, which the system deletes when it is closed.
-Result<Descriptor> copy_of(int from, const std::string& name) {
+Result<FileDescriptor> copy_of(int from, const std::string& name) {
   const char* chosen = std::getenv("TMPDIR");
-  const std::string folder = chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
+  const char* usual = ::access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
+  const std::string folder = chosen != nullptr && *chosen != '\0' ? chosen : usual;
   const std::string where = name + " must be copied to " + folder +
                             ", because it can be read only once (set TMPDIR to use another folder)";
   std::string path = folder + "/coterie-import-XXXXXX";
-  Descriptor copy(::mkostemp(path.data(), O_CLOEXEC));
+  FileDescriptor copy(::mkostemp(path.data(), O_CLOEXEC));
   if (copy.get() < 0) return std::unexpected(system_error(ErrorCode::io, where));
   ::unlink(path.c_str());
   std::vector<char> buffer(copy_bytes);
@@ -101,17 +82,6 @@ constexpr std::array known_kinds = {
     Kind{"PAR1\x15"sv, "a Parquet file"},
 };
 
-Result<void> refuse_what_is_no_text(int file, off_t begin, const std::string& name) {
-  std::array<char, 16> head{};
-  const ssize_t got = ::pread(file, head.data(), head.size(), begin);
-  if (got < 0)
-    return std::unexpected(system_error(ErrorCode::invalid_argument, "cannot read " + name));
-  const auto kind = kind_without_text({head.data(), static_cast<std::size_t>(got)});
-  if (kind.empty()) return {};
-  return fail(ErrorCode::invalid_argument, name + " is " + std::string(kind) +
-                                               "; unpack it, or save it as CSV, and import that");
-}
-
 }  // namespace
 
 std::string_view kind_without_text(std::string_view head) {
@@ -123,61 +93,74 @@ std::string_view kind_without_text(std::string_view head) {
   return kind == known_kinds.end() || is_text ? std::string_view() : kind->name;
 }
 
-void ByteSource::Close::operator()(gzFile_s* file) const {
-  gzclose(file);
-}
-
 Result<ByteSource> ByteSource::open(const std::string& path) {
   ByteSource out;
   const bool is_standard_input = path == "-";
   out.name_ = is_standard_input ? "standard input" : path;
   const std::string cannot = "cannot read " + out.name_;
-  Descriptor file(is_standard_input ? ::dup(STDIN_FILENO)
-                                    : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  FileDescriptor file(is_standard_input ? ::dup(STDIN_FILENO)
+                                        : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat status {};
   if (file.get() < 0 || ::fstat(file.get(), &status) != 0) {
     return std::unexpected(system_error(ErrorCode::invalid_argument, cannot));
   }
   if (S_ISDIR(status.st_mode)) {
-    return fail(ErrorCode::invalid_argument, cannot + ": it is a folder");
+    return fail(ErrorCode::invalid_argument, cannot + ": it is a directory; name a file");
   }
   if (!S_ISREG(status.st_mode)) {
     auto copy = copy_of(file.get(), out.name_);
     if (!copy) return std::unexpected(copy.error());
     file = std::move(*copy);
   }
-  const off_t begin = ::lseek(file.get(), 0, SEEK_CUR);
-  if (auto text = refuse_what_is_no_text(file.get(), begin, out.name_); !text) {
-    return std::unexpected(text.error());
-  }
-  // gzdopen also reads files that are not compressed, and leaves their bytes unchanged.
-  out.file_.reset(gzdopen(file.get(), "rb"));
-  if (out.file_ == nullptr) return fail(ErrorCode::io, cannot);
-  file.release();
-  gzbuffer(out.file_.get(), copy_bytes);
+  out.begin_ = out.offset_ = ::lseek(file.get(), 0, SEEK_CUR);
+  out.file_ = std::move(file);
+  if (auto good = out.recognize(); !good) return std::unexpected(good.error());
+  out.rewind();
   return out;
 }
 
-Result<std::size_t> ByteSource::read(std::span<char> buffer) {
-  const int got = gzread(file_.get(), buffer.data(), static_cast<unsigned>(buffer.size()));
-  int code = Z_OK;
-  const char* why = gzerror(file_.get(), &code);
-  if (got > 0 || (got == 0 && code == Z_OK)) return static_cast<std::size_t>(got);
-  if (code == Z_ERRNO) {
-    return std::unexpected(system_error(ErrorCode::io, "cannot read " + name_ + " to its end"));
+Result<void> ByteSource::recognize() {
+  std::vector<char> buffer(copy_bytes);
+  auto got = read(std::span(buffer).first(16));
+  if (!got) return fail(ErrorCode::invalid_argument, got.error().message);
+  const std::string_view head(buffer.data(), *got);
+  if (const auto kind = kind_without_text(head); !kind.empty()) {
+    return fail(ErrorCode::invalid_argument, name_ + " is " + std::string(kind) +
+                                                 "; unpack it, or save it as CSV, and import that");
   }
-  if (code == Z_BUF_ERROR) {
+  if (!head.starts_with("\x1f\x8b")) {
+    // A browser may have unpacked the file and kept its name, so text is welcome.
+    const bool is_text =
+        head.size() > 1 && !head.contains('\0') && head[0] != '\x1f' && head[1] != '\x8b';
+    if (is_text || !name_.ends_with(".gz")) return {};
     return fail(ErrorCode::invalid_argument,
-                name_ + " is compressed with gzip, and its end is missing");
+                name_ + " is named like a gzip file, but its beginning is damaged or missing");
   }
-  return fail(ErrorCode::invalid_argument,
-              name_ + " is compressed with gzip, and damaged (" + why +
-                  "). If it is plain text, put an empty line before the first one");
+  // Unpack the whole file once. Damage yields wrong text long before a checksum reveals it, and the
+  // user would be told to correct that text.
+  gzip_ = std::make_unique<GzipReader>(file_.get(), begin_, name_);
+  while (got && *got > 0) got = read(buffer);
+  if (!got) return std::unexpected(got.error());
+  return {};
 }
 
-Result<void> ByteSource::rewind() {
-  if (gzrewind(file_.get()) == 0) return {};
-  return fail(ErrorCode::io, "cannot read " + name_ + " a second time");
+Result<std::size_t> ByteSource::read(std::span<char> buffer) {
+  if (gzip_ != nullptr) return gzip_->read(buffer);
+  std::size_t filled = 0;
+  while (filled < buffer.size()) {
+    const ssize_t got =
+        ::pread(file_.get(), buffer.data() + filled, buffer.size() - filled, offset_);
+    if (got < 0) return std::unexpected(system_error(ErrorCode::io, "cannot read " + name_));
+    if (got == 0) break;
+    offset_ += got;
+    filled += static_cast<std::size_t>(got);
+  }
+  return filled;
+}
+
+void ByteSource::rewind() {
+  offset_ = begin_;
+  if (gzip_ != nullptr) gzip_ = std::make_unique<GzipReader>(file_.get(), begin_, name_);
 }
 
 }  // namespace coterie::tool

@@ -1,14 +1,16 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstddef>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "base/env/posix/file_descriptor.h"
 #include "base/error.h"
-
-struct gzFile_s;
+#include "client/tool/files/gzip_reader.h"
 
 namespace coterie::tool {
 
@@ -22,29 +24,29 @@ namespace coterie::tool {
 /// first copied to a temporary file.
 class ByteSource {
  public:
-  /// Opens the input. Errors: `invalid_argument` if the file cannot be opened or has an unsupported
-  /// format such as ZIP (the message names it); `io` if piped input cannot be copied to a temporary
-  /// file.
+  /// Opens the input. Errors: `invalid_argument` if the file cannot be opened, is a damaged gzip
+  /// file, or has an unsupported format such as ZIP (the message names it); `io` if piped input
+  /// cannot be copied to a temporary file.
   [[nodiscard]] static Result<ByteSource> open(const std::string& path);
 
   /// Reads into `buffer` and returns the number of bytes read, or 0 at the end of the input.
   /// Errors: `io`, or `invalid_argument` if gzip data is damaged.
   [[nodiscard]] Result<std::size_t> read(std::span<char> buffer);
   /// Goes back to the first byte.
-  [[nodiscard]] Result<void> rewind();
+  void rewind();
 
   /// Returns the name that messages use for this input.
   [[nodiscard]] const std::string& name() const { return name_; }
 
  private:
-  struct Close {
-    void operator()(gzFile_s* file) const;
-  };
-
   ByteSource() = default;
+  Result<void> recognize();
 
   std::string name_;
-  std::unique_ptr<gzFile_s, Close> file_;
+  FileDescriptor file_;
+  off_t begin_ = 0;
+  off_t offset_ = 0;
+  std::unique_ptr<GzipReader> gzip_;  // null if the file is not compressed
 };
 
 }  // namespace coterie::tool

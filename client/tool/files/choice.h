@@ -23,6 +23,11 @@ struct FileChoice {
   // The column or JSON field that holds the value. If only `key` is set, the whole row becomes the
   // value, as JSON.
   std::optional<std::string> value;
+  std::optional<std::uint64_t> title_lines;  // the number of lines above the table
+  // The number of records to leave out. If `title_lines` is not set and the file cannot be read as
+  // a whole, it is the number of title lines instead.
+  std::uint64_t skip = 0;
+  bool skips_bad_lines = false;
 
   [[nodiscard]] bool has_columns() const { return key || sort_key || value; }
 };

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -16,11 +18,13 @@ namespace coterie::tool {
 /// inside such a field is written twice.
 class CsvRows final : public Rows {
  public:
-  CsvRows(Text& text, const CsvShape& shape)
-      : name_(text.name()),
-        is_raw_(text.encoding() == "bytes"),
+  /// If `goes_on` is true, text that is not CSV gives a row with a problem instead of an error.
+  CsvRows(Text& text, const CsvShape& shape, bool goes_on)
+      : text_(text),
+        shape_(shape),
+        goes_on_(goes_on),
         lines_(text),
-        parser_(shape.separator, shape.has_blanks) {}
+        parser_(std::make_unique<CsvParser>(shape.separator, shape.has_blanks)) {}
   [[nodiscard]] Result<bool> next(Row& row) override;
 
   // CsvParser calls add_field() for each field, and end_row() after each row.
@@ -28,15 +32,28 @@ class CsvRows final : public Rows {
   void end_row();
 
  private:
-  Result<void> parse(const Lines::Line& line);
-  [[nodiscard]] std::unexpected<Error> wrong(const std::string& why) const;
+  struct Line {
+    std::string whole;
+    std::size_t text_size = 0;
+    std::uint64_t number = 0;
+  };
 
-  std::string name_;
-  bool is_raw_;
+  Result<void> read_line();
+  /// Returns why the line is not CSV, or an empty string.
+  std::string parse(const Lines::Line& line);
+  Result<void> give_up_row(const std::string& why);
+
+  const Text& text_;
+  CsvShape shape_;
+  bool goes_on_;
   Lines lines_;
-  CsvParser parser_;
+  std::unique_ptr<CsvParser> parser_;
   Row row_;               // the row that is being read
   std::size_t size_ = 0;  // the total length of the fields in `row_` so far
+  // The lines of `row_` after its first one. If the row turns out to be bad, its first line may
+  // only lack a closing quotation mark, so these lines are read again.
+  std::deque<Line> further_;
+  std::deque<Line> again_;
   std::deque<Row> ready_;
   bool is_at_end_ = false;
 };

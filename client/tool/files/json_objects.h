@@ -47,7 +47,7 @@ class JsonObjects {
     std::uint64_t line = 0;  // the line on which the object begins
   };
 
-  explicit JsonObjects(Text& text) : text_(text) {}
+  explicit JsonObjects(Text& text) : text_(text), line_(text.first_line()) {}
 
   /// Returns the next object, or nullopt at the end. The object is valid until the next call.
   /// Errors: those of Text::read(); `invalid_argument` if the text contains anything other than
@@ -65,7 +65,7 @@ class JsonObjects {
   Text& text_;
   std::string_view piece_;  // the unread part of the current chunk of input
   std::string object_;      // buffers an object that spans several chunks of input
-  std::uint64_t line_ = 1;
+  std::uint64_t line_;
   Around around_ = Around::nothing_yet;
 };
 

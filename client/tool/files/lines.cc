@@ -21,11 +21,7 @@ Result<std::optional<Lines::Line>> Lines::next() {
     if (!got) return std::unexpected(got.error());
     piece_ = *got;
     if (piece_.empty()) return begun_.empty() ? std::nullopt : cut(0);
-    if (end_ == '\0')
-      end_ =
-          piece_.find('\n') == std::string_view::npos && piece_.find('\r') != std::string_view::npos
-              ? '\r'
-              : '\n';
+    if (end_ == '\0') end_ = line_end_of(piece_);
   }
 }
 

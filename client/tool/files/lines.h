@@ -21,7 +21,9 @@ class Lines {
     std::uint64_t number = 0;
   };
 
-  explicit Lines(Text& text) : text_(text) {}
+  /// If `keeps_returns` is true, a CR alone never ends a line.
+  explicit Lines(Text& text, bool keeps_returns = false)
+      : text_(text), end_(keeps_returns ? '\n' : '\0'), number_(text.first_line() - 1) {}
 
   /// Returns the next line, or nullopt at the end. The line is valid until the next call. Errors:
   /// those of Text::read(); `invalid_argument` if a line is too long to be a valid record.
@@ -34,8 +36,8 @@ class Lines {
   std::string_view piece_;  // the unread part of the current chunk of input
   std::string begun_;       // the start of a line that continues in the next chunk of input
   bool is_handed_out_ = false;
-  char end_ = '\0';  // the character that ends a line; '\0' until it is known
-  std::uint64_t number_ = 0;
+  char end_;  // the character that ends a line; '\0' until it is known
+  std::uint64_t number_;
 };
 
 }  // namespace coterie::tool

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/utf8.h"
 #include "client/tool/files/columns.h"
 #include "client/tool/files/csv_rows.h"
 #include "client/tool/files/json_objects.h"
@@ -19,6 +20,10 @@ namespace coterie::tool {
 namespace {
 
 constexpr std::size_t problems_shown = 10;
+// A refusal suggests --skip if, below a title of at most so many lines, most of so many records are
+// good.
+constexpr std::uint64_t title_lines_most = 20;
+constexpr std::uint64_t records_after_title = 100;
 
 /// Guesses the format from the file extension, ignoring a final ".gz".
 std::optional<Format> format_of(std::string path) {
@@ -118,6 +123,34 @@ class ObjectReader final : public RecordFile::Reader {
   FileChoice choice_;
 };
 
+/// Reads one JSON object from each line, so that a broken object does not spoil the next ones.
+class JsonLineReader final : public RecordFile::Reader {
+ public:
+  JsonLineReader(Text& text, const FileChoice& choice) : lines_(text), choice_(choice) {}
+  Result<bool> next(RecordFile::Entry& entry) override {
+    for (;;) {
+      const auto line = lines_.next();
+      if (!line) return std::unexpected(line.error());
+      if (!*line) return false;
+      const std::string_view text = bare_line((*line)->text);
+      const std::size_t begin = text.find_first_not_of(" \t");
+      if (begin == std::string_view::npos) continue;
+      entry.line = (*line)->number;
+      entry.problem = "it is not a JSON object";
+      if (text[begin] == '{') take(record_of_object(text, choice_), entry);
+      return true;
+    }
+  }
+
+ private:
+  Lines lines_;
+  FileChoice choice_;
+};
+
+std::string first_lines(std::uint64_t count) {
+  return count == 1 ? "the first line" : "the first " + std::to_string(count) + " lines";
+}
+
 }  // namespace
 
 RecordFile::RecordFile(FileChoice choice, Text text)
@@ -130,128 +163,229 @@ Result<RecordFile> RecordFile::open(FileChoice choice) {
   auto text = Text::open(choice.path, choice.encoding);
   if (!text) return std::unexpected(text.error());
   RecordFile out(std::move(choice), std::move(*text));
-  if (out.choice_.encoding.empty() && !out.text_->encoding().empty() && !out.text_->has_mark()) {
-    out.notes_.push_back(out.text_->name() + " is read as " + out.text_->encoding() +
-                         "; --encoding names another encoding");
+  Reading& reading = out.reading_ = out.choose_reading();
+  const std::string advice = reading.is_flawless() ? "" : out.title_advice(reading);
+  if (reading.refusal) {
+    return fail(reading.refusal->code,
+                reading.refusal->message + (advice.empty() ? "" : ". " + advice));
   }
-  if (auto good = out.find_format(); !good) return std::unexpected(good.error());
-  if (auto good = out.start(); !good) return std::unexpected(good.error());
+  if (!advice.empty()) reading.problems.first.push_back(advice);
+  const std::string& name = out.text_->name();
+  if (out.choice_.encoding.empty() && !out.text_->encoding().empty() && !out.text_->has_mark()) {
+    reading.notes.push_back(name + " is read as " + out.text_->encoding() +
+                            "; --encoding names another encoding");
+  }
+  if (reading.good + reading.problems.count == 0) reading.notes.push_back(name + " has no records");
+  auto reader = out.start(reading);
+  if (!reader) return std::unexpected(reader.error());
+  out.reader_ = *std::move(reader);
+  out.bad_left_ = reading.problems.count;
+  if (!out.choice_.title_lines && reading.title_lines > 0) {
+    reading.notes.push_back(name + ": --skip leaves out " + first_lines(reading.title_lines));
+    return out;
+  }
+  for (; out.skipped_ < std::min(out.choice_.skip, reading.good); ++out.skipped_) {
+    if (const auto record = out.next(); !record) return std::unexpected(record.error());
+  }
+  if (out.last_line_ > out.skipped_) {
+    reading.notes.push_back(name + ": --skip counts records, and leaves out those up to line " +
+                            std::to_string(out.last_line_) + "; --skip-lines counts lines");
+  }
   return out;
 }
 
-Result<void> RecordFile::find_format() {
+RecordFile::Reading RecordFile::choose_reading() {
+  Reading whole = read_after(choice_.title_lines.value_or(0));
+  if (whole.is_flawless() || choice_.title_lines || choice_.skip == 0) return whole;
+  // A file that cannot be read has no records to count, so `skip` can only mean lines.
+  Reading rest = read_after(choice_.skip);
+  if (rest.is_flawless() && rest.good == 0) return whole;
+  return rest;
+}
+
+/// Reads the file as its name and its contents suggest. If that fails, tries to take its lines
+/// literally, because scripts rely on every file of valid lines being accepted.
+RecordFile::Reading RecordFile::read_after(std::uint64_t title_lines) {
+  Reading usual{.title_lines = title_lines};
+  auto done = find_format(usual);
+  if (done) done = check(usual);
+  if (!done) usual.refusal = done.error();
+  if (usual.is_flawless() || !may_read_literally(usual)) return usual;
+  Reading literal{.title_lines = title_lines,
+                  .is_literal = true,
+                  .format = usual.format == Format::csv ? Format::tsv : usual.format};
+  const bool seems_csv = usual.format == Format::csv && usual.shape.separator != '\t';
+  if (seems_csv) {
+    literal.notes.push_back(text_->name() +
+                            " is read as TSV, with tabs between its fields. --format tsv confirms "
+                            "that, and --separator reads it as CSV");
+  }
+  if (!check(literal) || literal.good == 0) return usual;
+  if (literal.is_flawless()) return literal;
+  const bool is_better = (usual.refusal || literal.good > usual.good) &&
+                         (!seems_csv || literal.good > literal.problems.count);
+  if (is_better && choice_.skips_bad_lines) return literal;
+  return usual;
+}
+
+bool RecordFile::may_read_literally(const Reading& usual) const {
+  if (usual.format == Format::json_lines) return choice_.has_escapes != true;
+  // These options say that the file is no export, and each doubt about it needs an answer.
+  const bool is_described = choice_.format == Format::csv || choice_.separator != '\0' ||
+                            choice_.has_escapes || choice_.has_header || choice_.has_columns();
+  return !is_described && choice_.encoding.empty() &&
+         (text_->encoding().empty() || text_->encoding() == "UTF-8");
+}
+
+/// Suggests --skip if the first lines seem to be a title. Otherwise returns an empty string.
+std::string RecordFile::title_advice(const Reading& failed) {
+  const bool begins_well = begins_well_after(failed.title_lines, 1);
+  for (std::uint64_t more = 1; more <= title_lines_most; ++more) {
+    // A title may look like a record, but the rows below it then have another number of fields.
+    const bool rest_is_bad = !failed.refusal && failed.good <= more && failed.problems.count > more;
+    const std::uint64_t lines = failed.title_lines + more;
+    if ((begins_well && !rest_is_bad) || !begins_well_after(lines, records_after_title)) continue;
+    return "To leave out " + first_lines(lines) + " as a title, use " +
+           (choice_.title_lines ? "--skip-lines " : "--skip ") + std::to_string(lines);
+  }
+  return {};
+}
+
+bool RecordFile::begins_well_after(std::uint64_t title_lines, std::uint64_t entries) {
+  Reading reading{.title_lines = title_lines, .has_escapes = false};
+  if (!find_format(reading)) return false;
+  const auto reader = start(reading);
+  if (!reader) return false;
+  std::uint64_t good = 0;
+  std::uint64_t bad = 0;
+  for (Entry entry; good + bad < entries;) {
+    const auto got = (*reader)->next(entry);
+    if (!got || !*got) break;
+    if (good == 0 && !entry.problem.empty()) return false;
+    ++(entry.problem.empty() ? good : bad);
+  }
+  return good > bad;
+}
+
+Result<void> RecordFile::find_format(Reading& reading) {
+  text_->rewind(reading.title_lines);
   const auto read = text_->read();
   if (!read) return std::unexpected(read.error());
   const std::string head(*read);
   const auto by_name = choice_.separator == '\0' ? format_of(choice_.path) : Format::csv;
-  format_ = choice_.format.value_or(by_name.value_or(Format::tsv));
+  Format& format = reading.format = choice_.format.value_or(by_name.value_or(Format::tsv));
   const bool is_declared = choice_.format || choice_.separator != '\0';
   const std::string_view line = first_line(head);
-  if (!choice_.format && format_ == Format::tsv) format_ = format_of_line(line);
+  if (!choice_.format && format == Format::tsv) format = format_of_line(line);
   // A file may be named .csv although tabs separate its fields. For example, `coterie export` may
   // have written it.
   const bool has_tabs = line.contains('\t') && !has_csv_separator(line);
-  if (!is_declared && format_ == Format::csv && has_tabs) format_ = Format::tsv;
-  if (format_ == Format::csv) {
+  if (!is_declared && format == Format::csv && has_tabs) format = Format::tsv;
+  if (format == Format::csv) {
     const auto rest = text_->read();
     if (!rest) return std::unexpected(rest.error());
     const auto shape = find_shape(text_->name(), head, rest->empty(), choice_.separator);
     if (!shape) return std::unexpected(shape.error());
-    shape_ = *shape;
-    if (!is_declared && shape_.separator == '\t') format_ = Format::tsv;
-    if (format_ == Format::csv && shape_.has_blanks) {
-      notes_.push_back(
+    reading.shape = *shape;
+    if (!is_declared && shape->separator == '\t') format = Format::tsv;
+    if (format == Format::csv && shape->has_blanks) {
+      reading.notes.push_back(
           text_->name() +
           ": blanks around fields are removed, because a blank follows each separator. To "
           "keep the blanks of a field, put it in quotation marks");
     }
   }
-  if (format_ == Format::tsv) return read_tsv();
-  if (choice_.has_escapes != true) return {};
+  if (format == Format::tsv || choice_.has_escapes != true) return {};
   return fail(ErrorCode::invalid_argument,
               "--escapes yes is for TSV only, and " + text_->name() + " is read as " +
-                  (format_ == Format::csv ? "CSV" : "JSON") + "; --format tsv reads it as TSV");
+                  (format == Format::csv ? "CSV" : "JSON") + "; --format tsv reads it as TSV");
 }
 
-Result<void> RecordFile::read_tsv() {
-  if (auto good = text_->rewind(); !good) return good;
-  auto reading =
+/// Reads all records, and counts the good and the bad ones.
+Result<void> RecordFile::check(Reading& reading) {
+  if (reading.format == Format::tsv) {
+    if (auto good = read_tsv(reading); !good) return good;
+  }
+  const auto reader = start(reading);
+  if (!reader) return std::unexpected(reader.error());
+  for (Entry entry;;) {
+    const auto got = (*reader)->next(entry);
+    if (!got) return std::unexpected(got.error());
+    if (!*got) return {};
+    if (entry.problem.empty()) {
+      ++reading.good;
+    } else if (++reading.problems.count <= problems_shown) {
+      reading.problems.first.push_back(text_->name() + ", line " + std::to_string(entry.line) +
+                                       ": " + entry.problem);
+    }
+  }
+}
+
+Result<void> RecordFile::read_tsv(Reading& reading) {
+  text_->rewind(reading.title_lines);
+  auto how =
       read_tsv_how(*text_, {.has_escapes = choice_.has_escapes,
                             .is_declared = choice_.format.has_value(),
-                            .has_columns = choice_.has_columns() || choice_.has_header == true});
-  if (!reading) return std::unexpected(reading.error());
-  has_escapes_ = reading->has_escapes;
-  std::ranges::move(reading->notes, std::back_inserter(notes_));
-  if (reading->has_quotes) {
-    format_ = Format::csv;
-    shape_ = {.separator = '\t'};
+                            .has_columns = choice_.has_columns() || choice_.has_header == true,
+                            .is_literal = reading.is_literal});
+  if (!how) return std::unexpected(how.error());
+  reading.has_escapes = how->has_escapes;
+  std::ranges::move(how->notes, std::back_inserter(reading.notes));
+  if (how->has_quotes) {
+    reading.format = Format::csv;
+    reading.shape = {.separator = '\t'};
   }
   return {};
 }
 
 /// Goes back to the beginning of the file and makes a reader for it.
-Result<void> RecordFile::start() {
-  if (auto good = text_->rewind(); !good) return good;
-  if (format_ == Format::json_lines) {
-    reader_ = std::make_unique<ObjectReader>(*text_, choice_);
-    return {};
+Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start(Reading& reading) {
+  text_->rewind(reading.title_lines);
+  if (reading.format == Format::json_lines) {
+    if (reading.is_literal) return std::make_unique<JsonLineReader>(*text_, choice_);
+    return std::make_unique<ObjectReader>(*text_, choice_);
   }
-  const auto rows = [this]() -> std::unique_ptr<Rows> {
-    if (format_ == Format::csv) return std::make_unique<CsvRows>(*text_, shape_);
-    return std::make_unique<TsvRows>(*text_, has_escapes_);
+  const auto rows = [&]() -> std::unique_ptr<Rows> {
+    if (reading.format == Format::csv) {
+      return std::make_unique<CsvRows>(*text_, reading.shape, choice_.skips_bad_lines);
+    }
+    return std::make_unique<TsvRows>(Lines(*text_, reading.is_literal), reading.has_escapes);
   };
   Row first;
   auto table = rows();
-  const auto got = table->next(first);
+  auto got = table->next(first);
+  // A row that is not CSV cannot say how many columns there are.
+  const bool is_first_bad = reading.format == Format::csv && !first.problem.empty();
+  while (is_first_bad && got && *got && !first.problem.empty()) got = table->next(first);
   if (!got) return std::unexpected(got.error());
-  auto columns = *got ? Columns::choose(choice_, format_, first) : Columns();
+  auto columns = *got ? Columns::choose(choice_, reading.format, first) : Columns();
   if (!columns) {
     return fail(ErrorCode::invalid_argument, text_->name() + ": " + columns.error().message);
   }
-  if (reader_ == nullptr && !columns->note().empty()) {
-    notes_.push_back(text_->name() + ": " + columns->note());
+  if (is_first_bad && columns->has_header()) {
+    return fail(ErrorCode::invalid_argument, text_->name() + ": its header is not valid CSV");
+  }
+  const std::string note = text_->name() + ": " + columns->note();
+  if (!columns->note().empty() && std::ranges::count(reading.notes, note) == 0) {
+    reading.notes.push_back(note);
   }
   if (!columns->has_header()) {
-    if (auto good = text_->rewind(); !good) return good;
+    text_->rewind(reading.title_lines);
     table = rows();
   }
-  reader_ = std::make_unique<TableReader>(std::move(table), std::move(*columns));
-  return {};
-}
-
-Result<Problems> RecordFile::check() {
-  Problems problems;
-  Entry entry;
-  for (;;) {
-    const auto got = reader_->next(entry);
-    if (!got) return std::unexpected(got.error());
-    if (!*got) break;
-    ++total_;
-    if (entry.problem.empty() || ++problems.count > problems_shown) continue;
-    problems.first.push_back(text_->name() + ", line " + std::to_string(entry.line) + ": " +
-                             entry.problem);
-  }
-  if (auto good = start(); !good) return std::unexpected(good.error());
-  if (total_ == 0) notes_.push_back(text_->name() + " has no records");
-  return problems;
-}
-
-Result<void> RecordFile::skip(std::uint64_t records) {
-  for (; records > 0; --records) {
-    const auto record = next();
-    if (!record) return std::unexpected(record.error());
-    if (!*record) break;
-  }
-  return {};
+  return std::make_unique<TableReader>(std::move(table), std::move(*columns));
 }
 
 Result<std::optional<FileRecord>> RecordFile::next() {
-  Entry entry;
-  const auto got = reader_->next(entry);
-  if (got && !*got) return std::nullopt;
-  if (got && entry.problem.empty()) return std::move(entry.record);
-  return fail(ErrorCode::io, text_->name() + " has changed while the command read it: " +
-                                 (got ? entry.problem : got.error().message));
+  for (Entry entry;; --bad_left_) {
+    const auto got = reader_->next(entry);
+    if (got && !*got) return std::nullopt;
+    last_line_ = entry.line;
+    if (got && entry.problem.empty()) return std::move(entry.record);
+    if (got && bad_left_ > 0) continue;
+    return fail(ErrorCode::io, text_->name() + " has changed while the command read it: " +
+                                   (got ? entry.problem : got.error().message));
+  }
 }
 
 }  // namespace coterie::tool

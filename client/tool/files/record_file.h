@@ -19,28 +19,29 @@ struct Problems {
   std::vector<std::string> first;  // error messages for the first few unreadable records
 };
 
-/// Reads records from a file. Call check() to validate the whole file before using any record.
+/// Reads records from a file.
 class RecordFile {
  public:
-  /// Opens a file and detects its format. Errors: `io`, or `invalid_argument` if the file is
-  /// rejected (the message says why and suggests an option).
+  /// Opens a file, detects its format, and checks all its records. Look at problems() before using
+  /// any record. Errors: `io`, or `invalid_argument` if the file is rejected (the message says why
+  /// and suggests an option).
   [[nodiscard]] static Result<RecordFile> open(FileChoice choice);
   RecordFile(RecordFile&& other) noexcept;
   RecordFile& operator=(RecordFile&& other) noexcept;
   ~RecordFile();
 
-  /// Reads all records to find the invalid ones, then rewinds. Errors: the same as open().
-  [[nodiscard]] Result<Problems> check();
-  /// Skips the given number of records. Errors: the same as next().
-  [[nodiscard]] Result<void> skip(std::uint64_t records);
-
-  /// Returns the next record, or nullopt at the end. Error: `io` if the file has changed since
-  /// check().
+  /// Returns the next good record, or nullopt at the end. Error: `io` if the file has changed since
+  /// open().
   [[nodiscard]] Result<std::optional<FileRecord>> next();
-  /// Returns the number of records in the file. Call check() first.
-  [[nodiscard]] std::uint64_t total() const { return total_; }
+
+  [[nodiscard]] const Problems& problems() const { return reading_.problems; }
+  /// Returns the number of good records in the file, including the skipped ones.
+  [[nodiscard]] std::uint64_t total() const { return reading_.good; }
+  /// Returns the number of good records at the beginning of the file that next() leaves out.
+  [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
+  [[nodiscard]] std::uint64_t title_lines() const { return reading_.title_lines; }
   /// Returns notes that tell the user where the file is ambiguous and could be parsed differently.
-  [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }
+  [[nodiscard]] const std::vector<std::string>& notes() const { return reading_.notes; }
 
   struct Entry {
     FileRecord record;
@@ -56,21 +57,42 @@ class RecordFile {
   };
 
  private:
+  /// One way to read the file, and what comes out of it.
+  struct Reading {
+    std::uint64_t title_lines = 0;
+    /// If true, each line is one record in a format of `coterie export`, and nothing is guessed.
+    bool is_literal = false;
+    Format format = Format::tsv;
+    CsvShape shape{};
+    bool has_escapes = true;
+    std::vector<std::string> notes{};
+    std::optional<Error> refusal{};
+    Problems problems{};
+    std::uint64_t good = 0;
+
+    [[nodiscard]] bool is_flawless() const { return !refusal && problems.count == 0; }
+  };
+
   RecordFile(FileChoice choice, Text text);
-  Result<void> find_format();
-  Result<void> read_tsv();
-  Result<void> start();
+  Reading choose_reading();
+  Reading read_after(std::uint64_t title_lines);
+  [[nodiscard]] bool may_read_literally(const Reading& usual) const;
+  std::string title_advice(const Reading& failed);
+  bool begins_well_after(std::uint64_t title_lines, std::uint64_t entries);
+  Result<void> find_format(Reading& reading);
+  Result<void> check(Reading& reading);
+  Result<void> read_tsv(Reading& reading);
+  Result<std::unique_ptr<Reader>> start(Reading& reading);
 
   FileChoice choice_;
   // The source of the file's text. It is on the heap, so that the parsers' references to it stay
   // valid when a RecordFile is moved.
   std::unique_ptr<Text> text_;
-  Format format_ = Format::tsv;
-  CsvShape shape_;
-  bool has_escapes_ = true;
-  std::vector<std::string> notes_;
+  Reading reading_;
   std::unique_ptr<Reader> reader_;
-  std::uint64_t total_ = 0;
+  std::uint64_t skipped_ = 0;
+  std::uint64_t last_line_ = 0;  // the line of the record that next() has returned last
+  std::uint64_t bad_left_ = 0;   // the known bad records that next() has not passed yet
 };
 
 }  // namespace coterie::tool

@@ -110,17 +110,32 @@ Result<void> Text::recognize(const std::string& encoding) {
     converter_.reset(converter);
     converted_.resize(piece_bytes);
   }
-  return rewind();
+  rewind(0);
+  return {};
 }
 
-Result<void> Text::rewind() {
+void Text::rewind(std::uint64_t title_lines) {
   is_at_begin_ = true;
   raw_size_ = 0;
+  title_lines_ = title_lines_left_ = title_lines;
   if (converter_) iconv(converter_.get(), nullptr, nullptr, nullptr, nullptr);
-  return source_.rewind();
+  source_.rewind();
 }
 
 Result<std::string_view> Text::read() {
+  for (char line_end = '\0';;) {
+    auto piece = read_piece();
+    if (!piece || piece->empty() || title_lines_left_ == 0) return piece;
+    if (line_end == '\0') line_end = line_end_of(*piece);
+    while (title_lines_left_ > 0 && piece->contains(line_end)) {
+      piece->remove_prefix(piece->find(line_end) + 1);
+      --title_lines_left_;
+    }
+    if (title_lines_left_ == 0 && !piece->empty()) return piece;
+  }
+}
+
+Result<std::string_view> Text::read_piece() {
   if (converter_) return convert();
   const auto got = source_.read(raw_);
   if (!got) return std::unexpected(got.error());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -22,6 +23,12 @@ inline constexpr const char* bytes_help = "; --encoding bytes stores the bytes a
 /// known file type.
 [[nodiscard]] bool may_be_mistaken(std::string_view head);
 
+/// Returns the character that ends the lines of a text that begins with `head`: LF, or CR if the
+/// text has no LF, as in old Mac files.
+[[nodiscard]] inline char line_end_of(std::string_view head) {
+  return !head.contains('\n') && head.contains('\r') ? '\r' : '\n';
+}
+
 /// Reads a file as UTF-8 text, skipping any byte-order mark.
 class Text {
  public:
@@ -35,7 +42,10 @@ class Text {
   /// until the next call. Errors: those of ByteSource::read(); `invalid_argument` if the bytes are
   /// not valid in the file's encoding.
   [[nodiscard]] Result<std::string_view> read();
-  [[nodiscard]] Result<void> rewind();
+  /// Goes back to the beginning of the file. read() then leaves out the first `title_lines` lines.
+  void rewind(std::uint64_t title_lines);
+  /// Returns the number in the file of the first line that read() returns.
+  [[nodiscard]] std::uint64_t first_line() const { return title_lines_ + 1; }
 
   [[nodiscard]] const std::string& name() const { return source_.name(); }
   /// Returns the encoding that the user specified or that was detected. An empty string means that
@@ -51,6 +61,7 @@ class Text {
 
   explicit Text(ByteSource source) : source_(std::move(source)) {}
   Result<void> recognize(const std::string& encoding);
+  Result<std::string_view> read_piece();
   Result<std::string_view> convert();
 
   ByteSource source_;
@@ -62,6 +73,8 @@ class Text {
   std::size_t raw_size_ = 0;
   std::vector<char> converted_;
   bool is_at_begin_ = true;
+  std::uint64_t title_lines_ = 0;
+  std::uint64_t title_lines_left_ = 0;
 };
 
 }  // namespace coterie::tool

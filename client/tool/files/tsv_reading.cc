@@ -94,7 +94,11 @@ class Judge {
 
  private:
   void judge_bytes() {
-    if (found_.lone_return) {
+    if (found_.lone_return && choice_.is_literal) {
+      note(*found_.lone_return,
+           "has a carriage return in it, which is stored. If it ends a line, save the file with "
+           "one kind of line ends");
+    } else if (found_.lone_return) {
       refuse(*found_.lone_return,
              "has a carriage return in it. Write it \\r if it belongs there, or save the file with "
              "one kind of line ends; --encoding bytes stores it as it is");
@@ -145,7 +149,7 @@ class Judge {
   }
 
   [[nodiscard]] bool may_be_exported() const {
-    return text_.encoding().empty() && has_form_of_export();
+    return choice_.is_literal || (text_.encoding().empty() && has_form_of_export());
   }
   [[nodiscard]] bool has_form_of_export() const {
     return !choice_.has_columns && !found_.has_windows_ends && !found_.lone_return &&
@@ -174,7 +178,7 @@ class Judge {
 
 Result<TsvReading> read_tsv_how(Text& text, const TsvChoice& choice) {
   Findings found;
-  Lines lines(text);
+  Lines lines(text, choice.is_literal);
   for (;;) {
     auto line = lines.next();
     if (!line) return std::unexpected(line.error());

@@ -26,6 +26,9 @@ struct TsvChoice {
   /// True if the user specified which columns to use. This implies that the file was not written by
   /// `coterie export`, because exported files do not need that option.
   bool has_columns = false;
+  /// If true, the file is read like an export, whatever it looks like. A doubt gives a note, and
+  /// never a refusal.
+  bool is_literal = false;
 };
 
 /// Scans the whole file to decide how to parse its lines. A file that `coterie export` could have

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <utility>
+
 #include "client/tool/files/lines.h"
 #include "client/tool/files/rows.h"
 
@@ -9,7 +11,7 @@ namespace coterie::tool {
 /// a tab, a line feed, a carriage return and a backslash.
 class TsvRows final : public Rows {
  public:
-  TsvRows(Text& text, bool has_escapes) : lines_(text), has_escapes_(has_escapes) {}
+  TsvRows(Lines lines, bool has_escapes) : lines_(std::move(lines)), has_escapes_(has_escapes) {}
   [[nodiscard]] Result<bool> next(Row& row) override;
 
  private:

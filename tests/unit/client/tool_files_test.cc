@@ -53,18 +53,16 @@ Outcome read(const std::string& name, std::string_view content, FileChoice choic
   choice.path = folder.file(name, content);
   auto file = RecordFile::open(choice);
   if (!file) return {.refusal = file.error().message};
-  const auto problems = file->check();
-  if (!problems) return {.refusal = problems.error().message};
-  for (const auto& problem : problems->first) out.refusal += problem + "\n";
+  for (const auto& problem : file->problems().first) out.refusal += problem + "\n";
   for (const auto& note : file->notes()) out.notes += note + "\n";
-  if (!out.refusal.empty()) return out;
+  if (!out.refusal.empty() && !choice.skips_bad_lines) return out;
   for (;;) {
     auto record = file->next();
     REQUIRE(record);
     if (!*record) break;
     out.records.push_back(std::move(**record));
   }
-  CHECK(out.records.size() == file->total());
+  CHECK(out.records.size() == file->total() - file->skipped());
   return out;
 }
 
@@ -215,7 +213,7 @@ TEST_CASE("what can be read in two ways is said or refused, and an option decide
     CHECK(read("a.tsv", content, plain).records == std::vector{pair("a", "C:\\temp\\new")});
   }
   SUBCASE("backslashes of what is none") {
-    for (const std::string& content : {"x\t1\na\tC:\\temp\r\n"s, "x\t\\t\na\tC:\\Users\n"s}) {
+    for (const std::string& content : {"x\t1\na\tC:\\Temp\r\n"s, "x\t\\t\na\tC:\\Users\n"s}) {
       CHECK(says(read("a.tsv", content).refusal, R"(line 2: "C:\)"));
       CHECK(says(read("a.tsv", content).refusal, "--escapes no"));
       CHECK(read("a.tsv", content, plain).refusal == "");
@@ -229,12 +227,13 @@ TEST_CASE("what can be read in two ways is said or refused, and an option decide
     CHECK(read("a.tsv", "caf\xe9\t1\n").records == std::vector{pair("caf\xe9", "1")});
     CHECK(says(read("a.tsv", "caf\xe9\t1\n").notes, "--encoding windows-1252"));
     for (const auto& [name, content] :
-         {std::pair("a.tsv", "x\t1\ncaf\xe9\t1\r\n"), std::pair("a.csv", "key,value\ncaf\xe9,1\n"),
+         {std::pair("a.csv", "key,value\ncaf\xe9,1\n"),
           std::pair("a.json", "\n{\"key\":\"caf\xe9\",\"value\":\"1\"}")}) {
       CHECK(says(read(name, content).refusal, "line 2"));
       CHECK(says(read(name, content).refusal, "--encoding windows-1252"));
       CHECK(read(name, content, latin).records.back() == pair("caf\xc3\xa9", "1"));
     }
+    CHECK(read("a.tsv", "caf\xe9\t1\r\n", latin).records == std::vector{pair("caf\xc3\xa9", "1")});
     CHECK(read("a.tsv", "caf\xe9\t1\r\n", bytes).records == std::vector{pair("caf\xe9", "1")});
     CHECK(
         says(read("a.tsv", "a\t1\n", {.encoding = "klingon"}).refusal, "no encoding \"klingon\""));
@@ -282,9 +281,10 @@ TEST_CASE("how the fields of a table are written is said or refused, and an opti
           std::vector{pair("a", "1"), pair("b", "x,y"), pair("c", "x,\"y")});
   }
   SUBCASE("line ends and marks within") {
-    CHECK(says(read("a.tsv", "a\tx\ry\nb\t1\n").refusal, "carriage return"));
+    CHECK(says(read("a.tsv", "a\tx\ry\nb\t1\n", {.has_header = true}).refusal, "carriage return"));
     const std::string mark = "\xef\xbb\xbf";
-    CHECK(says(read("a.tsv", "a\tx\r\n" + mark + "b\t1\r\n").refusal, "line 2"));
+    CHECK(says(read("a.tsv", "a\tx\r\n" + mark + "b\t1\r\n", {.has_header = true}).refusal,
+               "line 2"));
     const Outcome exported = read("a.tsv", "a\tx\n" + mark + "b\t1\n");
     CHECK(exported.records == std::vector{pair("a", "x"), pair(mark + "b", "1")});
     CHECK(says(exported.notes, "line 2"));
@@ -366,6 +366,116 @@ TEST_CASE("packed files are read or named as what they are") {
   CHECK(says(read("a.xlsx", "PK\x03\x04 and so on").refusal, "a spreadsheet"));
   CHECK(says(read("a.zst", "\x28\xb5\x2f\xfd and so on").refusal, "zstd"));
   CHECK(read("a.tsv", "BZh\t1\n").records == std::vector{pair("BZh", "1")});
+}
+
+TEST_CASE("a gzip file is read whole or not at all") {
+  const std::string packed(
+      "\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\xff\x4b\x2c\x28\xc8\x49\xe5\x2c\x4a\x4d\xe1\x02\x00"
+      "\x15\xa9\x0d\xf6\x0a\x00\x00\x00",
+      30);
+  const std::string two = packed + packed;
+  const std::string padding(300000, '\0');
+  const FileChoice forgiving{.skips_bad_lines = true};
+  const auto is_refused = [&](const std::string& content) {
+    const Outcome outcome = read("a.tsv.gz", content, forgiving);
+    return says(outcome.refusal, "gzip") && outcome.records.empty();
+  };
+  CHECK(read("a.tsv.gz", two).records.size() == 2);
+  CHECK(read("a.tsv.gz", two + padding).records.size() == 2);
+  CHECK(read("a.tsv.gz", "apple\tred\npear\tgreen\n").records == fruit);
+  for (const std::string& rest : {"\n"s, "garbage"s, "\x1f"s, padding + "x", padding + packed}) {
+    CHECK(is_refused(packed + rest));
+  }
+  for (std::size_t at = 0; at < two.size(); ++at) {
+    CAPTURE(at);
+    CHECK(is_refused(two.substr(0, at)) == (at != packed.size()));
+    std::string damaged = two;
+    damaged[at] = static_cast<char>(~damaged[at]);
+    // No checksum covers the time and the two flags after it.
+    const std::size_t in_member = at % packed.size();
+    CHECK(is_refused(damaged) == (in_member < 4 || in_member > 9));
+  }
+}
+
+TEST_CASE("a file of valid lines is accepted without options, with a note on each doubt") {
+  struct Example {
+    const char* name;
+    std::string content;
+    FileRecord last;
+    const char* note;
+  };
+  const std::string mark = "\xef\xbb\xbf";
+  const std::string object = R"({"key":"a","value":"1"})";
+  for (const Example& each : std::vector<Example>{
+           {"a.csv", "x,1\ty\n", pair("x,1", "y"), "is read as TSV"},
+           {"a.csv", "a\t{\"x\":1,\"y\":2}\n", pair("a", R"({"x":1,"y":2})"), "is read as TSV"},
+           {"a.csv", "a\t1,2,3\nb\t4;5\\n\n", pair("b", "4;5\n"), "backslash"},
+           {"a.tsv", "k\ta\rb\n", pair("k", "a\rb"), "carriage return"},
+           {"a.tsv", "k\ta\rb", pair("k", "a\rb"), "carriage return"},
+           {"a.tsv", "k\ta\\tb\r\n", pair("k", "a\tb"), "--escapes no"},
+           {"a.tsv", mark + "k\ta\\tb\n", pair("k", "a\tb"), "--escapes no"},
+           {"a.tsv", "caf\xe9\t1\r\n", pair("caf\xe9", "1"), "--encoding windows-1252"},
+           {"a.tsv", "a\tx\r\n" + mark + "b\t1\r\n", pair(mark + "b", "1"), "byte-order mark"},
+           {"a.tsv", "a\t\"x\"\r\nb\t5\" pipe\r\n", pair("b", "5\" pipe"), "quotation marks"},
+           {"a.jsonl", object + "\n" + mark + object + "\n", pair("a", "1"), ""}}) {
+    CAPTURE(each.content);
+    const Outcome outcome = read(each.name, each.content);
+    REQUIRE(outcome.refusal == "");
+    CHECK(outcome.records.back() == each.last);
+    CHECK_MESSAGE(says(outcome.notes, each.note), outcome.notes);
+  }
+  CHECK(read("a", "k\ta\rb\n", {.format = Format::tsv}).records == std::vector{pair("k", "a\rb")});
+}
+
+TEST_CASE("the good lines of a file with bad ones can be read") {
+  for (const auto& [name, content] : std::vector<std::pair<std::string, std::string>>{
+           {"a.tsv", "apple\tred\nalone\npear\tgreen\n"},
+           {"a.tsv", "apple\tred\na\tC:\\Users\npear\tgreen\n"},
+           {"a.csv", "apple,red\n1,2,3\npear,green\n"},
+           {"a.csv", "apple,red\nb,5\" pipe\npear,green\n"},
+           {"a.csv", "apple,red\nb,\"open\npear,green\n"},
+           {"a.csv", "apple,red\nb,\"open\n\"pear\",green\n"},
+           {"a.csv", "apple,red\ncaf\xe9,1\npear,green\n"},
+           {"a.jsonl", to_json_line(fruit[0]) + "\n{\"key\":\"cut\n" + to_json_line(fruit[1])},
+           {"a.jsonl", to_json_line(fruit[0]) + "\nnonsense\n" + to_json_line(fruit[1])}}) {
+    CAPTURE(content);
+    CHECK(read(name, content).records.empty());
+    const Outcome outcome = read(name, content, {.skips_bad_lines = true});
+    CHECK(outcome.records == fruit);
+    CHECK(says(outcome.refusal, "line 2: "));
+    CHECK_FALSE(says(outcome.refusal, "title"));
+    CHECK(read(name, content, {.title_lines = 0, .skip = 1, .skips_bad_lines = true}).records ==
+          std::vector{fruit[1]});
+  }
+}
+
+TEST_CASE("a title is left out with --skip, and the refusal says so") {
+  const std::string table = "id,name\napple,red\npear,green\n";
+  const auto skipping = [](std::uint64_t skip) {
+    return FileChoice{.key = "id", .value = "name", .skip = skip};
+  };
+  for (const auto& [content, lines] : std::vector<std::pair<std::string, std::uint64_t>>{
+           {"Price list,\n" + table, 1},
+           {"The \"best\" prices; all\nOf today\n\n" + table, 2},
+           {"Prices\rid;name\rapple;red\rpear;green\r", 1},
+           {utf16("Prices\r\n" + table, false), 1},
+           {std::string(300000, 'x') + "\n" + table, 1}}) {
+    CAPTURE(content.substr(0, 40));
+    CHECK(says(read("a.csv", content, skipping(0)).refusal, "use --skip " + std::to_string(lines)));
+    CHECK(read("a.csv", content, skipping(lines)).records == fruit);
+  }
+  CHECK(read("a.csv", "Prices\n\n" + table, skipping(2)).records == fruit);
+  CHECK(says(read("a.tsv", "Prices\napple\tred\npear\tgreen\n").refusal, "use --skip 1"));
+  CHECK(read("a.tsv", "Prices\napple\tred\npear\tgreen\n", {.skip = 1}).records == fruit);
+  CHECK(says(read("a.csv", "Prices\n" + table + "bad\n", skipping(1)).refusal, "line 5"));
+  CHECK(says(read("a.csv", "Prices\n" + table, skipping(9)).refusal, "no column"));
+  CHECK(says(read("a.csv", "Prices\n" + table + "bad\n", skipping(0)).refusal, "use --skip 1"));
+  // In a file that can be read, --skip counts records.
+  CHECK(says(read("a.csv", table, skipping(1)).notes, "up to line 2"));
+  CHECK(read("a.csv", table, skipping(1)).records == std::vector{fruit[1]});
+  CHECK(
+      read("a.csv", "Prices\n" + table, {.key = "id", .value = "name", .title_lines = 1, .skip = 1})
+          .records == std::vector{fruit[1]});
 }
 
 TEST_CASE("an empty line keeps a first key from being taken for the beginning of another file") {
