@@ -23,12 +23,13 @@ void Accounts::log_in(const Credentials& credentials, const Origin& origin,
   const auto users = table();
   if (users == nullptr) return done(std::unexpected(users_unknown()));
   const User* user = users->find(credentials.user);
-  // Truncate the name and the password to their maximum length plus one byte. The extra byte
-  // ensures that an overlong input cannot match after truncation.
+  // Truncate the name and the password, but leave them too long to match. A password may come with
+  // a byte-order mark and a line end.
+  constexpr std::size_t password_kept = limits::password_bytes + 8;
   PasswordChecks::Attempt attempt{
       .host = counted_host(origin.from.host),
       .user = Bytes(credentials.user.substr(0, limits::user_name_bytes + 1)),
-      .password = Bytes(credentials.password.substr(0, limits::password_bytes + 1)),
+      .password = Bytes(credentials.password.substr(0, password_kept)),
       .may_wait = may_wait};
   if (user != nullptr && user->is_enabled) attempt.hashes = user->password_hashes;
   // An unknown user name is not logged, because it may be a password typed into the wrong field.

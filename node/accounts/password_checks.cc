@@ -8,6 +8,7 @@
 
 #include "base/account_limits.h"
 #include "base/env/posix/system.h"
+#include "base/utf8.h"
 
 namespace coterie::accounts {
 namespace {
@@ -48,11 +49,13 @@ void PasswordChecks::check(Attempt attempt, Done done) {
 
 std::optional<Result<std::string>> PasswordChecks::decide(Attempt& attempt, Done& done) {
   const Bytes print = fingerprint(attempt.password, secret_);
+  const Bytes bare_print = fingerprint(bare_line(attempt.password), secret_);
   const std::scoped_lock lock(mutex_);
   if (is_paused(attempt)) return too_many_log_ins();
   for (const std::string& hash : attempt.hashes) {
     const auto found = proven_.find(hash);
-    if (found != proven_.end() && found->second == print) return Result<std::string>(hash);
+    if (found == proven_.end()) continue;
+    if (found->second == print || found->second == bare_print) return Result<std::string>(hash);
   }
   if (attempt.may_wait && enqueue(attempt, print, done)) return std::nullopt;
   if (!attempt.hashes.empty()) paused_[attempt.user].insert(attempt.host);
@@ -113,13 +116,21 @@ bool PasswordChecks::check_next() {
   if (jobs_.empty()) return false;
   Job& job = jobs_.front();
   lock.unlock();
-  Result<std::string> hash = matching_hash(job.attempt.password, job.attempt.hashes);
+  // Files and variables often add a byte-order mark or a line end to a password. The node removes
+  // them, and not the client, because only the node can find out whether they belong to the stored
+  // password.
+  BytesView password = job.attempt.password;
+  Result<std::string> hash = matching_hash(password, job.attempt.hashes);
+  if (hash->empty() && bare_line(password) != password) {
+    password = bare_line(password);
+    hash = matching_hash(password, job.attempt.hashes);
+  }
   lock.lock();
   if (hash->empty()) {
     hash = fail(ErrorCode::unauthenticated, "the user's name or the password is wrong");
   } else {
     if (proven_.size() >= 2 * limits::users * limits::passwords_a_user) proven_.clear();
-    proven_[*hash] = job.print;
+    proven_[*hash] = fingerprint(password, secret_);
   }
   auto waiting = std::move(job.waiting);
   jobs_.pop_front();

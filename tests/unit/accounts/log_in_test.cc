@@ -41,6 +41,20 @@ TEST_CASE_FIXTURE(LogInBench, "a right password is hashed once, and a wrong one 
   CHECK(wrong == "unauthenticated");
 }
 
+TEST_CASE_FIXTURE(LogInBench, "a byte-order mark and a line end around a password do no harm") {
+  const std::string right(right_password);
+  const auto& first = attempt("a", "\xef\xbb\xbf" + right + "\r\n");
+  CHECK(passwords.check_next());
+  CHECK(first == "ok");
+  CHECK(attempt("a", right) == "ok");
+  CHECK(attempt("a", right + "\n") == "ok");
+  for (const char* more : {" ", "\nmore"}) {
+    const auto& wrong = attempt("a", right + more);
+    CHECK_FALSE(passwords.check_next());
+    CHECK(wrong == "unauthenticated");
+  }
+}
+
 TEST_CASE_FIXTURE(LogInBench, "hosts take turns") {
   fill_share_of("2001:db8::1");
   CHECK(attempt("2001:db8::2", "one more") == "overloaded");
