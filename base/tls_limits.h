@@ -30,6 +30,10 @@ inline constexpr std::size_t tls_refusals = 16;
 inline constexpr std::chrono::seconds tls_refusal_memory{60};
 // A node logs a warning if a certificate expires within this time.
 inline constexpr std::chrono::days tls_expiry_warning{30};
+// How often a node, or a client that connects, looks whether its TLS files have changed.
+inline constexpr std::chrono::seconds tls_look_interval{1};
+// A change of a TLS file is noticed if it is within this many bytes from the beginning.
+inline constexpr std::size_t tls_file_bytes = 1U << 20;
 // The maximum size of a file that holds a password or another secret.
 inline constexpr std::size_t secret_file_bytes = 64U << 10;
 // The time limit for a client of the admin door to finish its handshake and send its whole request.

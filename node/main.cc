@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/env/posix/descriptors.h"
+#include "base/env/posix/secret_file.h"
 #include "base/env/posix/system.h"
 #include "node/admin/admin.h"
 #include "node/admin/api/changes_admin.h"
@@ -87,16 +88,16 @@ int run_node(Config config, const std::string& config_path, const coterie::Begin
     (*log)->error("admin", admin.error().message);
     return 1;
   }
+  const auto record_reload = [&audit](const coterie::Result<void>& done) {
+    audit.record({.event = "reload", .result = std::string(done ? "ok" : name(done.error().code))});
+  };
+  (*node)->watch_tls_files(record_reload);
   signals.serve(
       [&node = **node, &log = **log] {
         coterie::admin::warn_of_stop(node, log);
         node.stop();
       },
-      [&node = **node, &audit] {
-        const auto done = node.read_files_again();
-        audit.record(
-            {.event = "reload", .result = std::string(done ? "ok" : name(done.error().code))});
-      });
+      [&node = **node, record_reload] { record_reload(node.read_files_again()); });
   users.start();
   const auto outcome = (*node)->run();
   users.stop();
@@ -160,7 +161,14 @@ int main(int argc, char** argv) {
     complain(tls.error());
     return exit_usage;
   }
+  if (auto fit = coterie::check_node_paths(*config); !fit) {
+    const int code = complain(fit.error());
+    return check_only ? exit_usage : code;
+  }
   if (check_only) {
+    if (const auto warning = coterie::secret_file_warning(config->tls.key)) {
+      std::fprintf(stderr, "warning: %s\n", warning->c_str());
+    }
     std::printf("%s: good\n", config_path.c_str());
     return 0;
   }

@@ -2,12 +2,14 @@
 #include <csignal>
 #include <cstdio>
 #include <fstream>
+#include <initializer_list>
 #include <iterator>
 #include <string>
 #include <type_traits>
 #include <variant>
 
 #include "base/env/posix/descriptors.h"
+#include "base/env/posix/paths.h"
 #include "bench/cli/arguments.h"
 #include "bench/cli/exit_codes.h"
 #include "bench/compare/plot_results.h"
@@ -59,6 +61,14 @@ void say(const std::string& line) {
   std::fprintf(stderr, "%s\n", line.c_str());
 }
 
+/// Checks the paths before a measurement that may take hours. An empty path is not used.
+Result<void> check_paths(const std::string& directory, std::initializer_list<std::string> files) {
+  for (const std::string& file : files) {
+    if (auto fit = check_file_argument(file); !fit) return fit;
+  }
+  return check_directory_argument(directory);
+}
+
 int measure(const Settings& settings) {
   RunEvents events{.on_phase = [](const std::string&) {}, .on_second = [](const Second&) {}};
   if (settings.has_progress) {
@@ -76,6 +86,9 @@ int measure(const Settings& settings) {
 }
 
 int measure(const CompareSettings& settings) {
+  const auto fit = check_paths(settings.directory,
+                               {settings.json_file, settings.result_file, settings.html_file});
+  if (!fit) return complain(fit.error());
   const auto comparison = compare(settings, say, interrupted);
   if (!comparison) return complain(comparison.error());
   std::puts((settings.load.is_json ? json_of(*comparison) : text_of(*comparison)).c_str());
@@ -88,6 +101,8 @@ int measure(const CompareSettings& settings) {
 }
 
 int measure(const SweepSettings& settings) {
+  if (auto fit = check_paths(settings.directory, {settings.html_file}); !fit)
+    return complain(fit.error());
   const auto result = sweep(settings, say, interrupted);
   if (!result) return complain(result.error());
   std::puts((settings.load.is_json ? json_of(*result) : text_of(*result)).c_str());
@@ -97,6 +112,8 @@ int measure(const SweepSettings& settings) {
 }
 
 int measure(const Plots& plots) {
+  if (auto fit = check_paths(plots.directory, {plots.result_file}); !fit)
+    return complain(fit.error());
   std::ifstream in(plots.result_file);
   const std::string text{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
   if (!in) {
@@ -114,6 +131,7 @@ int measure(const Plots& plots) {
 }
 
 int measure(const Probes& probes) {
+  if (auto fit = check_paths(probes.sync.directory, {}); !fit) return complain(fit.error());
   QuorumOptions quorum{.connections = probes.echo.connections,
                        .pipeline = probes.echo.pipeline,
                        .duration = probes.echo.duration};

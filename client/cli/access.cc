@@ -1,12 +1,14 @@
 #include "client/cli/access.h"
 
 #include <array>
+#include <cstdio>
 #include <cstdlib>
 #include <utility>
 
 #include <CLI/CLI.hpp>
 
 #include "base/env/posix/secret_file.h"
+#include "base/utf8.h"
 
 namespace coterie::tool {
 namespace {
@@ -35,6 +37,12 @@ std::array<AccessOption, 5> access_options(Access& access) {
 std::string variable_value(const char* name) {
   const char* value = std::getenv(name);
   return value == nullptr ? "" : value;
+}
+
+void warn_of_secret_file(const std::string& path) {
+  if (const auto warning = secret_file_warning(path)) {
+    std::fprintf(stderr, "warning: %s\n", warning->c_str());
+  }
 }
 
 Result<std::string> password_of(const Access& access) {
@@ -74,14 +82,19 @@ Result<void> complete_access(Access& access) {
   auto tls = client::load_tls(access.tls);
   if (!tls) return std::unexpected(tls.error());
   access.loaded_tls = *std::move(tls);
+  if (!access.tls.key.empty()) warn_of_secret_file(access.tls.key);
   return {};
 }
 
 Result<std::string> read_password_file(const std::string& path) {
   const auto text = read_secret_file(path);
   if (!text) return std::unexpected(text.error());
+  warn_of_secret_file(path);
+  if (text->starts_with("\xff\xfe") || text->starts_with("\xfe\xff")) {
+    return fail(ErrorCode::invalid_argument, path + " is UTF-16; save it as UTF-8");
+  }
   std::string password = text->substr(0, text->find_first_of("\r\n"));
-  if (!password.empty()) return password;
+  if (!bare_line(password).empty()) return password;
   return fail(ErrorCode::invalid_argument, path + " has no password in its first line");
 }
 

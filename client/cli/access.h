@@ -28,7 +28,9 @@ void add_access_options(CLI::App& command, Access& access);
 /// Fills in missing options from environment variables, and reads the TLS and password files. Call
 /// this after parsing the command line. Error: invalid_argument.
 [[nodiscard]] Result<void> complete_access(Access& access);
-/// Returns the first line of a file, which must pass check_secret_file().
+/// Returns the first line of a file, and warns on standard error if other users may read the file.
+/// A byte-order mark stays: nodes try a password with and without it, and a stored password may
+/// have one.
 [[nodiscard]] Result<std::string> read_password_file(const std::string& path);
 
 }  // namespace coterie::tool

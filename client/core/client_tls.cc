@@ -13,8 +13,10 @@ Result<std::shared_ptr<Tls>> load_tls(const TlsOptions& options) {
     return fail(ErrorCode::invalid_argument,
                 "with a TLS certificate, also give the authority that signed those of the nodes");
   }
-  return Tls::load(
-      {.authority = options.authority, .certificate = options.certificate, .key = options.key});
+  return Tls::load({.authority = options.authority,
+                    .certificate = options.certificate,
+                    .key = options.key,
+                    .reloads_at_dial = true});
 }
 
 }  // namespace coterie::client

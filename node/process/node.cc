@@ -8,6 +8,7 @@
 #include "base/env/posix/system.h"
 #include "base/env/tls/tls.h"
 #include "base/limits.h"
+#include "base/tls_limits.h"
 #include "node/common/cluster_name.h"
 #include "node/control/recovery/recovery.h"
 #include "node/process/node_tls.h"
@@ -175,6 +176,16 @@ void Node::stop() {
 Result<void> Node::read_files_again() {
   if (tls_ == nullptr) return {};
   return reload_node_tls(*tls_, log_);
+}
+
+void Node::watch_tls_files(std::function<void(const Result<void>&)> done) {
+  if (tls_ == nullptr) return;
+  loop_.timers().start(limits::tls_look_interval, [this, tell = std::move(done)] {
+    const auto look = [tls = tls_, &log = log_, tell] {
+      if (const auto result = follow_node_tls(*tls, log)) tell(*result);
+    };
+    worker_.submit(look, [this, tell] { watch_tls_files(tell); });
+  });
 }
 
 void Node::log_expiry_daily() {

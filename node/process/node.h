@@ -96,6 +96,9 @@ class Node {
   /// Reloads the TLS certificates without closing any connections. On failure, logs and returns the
   /// error, and the node keeps its old certificates. May be called from any thread.
   Result<void> read_files_again();
+  /// Makes the node reload its TLS files by itself when they change. `done` gets each new result,
+  /// on another thread. Call this before run().
+  void watch_tls_files(std::function<void(const Result<void>&)> done);
 
   /// Collects the node's status and passes it to `done` on the control loop within two seconds. The
   /// status omits shards that have not answered by then. May be called from any thread. Returns

@@ -5,7 +5,9 @@
 #include <ctime>
 #include <filesystem>
 #include <system_error>
+#include <utility>
 
+#include "base/env/posix/paths.h"
 #include "base/env/posix/secret_file.h"
 #include "base/env/posix/system.h"
 #include "base/env/tls/tls.h"
@@ -29,14 +31,30 @@ Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log) {
   return tls;
 }
 
-Result<void> reload_node_tls(Tls& tls, Log& log) {
-  if (auto done = tls.reload(); !done) {
-    log.error("tls", "this node keeps its old certificates: " + done.error().message);
-    return done;
-  }
+namespace {
+
+void log_reload(const Result<void>& done, Tls& tls, Log& log) {
+  if (!done)
+    return log.error("tls", "this node keeps its old certificates: " + done.error().message);
   log.info("tls", "this node has read its certificates again");
   log_next_expiry(tls, log);
-  return {};
+}
+
+}  // namespace
+
+Result<void> reload_node_tls(Tls& tls, Log& log) {
+  auto done = tls.reload();
+  log_reload(done, tls, log);
+  return done;
+}
+
+std::optional<Result<void>> follow_node_tls(Tls& tls, Log& log) {
+  if (!tls.is_reload_due()) return std::nullopt;
+  const std::string known = tls.status().reload_error;
+  auto done = tls.reload();
+  if (!done && done.error().message == known) return std::nullopt;
+  log_reload(done, tls, log);
+  return done;
 }
 
 void log_next_expiry(Tls& tls, Log& log) {
@@ -45,7 +63,7 @@ void log_next_expiry(Tls& tls, Log& log) {
   const WallTime now = SystemClock().wall_now();
   const std::string words = expiry_words(next, now);
   if (next.expires - now > limits::tls_expiry_warning) return log.info("tls", words);
-  log.warn("tls", words + "; replace the file, and send SIGHUP to this node");
+  log.warn("tls", words + "; replace the file");
 }
 
 std::string expiry_words(const TlsStatus::Certificate& certificate, WallTime now) {
@@ -62,14 +80,25 @@ std::string expiry_words(const TlsStatus::Certificate& certificate, WallTime now
 void warn_of_permissions(const Config& config, const std::string& config_path, Log& log) {
   using std::filesystem::perms;
   if (!config.cluster.gossip_key.empty()) {
-    if (auto fit = check_secret_file(config_path); !fit) log.warn("node", fit.error().message);
+    if (const auto warning = secret_file_warning(config_path)) log.warn("node", *warning);
   }
+  if (const auto warning = secret_file_warning(config.tls.key)) log.warn("tls", *warning);
   for (const std::string& path : {config_path, config.node.data_directory}) {
     std::error_code missing;
     const perms mode = std::filesystem::status(path, missing).permissions();
     if (missing || (mode & perms::others_write) == perms::none) continue;
     log.warn("node", "every user may change this node's files; run: chmod o-w " + path);
   }
+}
+
+Result<void> check_node_paths(const Config& config) {
+  for (const auto& [setting, fit] :
+       {std::pair("node.data_directory: ", check_directory_path(config.node.data_directory)),
+        std::pair("log.file: ", check_file_path(config.log.file)),
+        std::pair("log.audit_file: ", check_file_path(config.log.audit_file))}) {
+    if (!fit) return fail(fit.error().code, setting + fit.error().message);
+  }
+  return {};
 }
 
 }  // namespace coterie

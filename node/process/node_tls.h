@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/env/tls/tls_status.h"
@@ -16,13 +17,19 @@ class Tls;
 [[nodiscard]] Result<std::shared_ptr<Tls>> load_node_tls(const Config& config, Log* log);
 /// Reloads the TLS certificate and key files, and logs the result.
 [[nodiscard]] Result<void> reload_node_tls(Tls& tls, Log& log);
+/// Reloads the files if Tls::is_reload_due() says so. Returns the result if it is news: a failure
+/// that only repeats the last one is neither logged nor returned.
+[[nodiscard]] std::optional<Result<void>> follow_node_tls(Tls& tls, Log& log);
 /// Logs which certificate expires next, as a warning if it expires soon.
 void log_next_expiry(Tls& tls, Log& log);
 /// Returns a sentence such as "tls.certificate expires on 2030-01-31 12:00 UTC".
 [[nodiscard]] std::string expiry_words(const TlsStatus::Certificate& certificate, WallTime now);
 
-/// Logs a warning if the configuration file or the data directory has unsafe permissions. This does
-/// not stop the node from starting.
+/// Logs a warning if the configuration file, the key or the data directory has unsafe permissions.
+/// This does not stop the node from starting.
 void warn_of_permissions(const Config& config, const std::string& config_path, Log& log);
+
+/// Fails if a setting names a file where a directory is needed, or the reverse.
+[[nodiscard]] Result<void> check_node_paths(const Config& config);
 
 }  // namespace coterie

@@ -225,6 +225,22 @@ class OneNode(Checks):
         for name in ("local-password", "accounts"):
             self.assertEqual(os.stat(f"{cluster.peers[0].data}/{name}").st_mode & 0o77, 0)
 
+    def test_a_password_works_from_every_source_with_marks_and_line_ends(self):
+        cluster = self.cluster
+        marked = "\ufeff" + PASSWORD
+        path = cluster.path("saved-on-windows")
+        with open(path, "wb") as out:
+            out.write(marked.encode() + b"\r\n")
+        os.chmod(path, 0o644)
+        self.works(cluster.admin("user", "create", "clean", "monitor", "--new-password-file", path))
+        for password in (PASSWORD, PASSWORD + "\n", marked + "\r\n"):
+            self.works(run([ADMIN, "members", "--node", cluster.peers[0].address("admin")],
+                           env=account("clean", password)))
+        # This password is stored with its mark.
+        cluster.change("password", "clean", password=marked)
+        self.works(cluster.admin("members", "--password-file", path, user="clean"))
+        cluster.change("delete", "clean")
+
     def test_an_import_adds_the_missing_users(self):
         http = self.cluster.http
         self.cluster.change("create", "kept", role="monitor")

@@ -1,5 +1,6 @@
 """coterie import and export on files and pipes, against one peer."""
 
+import gzip
 import json
 import os
 import re
@@ -8,7 +9,7 @@ import subprocess
 import time
 import unittest
 
-from cluster import COTERIE, Cluster
+from cluster import ADMIN, COTERIE, NODE, Cluster, run
 
 DONE, FAILED, USAGE, NOT_FOUND, UNKNOWN = 0, 1, 2, 3, 4
 
@@ -55,6 +56,46 @@ class Files(unittest.TestCase):
         self.assertEqual(json.loads(out), {"key": "dry", "value": "C:\temp"})
         self.assertIn("--escapes no", err)
         self.ends(NOT_FOUND, "get", "dry")
+
+    def test_a_damaged_gzip_stream_stores_nothing(self):
+        packed = gzip.compress(b"packed\t1\n")
+        _, err = self.ends(USAGE, "import", stdin=packed + b"X" + packed[1:])
+        self.assertIn("standard input is compressed with gzip, and damaged", err)
+        self.ends(NOT_FOUND, "get", "packed")
+        self.ends(DONE, "import", stdin=packed + bytes(512))
+
+    def test_an_option_imports_the_good_lines(self):
+        path = self.file("some.tsv", b"bad\ngood\t1\n")
+        self.assertIn("--skip-bad-lines", self.ends(USAGE, "import", path)[1])
+        self.ends(NOT_FOUND, "get", "good")
+        out, err = self.ends(USAGE, "import", "--skip-bad-lines", "--json", path)
+        self.assertIn("line 1", err)
+        self.assertEqual((json.loads(out)["acknowledged"], json.loads(out)["bad_lines"]), (1, 1))
+        self.assertEqual(self.ends(DONE, "get", "good")[0], b"1")
+
+    def test_a_wrong_kind_of_path_is_named(self):
+        file, folder = self.file("plain", b""), self.cluster.path("folder")
+        os.mkdir(folder)
+        node = ["--node", self.cluster.peers[0].address("admin")]
+        for words in (["backup"], ["restore"], ["verify-backup"],
+                      ["user", "list", "--data-directory"],
+                      ["certificates", "init", "--cluster", "a", "--directory"],
+                      ["local", "start", "--free-ports", "--directory"]):
+            for path, reason in ((file, file + " is a file"), (file + "/a", file + " is a file"),
+                                 ("-", "standard")):
+                code, _, err = run([ADMIN, *words, path, *(node if len(words) < 4 else [])],
+                                   cwd=folder)
+                self.assertNotEqual(code, 0, words)
+                self.assertIn(reason, err, words)
+        self.assertEqual(os.listdir(folder), [])
+        for words in ([ADMIN, "bundle", *node], [COTERIE, "import"], [NODE, "--config"],
+                      [COTERIE, "get", "a", "--tls-authority"]):
+            self.assertIn("is a directory", run([*words, folder], env=self.env)[2], words)
+        config = self.file("wrong.toml",
+                           f'[node]\ndata_directory = "{file}"\n[cluster]\nname = "a"\n'.encode())
+        code, _, err = run([NODE, "--check-config", "--config", config])
+        self.assertEqual(code, USAGE)
+        self.assertIn(f"node.data_directory: {file} is a file", err)
 
     def begin_import(self, *options):
         """Begins an import of 20,000 records, and waits until it has written some of them. Returns

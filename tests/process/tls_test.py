@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import select
+import shutil
 import signal
 import socket
 import ssl
@@ -101,6 +102,8 @@ class Required(unittest.TestCase):
     def test_the_tools_say_why_they_are_refused(self):
         user = self.cluster.certificates("other", "issue-user", "app")
         foreign = ["--tls-certificate", user["certificate"], "--tls-key", user["key"]]
+        shared = shutil.copy(self.peer.config, self.cluster.path("shared"))
+        os.chmod(shared, 0o666)
         for tool in self.tools():
             for options, reason in (
                     ([], "takes only TLS connections"),
@@ -109,7 +112,7 @@ class Required(unittest.TestCase):
                     (foreign, "also give the authority"),
                     (["--tls-authority", ""], "must not be empty"),
                     (["--user", "app"], "needs a password"),
-                    (["--user", "app", "--password-file", self.peer.config], "chmod 600")):
+                    (["--user", "app", "--password-file", shared], "chmod 600")):
                 code, _, err = run(tool + options)
                 self.assertNotEqual(code, 0)
                 self.assertIn(reason, err)
@@ -184,12 +187,12 @@ class Required(unittest.TestCase):
 
         kept = self.enterContext(cluster.connect("redis"))
         old = shown("client")
+        os.chmod(peer.files["key"], 0o666)
         cluster.certificates("own", "issue", peer.name, "--renew", "--days", "5")
-        os.chmod(peer.files["key"], 0o644)
         peer.signal(signal.SIGHUP)
         wait_until(lambda: "keeps its old certificates" in peer.log_text(), "a refusal")
         self.assertEqual(shown("client"), old)
-        self.assertIn("chmod 600", cluster.admin("status", *cluster.trust)[1])
+        self.assertIn("chmod o-w", cluster.admin("status", *cluster.trust)[1])
         self.assertIn("\ncoterie_tls_reload_failed 1", cluster.https(peer, "/metrics"))
         os.chmod(peer.files["key"], 0o600)
         peer.signal(signal.SIGHUP)
@@ -212,6 +215,44 @@ class Required(unittest.TestCase):
 
 
 class OtherSettings(unittest.TestCase):
+    def test_files_behind_a_swapped_link_are_taken_without_a_signal(self):
+        with TlsCluster(1) as cluster:
+            peer = cluster.peers[0]
+            link = pathlib.Path(cluster.path("mounted"))
+
+            def mount(version, certificate, key):
+                """Publishes two files as Kubernetes does."""
+                folder = pathlib.Path(cluster.path(version))
+                folder.mkdir()
+                for name, files in (("certificate", certificate), ("key", key)):
+                    shutil.copy(files[name], folder / name)
+                    os.chmod(folder / name, 0o644)
+                link.with_name("next").symlink_to(folder)
+                link.with_name("next").replace(link)
+
+            def shown():
+                serials = set()
+                for door in peer.ports:
+                    with cluster.connect(door) as connection:
+                        serials.add(connection.getpeercert()["serialNumber"])
+                return serials
+
+            mount("v1", peer.files, peer.files)
+            for name in ("certificate", "key"):
+                edit(peer, peer.files[name], str(link / name))
+            cluster.start()
+            self.assertIn(f"chmod 600 {link / 'key'}", peer.log_text())
+            old = shown()
+            renewed = cluster.certificates("own", "issue", "renewed")
+            mount("v2", renewed, peer.files)
+            wait_until(lambda: "is not the key of" in cluster.admin("status", *cluster.trust)[1],
+                       "the fault in status")
+            self.assertEqual(shown(), old)
+            mount("v3", renewed, renewed)
+            wait_until(lambda: not shown() & old, "the new certificate on all ports")
+            self.assertEqual(cluster.admin("status", *cluster.trust)[0], 0)
+            self.assertEqual(peer.log_text().count("keeps its old certificates"), 1)
+
     def test_log_and_status_say_why_a_node_is_refused(self):
         with TlsCluster(2) as cluster:
             cluster.start()

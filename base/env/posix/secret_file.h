@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/bytes.h"
@@ -7,11 +8,12 @@
 
 namespace coterie {
 
-/// Checks that a file's permissions are safe for a secret: at most read access for the group, and
-/// no access for others. Pipes always pass. The error names the file and says how to fix it.
-[[nodiscard]] Result<void> check_secret_file(const std::string& path);
-/// Reads a file that holds a secret. Fails if check_secret_file() rejects the file, or if the file
-/// is larger than limits::secret_file_bytes.
+/// Returns a warning if other users may read or change a file that holds a secret. Returns nullopt
+/// for a pipe, and on a read-only file system, where nobody can change the mode: Kubernetes mounts
+/// its secrets there with the mode 0644.
+[[nodiscard]] std::optional<std::string> secret_file_warning(const std::string& path);
+/// Reads a file or a pipe that holds a secret. Fails if the file is world-writable, or larger than
+/// limits::secret_file_bytes.
 [[nodiscard]] Result<Bytes> read_secret_file(const std::string& path);
 /// Checks that `path` is a regular file that this process can read and that is not world-writable.
 [[nodiscard]] Result<void> check_trusted_file(const std::string& path);

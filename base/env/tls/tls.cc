@@ -45,7 +45,11 @@ Result<std::shared_ptr<Tls>> Tls::load(TlsSettings settings, Log* log) {
 }
 
 Result<void> Tls::reload() {
+  const std::scoped_lock reading(files_mutex_);
+  // Take the stamp first. If the files change while they are read, they are then read once more.
+  seen_stamp_ = stamp_of_files(settings_);
   auto context = read_and_try(settings_);
+  loaded_stamp_ = context ? std::optional(seen_stamp_) : std::nullopt;
   const std::scoped_lock lock(mutex_);
   status_.reload_error = context ? "" : context.error().message;
   if (!context) return std::unexpected(context.error());
@@ -54,7 +58,26 @@ Result<void> Tls::reload() {
   return {};
 }
 
+bool Tls::is_reload_due() {
+  const std::scoped_lock reading(files_mutex_);
+  const std::size_t stamp = stamp_of_files(settings_);
+  return std::exchange(seen_stamp_, stamp) == stamp && loaded_stamp_ != stamp;
+}
+
+void Tls::reload_if_changed() {
+  {
+    const std::scoped_lock reading(files_mutex_);
+    const Instant now = SystemClock().now();
+    if (now < next_look_) return;
+    next_look_ = now + limits::tls_look_interval;
+    if (loaded_stamp_ == stamp_of_files(settings_)) return;
+  }
+  // After a failure the old files stay in use, and a later connection tries again.
+  static_cast<void>(reload());
+}
+
 std::shared_ptr<TlsSession> Tls::dial(const Address& to) {
+  if (settings_.reloads_at_dial) reload_if_changed();
   if (settings_.mode == TlsMode::accept) return nullptr;
   return make_session({.cluster = settings_.cluster, .host = to.host}, "to " + to.text());
 }

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "base/address.h"
@@ -22,6 +24,9 @@ class Tls : public std::enable_shared_from_this<Tls> {
   /// Reloads the certificate and key files. Open sessions are not affected. If reloading fails, the
   /// old certificates and keys stay in use.
   [[nodiscard]] Result<void> reload();
+  /// Returns true if the last reload has failed, or if the files have changed since then. A change
+  /// counts only when two calls in a row see the same files, so that a writer can finish them all.
+  [[nodiscard]] bool is_reload_due();
 
   /// Creates the session for an outgoing connection to a node. Returns null in the TLS mode
   /// `accept`, in which outgoing connections are not encrypted.
@@ -40,11 +45,16 @@ class Tls : public std::enable_shared_from_this<Tls> {
   Tls(TlsSettings settings, Log* log);
   [[nodiscard]] std::shared_ptr<TlsSession> make_session(CertificateDemands demands,
                                                          std::string other);
+  void reload_if_changed();
   void note_refusal(const std::string& words, bool is_between_nodes);
   void forget_old_refusals();
 
   const TlsSettings settings_;
   Log* const log_;
+  std::mutex files_mutex_;  // held while the files are read; guards the next three members
+  std::optional<std::size_t> loaded_stamp_;  // nullopt if the last reload has failed
+  std::size_t seen_stamp_ = 0;
+  Instant next_look_;
   std::mutex mutex_;  // guards the members below
   std::shared_ptr<const TlsContext> context_;
   TlsStatus status_;

@@ -3,7 +3,9 @@
 #include <optional>
 #include <string>
 
+struct ssl_st;
 struct x509_st;
+struct x509_store_ctx_st;
 
 namespace coterie {
 
@@ -27,14 +29,16 @@ struct CertificateDemands {
   bool is_node = true;
 };
 
-/// Returns why a certificate is refused, or nullopt if it passes. `verdict` is the result of
-/// OpenSSL's own checks, such as X509_V_OK.
-[[nodiscard]] std::optional<std::string> certificate_fault(const CertificateHolder& holder,
-                                                           int verdict,
-                                                           const CertificateDemands& demands);
+/// Returns why the holder of a valid certificate is refused, or nullopt if it passes.
+[[nodiscard]] std::optional<std::string> holder_fault(const CertificateHolder& holder,
+                                                      const CertificateDemands& demands);
 
-/// Returns a description of the last TLS session error on this thread, and clears OpenSSL's error
-/// queue.
-[[nodiscard]] std::string take_session_error();
+/// Describes the error that OpenSSL has just found in a chain of certificates. The words name the
+/// certificate that has the fault. `host` is the host that the first certificate must name.
+[[nodiscard]] std::string chain_fault(x509_store_ctx_st* chain, const std::string& host);
+
+/// Returns a description of the last error of the session `ssl` on this thread, and clears
+/// OpenSSL's error queue.
+[[nodiscard]] std::string take_session_error(ssl_st* ssl);
 
 }  // namespace coterie

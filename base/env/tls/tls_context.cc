@@ -3,12 +3,18 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <system_error>
 #include <utility>
 
 #include "base/env/posix/secret_file.h"
+#include "base/env/tls/pem_content.h"
 #include "base/tls_limits.h"
 
 namespace coterie {
@@ -25,6 +31,27 @@ std::unexpected<Error> openssl_failure(const std::string& words) {
   return fail(ErrorCode::invalid_argument, words + " (" + take_openssl_error() + ")");
 }
 
+/// Returns an empty string if `path` is not a regular file that can be read.
+Bytes content_of(const std::string& path) {
+  std::error_code unknown;
+  const auto size = std::filesystem::file_size(path, unknown);
+  if (unknown) return {};
+  Bytes content(std::min<std::size_t>(size, limits::tls_file_bytes), '\0');
+  std::ifstream in(path, std::ios::binary);
+  in.read(content.data(), std::ssize(content));
+  content.resize(static_cast<std::size_t>(in.gcount()));
+  return content;
+}
+
+/// Explains why OpenSSL could not read a file.
+std::unexpected<Error> unreadable_pem(const std::string& path, PemKind wanted) {
+  const std::string reason = take_openssl_error();
+  return fail(
+      ErrorCode::invalid_argument,
+      path + " " +
+          pem_misfit(content_of(path), wanted).value_or("has damaged PEM text (" + reason + ")"));
+}
+
 Result<Certificates> read_certificates(const std::string& path) {
   if (auto fit = check_trusted_file(path); !fit) return std::unexpected(fit.error());
   const std::shared_ptr<BIO> file(BIO_new_file(path.c_str(), "r"), BIO_free);
@@ -34,7 +61,7 @@ Result<Certificates> read_certificates(const std::string& path) {
     out.emplace_back(next, X509_free);
   }
   const bool is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-  if (out.empty() || !is_at_end) return openssl_failure(path + " must hold certificates as PEM");
+  if (out.empty() || !is_at_end) return unreadable_pem(path, PemKind::certificate);
   ERR_clear_error();
   return out;
 }
@@ -92,14 +119,39 @@ Result<void> add_authorities(TlsContext& context, const std::string& path, bool 
   return {};
 }
 
+/// Explains why `key` does not fit the first certificate of `chain`.
+std::string mismatch_words(const TlsSettings& settings, const Certificates& chain,
+                           const EVP_PKEY* key) {
+  const auto has_key = [key](const auto& each) {
+    return X509_check_private_key(each.get(), key) == 1;
+  };
+  if (std::ranges::any_of(chain, has_key)) {
+    return settings.certificate +
+           " has its certificates in the wrong order: the one that belongs to the key must come "
+           "first, and then the intermediate ones";
+  }
+  const std::string words = settings.key + " is not the key of " + settings.certificate;
+  if (std::ranges::any_of(read_certificates(settings.authority).value_or(Certificates()),
+                          has_key)) {
+    return words + ", but of " + settings.authority + "; the files may be swapped";
+  }
+  const bool is_authority = X509_check_ca(chain.front().get()) == 1;
+  return is_authority ? words + ", which holds the certificate of an authority" : words;
+}
+
 Result<void> add_own_certificate(TlsContext& context, const TlsSettings& settings) {
   const auto chain = read_certificates(settings.certificate);
   if (!chain) return std::unexpected(chain.error());
-  if (auto fit = check_secret_file(settings.key); !fit) return fit;
   if (auto fit = check_trusted_file(settings.key); !fit) return fit;
   SSL_CTX* ssl = context.ssl.get();
   if (SSL_CTX_use_PrivateKey_file(ssl, settings.key.c_str(), SSL_FILETYPE_PEM) != 1) {
-    return openssl_failure(settings.key + " must hold a private key as PEM, without a pass phrase");
+    return unreadable_pem(settings.key, PemKind::private_key);
+  }
+  if (const EVP_PKEY* key = SSL_CTX_get0_privatekey(ssl);
+      X509_check_private_key(chain->front().get(), key) != 1) {
+    std::string words = mismatch_words(settings, *chain, key);
+    ERR_clear_error();
+    return fail(ErrorCode::invalid_argument, std::move(words));
   }
   if (SSL_CTX_use_certificate_chain_file(ssl, settings.certificate.c_str()) != 1) {
     return openssl_failure(settings.certificate + " cannot be used");
@@ -112,6 +164,17 @@ Result<void> add_own_certificate(TlsContext& context, const TlsSettings& setting
 }
 
 }  // namespace
+
+std::size_t stamp_of_files(const TlsSettings& settings) {
+  Bytes all;
+  for (const std::string* path :
+       {&settings.authority, &settings.certificate, &settings.key, &settings.client_authority}) {
+    std::error_code unknown;
+    all += content_of(*path);
+    all += std::to_string(static_cast<int>(std::filesystem::status(*path, unknown).permissions()));
+  }
+  return std::hash<Bytes>()(all);
+}
 
 std::string take_openssl_error() {
   const char* reason = ERR_reason_error_string(ERR_peek_last_error());

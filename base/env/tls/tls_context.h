@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
@@ -26,6 +27,9 @@ struct TlsSettings {
   std::vector<std::string> hosts{};
   TlsVersion oldest_version = TlsVersion::v1_3;
   TlsMode mode = TlsMode::require;
+  /// If true, Tls::dial() first reloads the files if they have changed. Clients use this, because
+  /// they have no thread that could watch the files.
+  bool reloads_at_dial = false;
 };
 
 /// A snapshot of the TLS files, loaded into OpenSSL objects.
@@ -40,6 +44,10 @@ struct TlsContext {
   std::shared_ptr<x509_store_st> user_authorities;
   std::vector<TlsStatus::Certificate> certificates;
 };
+
+/// Returns a hash of the contents and modes of the files. It follows links, so it also changes when
+/// a link is swapped.
+[[nodiscard]] std::size_t stamp_of_files(const TlsSettings& settings);
 
 /// Returns the message of the last OpenSSL error on this thread, and clears OpenSSL's error queue.
 [[nodiscard]] std::string take_openssl_error();

@@ -93,8 +93,9 @@ struct TlsSession::Callbacks {
     const auto* ssl =
         static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
     auto& session = *static_cast<TlsSession*>(BIO_get_data(SSL_get_rbio(ssl)));
-    auto fault = certificate_fault(holder_of(X509_STORE_CTX_get0_cert(chain)),
-                                   X509_STORE_CTX_get_error(chain), session.demands_);
+    auto fault = is_good == 1
+                     ? holder_fault(holder_of(X509_STORE_CTX_get0_cert(chain)), session.demands_)
+                     : std::optional(chain_fault(chain, session.demands_.host));
     if (!fault) return is_good;
     if (is_good == 1) X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
     session.fail_with(*std::move(fault));
@@ -183,7 +184,7 @@ void TlsSession::encrypt(BytesView plain) {
   }
   std::size_t count = 0;
   if (SSL_write_ex(ssl_.get(), plain.data(), plain.size(), &count) != 1) {
-    fail_with(take_session_error());
+    fail_with(take_session_error(ssl_.get()));
   }
 }
 
@@ -205,7 +206,8 @@ Bytes TlsSession::take_output() {
 void TlsSession::note_stop(int result) {
   if (wants_input_) return;
   has_input_ended_ = true;
-  if (SSL_get_error(ssl_.get(), result) != SSL_ERROR_ZERO_RETURN) fail_with(take_session_error());
+  if (SSL_get_error(ssl_.get(), result) != SSL_ERROR_ZERO_RETURN)
+    fail_with(take_session_error(ssl_.get()));
 }
 
 void TlsSession::fail_with(std::string why) {

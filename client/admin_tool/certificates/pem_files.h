@@ -5,9 +5,12 @@
 
 #include "base/error.h"
 
-/// Reads and writes key and certificate files. New files are created atomically.
+/// Reads and writes key and certificate files. New files are created atomically, and survive a
+/// power loss.
 namespace coterie::admin_tool {
 
+/// Creates a directory and its missing parents.
+[[nodiscard]] Result<void> make_pem_directory(const std::filesystem::path& path);
 [[nodiscard]] Result<std::string> read_pem_file(const std::filesystem::path& path);
 /// Writes a file that only its owner may read. Fails if the file exists.
 [[nodiscard]] Result<void> write_key_file(const std::filesystem::path& path,

@@ -10,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/env/posix/paths.h"
 #include "base/env/posix/posix_file.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/backup_parts.h"
@@ -194,6 +195,13 @@ int show_backup(const Options& options, const backup::Summary& made, std::uint64
 }
 
 int run_backup(const Options& options, const BackupOptions& own) {
+  if (own.directory == "-") {
+    return usage_error(options,
+                       "a backup cannot go to standard output. Name a directory, and pack it "
+                       "afterwards, for example with tar");
+  }
+  if (auto fit = check_directory_path(own.directory); !fit)
+    return backup_error(options, fit.error());
   const auto pace = pace_of(options, own.rate);
   if (!pace) return pace.error();
   auto description = describe_cluster(options);

@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/env/posix/paths.h"
 #include "base/env/posix/posix_file.h"
 
 namespace coterie::admin_tool {
@@ -60,6 +61,10 @@ std::expected<client::Client, int> connect_client(const Options& options) {
 
 std::expected<Backups, int> find_backups(const Options& options, const std::string& directory) {
   const Error none{.code = ErrorCode::not_found, .message = "there is no backup in " + directory};
+  if (auto fit = check_directory_argument(directory); !fit) {
+    return std::unexpected(
+        backup_error(options, fit.error(), "Name the directory that has the backups."));
+  }
   // Check first that the directory exists, because PosixFileSystem::open() would create it.
   if (std::error_code error; !std::filesystem::exists(directory, error) && !error) {
     return std::unexpected(backup_error(options, none));

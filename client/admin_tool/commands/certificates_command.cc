@@ -10,6 +10,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/env/posix/paths.h"
+#include "base/env/tls/pem_content.h"
 #include "client/admin_tool/certificates/certificates.h"
 #include "client/admin_tool/certificates/pem_files.h"
 #include "client/admin_tool/commands.h"
@@ -97,9 +99,7 @@ Result<void> write_authority(const CertificatesOptions& own) {
   }
   const auto authority = make_authority(own.cluster, validity_of(own));
   if (!authority) return std::unexpected(authority.error());
-  std::error_code error;
-  std::filesystem::create_directories(own.directory, error);
-  if (error) return fail(ErrorCode::io, "cannot make " + own.directory + ": " + error.message());
+  if (auto made = make_pem_directory(own.directory); !made) return made;
   if (auto written = write_key_file(own.file(".key"), authority->key); !written) return written;
   return write_certificate_file(own.file(".crt"), authority->certificate);
 }
@@ -118,6 +118,13 @@ Result<Authority> read_authority(const CertificatesOptions& own) {
   }
   const auto key = read_pem_file(own.authority_file(".key"));
   if (!key) return std::unexpected(key.error());
+  if (const auto why = pem_misfit(*certificate, PemKind::certificate)) {
+    return fail(ErrorCode::invalid_argument, own.authority_file(".crt").string() + " " + *why);
+  }
+  if (const auto why = pem_misfit(*key, PemKind::private_key)) {
+    return fail(ErrorCode::invalid_argument,
+                "cannot read the key: " + own.authority_file(".key").string() + " " + *why);
+  }
   return Authority{.certificate = *certificate, .key = *key};
 }
 
@@ -185,7 +192,7 @@ std::string next_steps(const CertificatesOptions& own) {
            "\nexport COTERIE_TLS_CERTIFICATE=" + path_for_shell(own.file(".crt")) +
            "\nexport COTERIE_TLS_KEY=" + path_for_shell(own.file(".key"));
   }
-  if (own.renews) return "Copy the certificate to the node, and send SIGHUP to coterie-node.";
+  if (own.renews) return "Copy the certificate to the node, which takes it within seconds.";
   const std::string there = "\"/etc/coterie/node-" + own.name;
   return "Copy both files and authority.crt to /etc/coterie on the node. The key must belong to "
          "the\nuser who runs coterie-node. Add these lines to the node's configuration:\n\n"
@@ -219,6 +226,9 @@ void show_certificate(const Options& options, const CertificatesOptions& own,
 
 int run_certificates(const Options& options, const CertificatesOptions& own) {
   if (const auto mistake = mistake_in(own); !mistake.empty()) return usage_error(options, mistake);
+  if (auto fit = check_directory_argument(own.directory); !fit) {
+    return complain(options, exit_degraded, fit.error());
+  }
   const auto written = own.is_for_authority() ? write_authority(own) : write_issued(own);
   if (!written) {
     const bool is_wrong_input = written.error().code == ErrorCode::invalid_argument;

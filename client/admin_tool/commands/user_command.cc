@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/account_limits.h"
+#include "base/env/posix/paths.h"
 #include "base/local_user.h"
 #include "base/utf8.h"
 #include "client/admin_tool/commands.h"
@@ -38,15 +39,17 @@ std::string typed_password(const char* prompt) {
 }
 
 Result<std::string> new_password(const UserOptions& own) {
-  if (!own.new_password_file.empty()) return tool::read_password_file(own.new_password_file);
+  if (!own.new_password_file.empty() && own.new_password_file != "-") {
+    return tool::read_password_file(own.new_password_file);
+  }
   if (::isatty(STDIN_FILENO) == 1) {
     std::string first = typed_password("New password: ");
     if (first == typed_password("The same again: ")) return first;
     return fail(ErrorCode::invalid_argument, "the two passwords differ");
   }
   std::string line;
-  for (char c = 0;
-       line.size() <= limits::password_bytes && std::cin.get(c) && c != '\n' && c != '\r';)
+  for (char c = 0; bare_line(line).size() <= limits::password_bytes && std::cin.get(c) &&
+                   c != '\n' && c != '\r';)
     line += c;
   if (!line.empty()) return line;
   return fail(
@@ -106,6 +109,9 @@ int list_users(const Options& options) {
 int run_user(const Options& typed, const UserOptions& own) {
   Options options = typed;
   if (!own.data_directory.empty()) {
+    if (auto fit = check_directory_argument(own.data_directory); !fit) {
+      return usage_error(options, fit.error().message);
+    }
     const auto password = tool::read_password_file(own.data_directory + "/" + local_password_file);
     if (!password) {
       return usage_error(
@@ -127,7 +133,7 @@ int run_user(const Options& typed, const UserOptions& own) {
     const auto password = new_password(own);
     if (!password) return usage_error(options, password.error().message);
     if (!is_utf8(*password)) return usage_error(options, "the password is not UTF-8");
-    order["password"] = *password;
+    order["password"] = std::string(bare_line(*password));
   }
   const auto door = Address::parse(options.node);
   if (!door) return usage_error(options, "--node: " + door.error().message);

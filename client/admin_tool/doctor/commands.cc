@@ -14,6 +14,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/env/posix/paths.h"
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/status_command.h"
 #include "client/admin_tool/doctor/bundle.h"
@@ -120,6 +121,9 @@ Result<void> write_bundle(const std::string& path, const std::string& text) {
 int run_bundle(const Options& options, const DoctorOptions& own) {
   using Json = nlohmann::ordered_json;
   const std::string path = own.file.empty() ? dated_bundle_name() : own.file;
+  if (auto fit = check_file_path(path); !fit && path != "-") {
+    return usage_error(options, fit.error().message);
+  }
   if (path != "-" && ::access(path.c_str(), F_OK) == 0) {
     return usage_error(options, path + " exists already; name a new file");
   }

@@ -83,8 +83,8 @@ void check_certificates(const ExaminedNode& node, Diagnosis& out) {
          .node = node.id,
          .text = (is_own ? "the certificate" : "a certificate in tls." + kind) + " of node " +
                  node.name() + (left_s < 0 ? " expired " + time + " ago" : " expires in " + time),
-         .remedy = is_own ? "Renew it with `cluster-admin certificates issue NAME --renew`, copy "
-                            "it to tls.certificate, and send the node SIGHUP."
+         .remedy = is_own ? "Renew it with `cluster-admin certificates issue NAME --renew`, and "
+                            "copy it to tls.certificate."
                           : "Change to a new authority, as docs/guides/security.md describes."});
   }
 }

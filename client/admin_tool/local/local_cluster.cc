@@ -9,6 +9,8 @@
 #include <system_error>
 #include <utility>
 
+#include "base/env/posix/paths.h"
+
 namespace coterie::admin_tool {
 namespace {
 
@@ -24,6 +26,7 @@ auto directory_failure(const std::filesystem::path& path, const std::error_code&
 }  // namespace
 
 Result<LocalCluster> LocalCluster::open(const std::filesystem::path& directory, bool may_create) {
+  if (auto fit = check_directory_argument(directory); !fit) return std::unexpected(fit.error());
   std::error_code error;
   LocalCluster cluster;
   cluster.directory_ = std::filesystem::absolute(directory, error);

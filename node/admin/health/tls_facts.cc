@@ -12,7 +12,7 @@ void judge_tls(const Facts& facts, std::vector<Problem>& out) {
   const auto add = [&](const char* code, const std::string& words) {
     out.push_back({Level::degraded, code,
                    "node " + short_name(facts.self) + words +
-                       "; replace the file, and send SIGHUP to the node",
+                       "; replace the file, and the node takes it within seconds",
                    facts.self});
   };
   for (const auto& certificate : facts.tls.certificates) {
@@ -40,9 +40,10 @@ void write_tls(Page& page, const TlsStatus& tls) {
   page.counter("tls_plain_connections_total",
                "Connections without TLS that the node accepted in the modes accept and send.",
                tls.plain);
-  page.gauge("tls_reload_failed",
-             "1 if the node refused its certificate files at the last SIGHUP, otherwise 0.",
-             tls.reload_error.empty() ? 0 : 1);
+  page.gauge(
+      "tls_reload_failed",
+      "1 if the node refuses its changed certificate files and keeps the old ones, otherwise 0.",
+      tls.reload_error.empty() ? 0 : 1);
 }
 
 }  // namespace coterie::admin

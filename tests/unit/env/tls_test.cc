@@ -110,7 +110,7 @@ TEST_CASE("TLS: only a user's certificate names a user, and only doors for clien
 }
 
 TEST_CASE("TLS: a stranger can neither forge lines of the log nor fill it") {
-  check_words(certificate_fault({.name = "a\n\033\"b"}, 0, {}).value(), R"("a???b")");
+  check_words(holder_fault({.name = "a\n\033\"b"}, {}).value(), R"("a???b")");
   TlsFiles files;
   const auto node = loaded(files.issue("one"));
   for (int i = 0; i < 100; ++i) CHECK_FALSE(node->admit_plain({std::to_string(i), 1}, false));
@@ -243,14 +243,47 @@ TEST_CASE("TLS: bad files are refused with the reason, and the old ones stay in 
   check_refused("must hold certificates");
   std::filesystem::remove(settings.key);
   check_refused("one.key cannot be read");
-  std::filesystem::permissions(settings.key, perms(0644));
-  check_refused("chmod 600");
+  std::filesystem::permissions(settings.key, perms(0666));
+  check_refused("chmod o-w");
   std::filesystem::permissions(settings.certificate, perms(0666));
   check_refused("chmod o-w");
   files.issue("one", TlsFiles::Kind::node, TlsFiles::hours(-2, -1));
   check_refused("has expired");
-  std::filesystem::permissions(settings.key, perms(0640));
+  for (const auto mode : {perms(0440), perms(0640), perms(0644), perms(0660)}) {
+    std::filesystem::permissions(settings.key, mode);
+    CHECK(node->reload());
+  }
+}
+
+TEST_CASE("TLS: a reload is due when changed files have come to rest, and until it succeeds") {
+  TlsFiles files;
+  const auto node = loaded(files.issue("one"));
+  CHECK_FALSE(node->is_reload_due());
+  files.write("one.key", "");
+  CHECK_FALSE(node->is_reload_due());
+  files.write("one.key", admin_tool::make_private_key().value());
+  CHECK_FALSE(node->is_reload_due());
+  CHECK(node->is_reload_due());
+  CHECK_FALSE(node->reload());
+  CHECK(node->is_reload_due());
+  files.issue("one");
+  CHECK_FALSE(node->is_reload_due());
+  CHECK(node->is_reload_due());
   CHECK(node->reload());
+  CHECK_FALSE(node->is_reload_due());
+}
+
+TEST_CASE("TLS: a client takes renewed files for a new connection, unless they are bad") {
+  TlsFiles files;
+  const auto node = loaded(files.issue("one"));
+  auto settings = files.issue("app", TlsFiles::Kind::user, TlsFiles::hours(-2, -1));
+  settings.reloads_at_dial = true;
+  const auto client = loaded(settings);
+  files.issue("app", TlsFiles::Kind::user);
+  CHECK(Meeting(*client, *node, false).heard == "secret");
+  const auto later = loaded(settings);
+  files.write("app.key", "");
+  CHECK(Meeting(*later, *node, false).heard == "secret");
 }
 
 }  // namespace
