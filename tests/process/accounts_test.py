@@ -232,7 +232,9 @@ class OneNode(Checks):
         with open(path, "wb") as out:
             out.write(marked.encode() + b"\r\n")
         os.chmod(path, 0o644)
-        self.works(cluster.admin("user", "create", "clean", "monitor", "--new-password-file", path))
+        created = cluster.admin("user", "create", "clean", "monitor", "--new-password-file", path)
+        self.works(created)
+        self.assertIn("byte-order mark before the password is not stored", created[2])
         for password in (PASSWORD, PASSWORD + "\n", marked + "\r\n"):
             self.works(run([ADMIN, "members", "--node", cluster.peers[0].address("admin")],
                            env=account("clean", password)))

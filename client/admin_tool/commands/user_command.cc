@@ -1,6 +1,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <iostream>
 #include <utility>
 
@@ -134,6 +135,12 @@ int run_user(const Options& typed, const UserOptions& own) {
     if (!password) return usage_error(options, password.error().message);
     if (!is_utf8(*password)) return usage_error(options, "the password is not UTF-8");
     order["password"] = std::string(bare_line(*password));
+    if (bare_line(*password) != *password) {
+      std::fputs(
+          "warning: the byte-order mark before the password is not stored. Remove it from the "
+          "file, because nodes of older releases refuse a log-in with it\n",
+          stderr);
+    }
   }
   const auto door = Address::parse(options.node);
   if (!door) return usage_error(options, "--node: " + door.error().message);
