@@ -130,8 +130,8 @@ Result<void> ByteSource::recognize() {
   }
   if (!head.starts_with("\x1f\x8b")) {
     // A browser may have unpacked the file and kept its name, so text is welcome.
-    const bool is_text =
-        head.size() > 1 && !head.contains('\0') && head[0] != '\x1f' && head[1] != '\x8b';
+    const bool is_text = head.size() > 1 && !head.contains('\0') && head[0] != '\x1f' &&
+                         head.substr(1, 2) != "\x8b\x08";
     if (is_text || !name_.ends_with(".gz")) return {};
     return fail(ErrorCode::invalid_argument,
                 name_ + " is named like a gzip file, but its beginning is damaged or missing");

@@ -64,6 +64,29 @@ Format format_of_line(std::string_view line) {
   return has_csv_separator(line) ? Format::csv : Format::tsv;
 }
 
+/// Returns true if the first tab of a line belongs to a field of CSV: it pads the field, or stands
+/// inside its quotation marks.
+bool has_tab_in_csv_field(std::string_view line) {
+  const std::size_t tab = line.find('\t');
+  if (tab == std::string_view::npos || tab == 0) return false;
+  const std::string_view before = line.substr(0, tab);
+  const bool is_last = line.find_first_not_of(" \t", tab) == std::string_view::npos;
+  if (is_last || has_csv_separator(line.substr(tab - 1, 3))) return true;
+  if (std::ranges::count(before, '"') % 2 == 0) return false;
+  const std::size_t quote = before.rfind('"');
+  return quote == 0 || has_csv_separator(before.substr(quote - 1, 1));
+}
+
+/// Returns true if a text would pass for literal TSV only by chance. Such a reading would store
+/// whole rows of CSV as keys, or a whole file whose lines end with CR as one record.
+bool defies_literal_reading(std::string_view head, Format format) {
+  const bool is_csv = format == Format::csv;
+  if (line_end_of(head) == '\r') {
+    return is_csv || head.ends_with('\r') || head.substr(head.find('\r')).contains('\t');
+  }
+  return is_csv && has_tab_in_csv_field(first_line(head));
+}
+
 std::string problem_of(const FileRecord& record) {
   if (record.key.empty()) return "its key is empty";
   const std::size_t key_bytes = record.key.size() + record.sort_key.size();
@@ -197,6 +220,9 @@ Result<RecordFile> RecordFile::open(FileChoice choice) {
 RecordFile::Reading RecordFile::choose_reading() {
   Reading whole = read_after(choice_.title_lines.value_or(0));
   if (whole.is_flawless() || choice_.title_lines || choice_.skip == 0) return whole;
+  // Most rows fit the first line, so it is the header and no title. If `skip` left it out, a record
+  // would take its place.
+  if (whole.has_header && whole.good > whole.problems.count) return whole;
   // A file that cannot be read has no records to count, so `skip` can only mean lines.
   Reading rest = read_after(choice_.skip);
   if (rest.is_flawless() && rest.good == 0) return whole;
@@ -233,7 +259,7 @@ bool RecordFile::may_read_literally(const Reading& usual) const {
   // These options say that the file is no export, and each doubt about it needs an answer.
   const bool is_described = choice_.format == Format::csv || choice_.separator != '\0' ||
                             choice_.has_escapes || choice_.has_header || choice_.has_columns();
-  return !is_described && choice_.encoding.empty() &&
+  return !is_described && !usual.defies_literal && choice_.encoding.empty() &&
          (text_->encoding().empty() || text_->encoding() == "UTF-8");
 }
 
@@ -281,6 +307,7 @@ Result<void> RecordFile::find_format(Reading& reading) {
   // have written it.
   const bool has_tabs = line.contains('\t') && !has_csv_separator(line);
   if (!is_declared && format == Format::csv && has_tabs) format = Format::tsv;
+  reading.defies_literal = defies_literal_reading(head, format);
   if (format == Format::csv) {
     const auto rest = text_->read();
     if (!rest) return std::unexpected(rest.error());
@@ -369,7 +396,8 @@ Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start(Reading& reading) 
   if (!columns->note().empty() && std::ranges::count(reading.notes, note) == 0) {
     reading.notes.push_back(note);
   }
-  if (!columns->has_header()) {
+  reading.has_header = columns->has_header();
+  if (!reading.has_header) {
     text_->rewind(reading.title_lines);
     table = rows();
   }

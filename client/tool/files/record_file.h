@@ -62,9 +62,12 @@ class RecordFile {
     std::uint64_t title_lines = 0;
     /// If true, each line is one record in a format of `coterie export`, and nothing is guessed.
     bool is_literal = false;
+    /// If true, the beginning of the file shows that a literal reading would be wrong.
+    bool defies_literal = false;
     Format format = Format::tsv;
     CsvShape shape{};
     bool has_escapes = true;
+    bool has_header = false;
     std::vector<std::string> notes{};
     std::optional<Error> refusal{};
     Problems problems{};

@@ -383,6 +383,7 @@ TEST_CASE("a gzip file is read whole or not at all") {
   CHECK(read("a.tsv.gz", two).records.size() == 2);
   CHECK(read("a.tsv.gz", two + padding).records.size() == 2);
   CHECK(read("a.tsv.gz", "apple\tred\npear\tgreen\n").records == fruit);
+  CHECK(read("a.tsv.gz", "\xd1\x8b\t1\n").records == std::vector{pair("\xd1\x8b", "1")});
   for (const std::string& rest : {"\n"s, "garbage"s, "\x1f"s, padding + "x", padding + packed}) {
     CHECK(is_refused(packed + rest));
   }
@@ -425,6 +426,35 @@ TEST_CASE("a file of valid lines is accepted without options, with a note on eac
     CHECK_MESSAGE(says(outcome.notes, each.note), outcome.notes);
   }
   CHECK(read("a", "k\ta\rb\n", {.format = Format::tsv}).records == std::vector{pair("k", "a\rb")});
+}
+
+TEST_CASE("a faulty table is refused although its lines would pass for TSV") {
+  for (const auto& [name, content] :
+       std::vector<std::pair<std::string, std::string>>{{"a.tsv", "Title\ra\t1\rb\t2"},
+                                                        {"a.tsv", "a\t1\rb\t2\rbad\r"},
+                                                        {"a.tsv", "a\t1\rbad\r"},
+                                                        {"a.csv", "a,x\ty,1\rb,z,2"},
+                                                        {"a.csv", "a,\t1,x\nb,\t2,y\n"},
+                                                        {"a.csv", "1\t,a,x\n2\t,b,y\n"},
+                                                        {"a.csv", "id,name,price\t\r\n1,a,2\t\r\n"},
+                                                        {"a.csv", "a,\"x\ty\"\nb,\"open\tz\n"}}) {
+    CAPTURE(content);
+    const Outcome outcome = read(name, content);
+    CHECK(outcome.refusal != "");
+    CHECK(outcome.records.empty());
+  }
+  CHECK(read("a.csv", "a,\t1,x\n", {.format = Format::tsv}).records ==
+        std::vector{pair("a,", "1,x")});
+}
+
+TEST_CASE("--skip does not turn a record into the header of a file with a bad line") {
+  const std::string content = "id,name\n1,a\nbad\napple,red\npear,green\n";
+  CHECK(says(read("a.csv", content, {.has_header = true, .skip = 3}).refusal, "line 3"));
+  for (const FileChoice& choice :
+       {FileChoice{.has_header = true, .skip = 1, .skips_bad_lines = true},
+        FileChoice{.key = "id", .value = "name", .skip = 1, .skips_bad_lines = true}}) {
+    CHECK(read("a.csv", content, choice).records == fruit);
+  }
 }
 
 TEST_CASE("the good lines of a file with bad ones can be read") {
