@@ -72,12 +72,19 @@ int run_node(Config config, const std::string& config_path, const coterie::Begin
     if (auto opened = audit.open(); !opened) log.error("audit", opened.error().message);
   });
   coterie::Ports ports;
-  if (config.redis.listen) ports.push_back(coterie::redis::make_port(config, users.accounts()));
+  coterie::Node* running = nullptr;  // set before any shard starts
+  const auto propose = [&running](std::vector<coterie::redis::Choice> choices) {
+    (void)running->order(coterie::topology::AdoptRedis{std::move(choices)}, [](const auto&) {});
+  };
+  if (config.redis.listen) {
+    ports.push_back(coterie::redis::make_port(config, users.accounts(), propose));
+  }
   auto node = coterie::Node::open(std::move(config), std::move(ports), **log, anew);
   if (!node) {
     (*log)->error("node", node.error().message);
     return 1;
   }
+  running = node->get();
   (*node)->set_functions(coterie::redis::register_functions());
   if (auto opened = users.open(**node); !opened) {
     (*log)->error("accounts", opened.error().message);

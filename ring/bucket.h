@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,19 @@ namespace coterie {
 inline constexpr std::string_view system_bucket_name = "system accounts";
 /// The name of a staging bucket begins with this text.
 inline constexpr std::string_view staging_prefix = "restoring ";
+
+/// Says which register of a linearizable bucket holds a Redis key. The numeric values are part of
+/// the epoch's encoding.
+enum class RedisLayout : std::uint8_t {
+  none = 0,    ///< the bucket is eventual, or no layout has been chosen yet
+  tags = 1,    ///< keys with the same hash tag share a register
+  atomic = 2,  ///< all keys share one register
+};
+
+[[nodiscard]] constexpr std::string_view name_of(RedisLayout layout) {
+  if (layout == RedisLayout::none) return "none";
+  return layout == RedisLayout::tags ? "tags" : "atomic";
+}
 
 /// The properties of a bucket. Epochs contain them, so all nodes with the same epoch use the same
 /// properties.
@@ -43,6 +57,11 @@ struct Bucket {
   /// All revisions in a linearizable bucket are above this number. This keeps a key's revision from
   /// going backwards when the bucket replaces a deleted one or is restored from a backup.
   std::uint64_t revision_base = 0;
+  /// The layout never changes once it is chosen, because stored keys would no longer be found.
+  RedisLayout redis_layout = RedisLayout::none;
+  /// The number with which Redis clients select this bucket. Only staging buckets may repeat the
+  /// number of another bucket.
+  std::optional<std::uint32_t> redis_database = {};
 
   /// Returns true while a restore is filling this bucket. The bucket gets its real name afterwards.
   [[nodiscard]] bool is_staging() const { return name.starts_with(staging_prefix); }
@@ -50,6 +69,16 @@ struct Bucket {
   [[nodiscard]] bool is_system() const { return name == system_bucket_name; }
   [[nodiscard]] std::uint32_t lowest_r() const { return least_r == 0 ? r : least_r; }
   [[nodiscard]] std::uint32_t lowest_w() const { return least_w == 0 ? w : least_w; }
+  [[nodiscard]] bool suits_redis() const {
+    return !is_system() && (is_linearizable() || resolver == Resolver::lww);
+  }
+  [[nodiscard]] bool has_redis_settings() const {
+    return redis_database || redis_layout != RedisLayout::none;
+  }
+  /// Returns true if the epoch says all that is needed to serve this bucket to Redis clients.
+  [[nodiscard]] bool is_settled_for_redis() const {
+    return redis_database && (!is_linearizable() || redis_layout != RedisLayout::none);
+  }
 
   bool operator==(const Bucket&) const = default;
 };

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/backup_limits.h"
 #include "base/limits.h"
+#include "ring/bucket_kinds.h"
 #include "ring/epoch_check.h"
 #include "ring/transition/entries.h"
 
@@ -90,6 +93,31 @@ Result<void> check_beside_changes(const EpochContents& next, const Bucket& bucke
                   changes + " (`cluster-admin transfers` shows its progress)");
 }
 
+Result<void> check_database_is_free(const EpochContents& next, const Bucket& bucket) {
+  if (!bucket.redis_database || bucket.is_staging()) return {};
+  const Bucket* other = redis_database(next.buckets, *bucket.redis_database);
+  if (other == nullptr || other->name == bucket.name) return {};
+  return fail(ErrorCode::refused, "Redis database " + std::to_string(*bucket.redis_database) +
+                                      " is the bucket " + other->name +
+                                      "; choose another number, or first give that bucket one");
+}
+
+Result<void> set_redis_settings(const EpochContents& next, const BucketSettings& settings,
+                                Bucket& bucket) {
+  const RedisLayout layout = settings.redis_layout.value_or(bucket.redis_layout);
+  if (bucket.redis_layout != RedisLayout::none && layout != bucket.redis_layout) {
+    return fail(ErrorCode::refused,
+                "bucket " + bucket.name + " has the layout " +
+                    std::string(name_of(bucket.redis_layout)) +
+                    ", and its keys would not be found in another one; create a new bucket");
+  }
+  bucket.redis_layout = layout;
+  if (settings.redis_database || settings.leaves_redis) {
+    bucket.redis_database = settings.redis_database;
+  }
+  return check_database_is_free(next, bucket);
+}
+
 }  // namespace
 
 Result<void> create_bucket(EpochContents& next, Bucket bucket) {
@@ -101,6 +129,7 @@ Result<void> create_bucket(EpochContents& next, Bucket bucket) {
     return fail(ErrorCode::refused, "there are " + std::to_string(limits::buckets) +
                                         " buckets, and a cluster cannot have more");
   }
+  if (auto fine = check_database_is_free(next, bucket); !fine) return fine;
   bucket.least_r = bucket.least_w = 0;
   if (auto fine = check_beside_changes(next, bucket); !fine) return fine;
   const BucketId newest = next.buckets.empty() ? BucketId{} : next.buckets.back().id;
@@ -119,6 +148,7 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
   Bucket changed =
       with_numbers(*found, settings.r.value_or(found->r), settings.w.value_or(found->w));
   changed.default_ttl = settings.default_ttl.value_or(changed.default_ttl);
+  if (auto fine = set_redis_settings(next, settings, changed); !fine) return fine;
   const Change* all = transition::change_of_all(next);
   if (all != nullptr && (changed.r != found->r || changed.w != found->w)) {
     return fail(ErrorCode::refused, "change " + std::to_string(all->id) +
@@ -152,7 +182,10 @@ Result<void> delete_bucket(EpochContents& next, std::string_view name) {
 
 Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                             std::span<const std::string> names) {
+  std::vector<std::optional<std::uint32_t>> own_databases;
   for (std::size_t i = 0; i < names.size(); ++i) {
+    const auto replaced = find_bucket(next, names[i]);
+    const auto database = replaced == next.buckets.end() ? std::nullopt : replaced->redis_database;
     // Delete the bucket that the restored bucket replaces. Ignore the error, because there may be
     // no bucket with this name.
     (void)delete_bucket(next, names[i]);
@@ -162,7 +195,15 @@ Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                                                  " is gone; another restore may have begun");
     }
     staging->name = names[i];
+    own_databases.push_back(
+        std::exchange(staging->redis_database, staging->suits_redis() ? database : std::nullopt));
     if (auto fine = check_bucket(*staging, next.replicas); !fine) return fine;
+  }
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const auto restored = find_bucket(next, names[i]);
+    const auto own = own_databases[i];
+    const bool is_free = own && redis_database(next.buckets, *own) == nullptr;
+    if (is_free && !restored->redis_database) restored->redis_database = own;
   }
   return {};
 }

@@ -15,8 +15,9 @@
 /// draft of the next epoch that was created by transition::following().
 namespace coterie {
 
-/// Adds a bucket and assigns it an id. Errors: `refused` if the name is taken or there are too many
-/// buckets; `invalid_argument` if the name or a numeric setting is invalid.
+/// Adds a bucket and assigns it an id. Errors: `refused` if the name or the Redis database is
+/// taken, or there are too many buckets; `invalid_argument` if the name or a numeric setting is
+/// invalid.
 [[nodiscard]] Result<void> create_bucket(EpochContents& next, Bucket bucket);
 
 /// An update to a bucket's settings. A field that is nullopt leaves its setting unchanged.
@@ -25,6 +26,10 @@ struct BucketSettings {
   std::optional<std::uint32_t> w;
   /// The new default time to live. It applies only to values written after the update.
   std::optional<std::chrono::milliseconds> default_ttl;
+  /// Only a bucket without a layout can get one.
+  std::optional<RedisLayout> redis_layout = {};
+  std::optional<std::uint32_t> redis_database = {};
+  bool leaves_redis = false;  ///< takes the bucket's database number away
 };
 
 /// Changes the settings of a bucket. R and W can always be raised. They can be lowered only if
@@ -43,8 +48,10 @@ struct BucketSettings {
 [[nodiscard]] Result<void> delete_bucket(EpochContents& next, std::string_view name);
 
 /// Gives a restore's staging buckets their final `names`, and deletes any existing buckets with
-/// those names. The staging bucket for names[i] is named `prefix` followed by the number i. After
-/// an error, `next` must not be used. Errors: `unknown_bucket`, `invalid_argument`.
+/// those names. The staging bucket for names[i] is named `prefix` followed by the number i. A
+/// restored bucket takes over the Redis database of the bucket that it replaces. Otherwise it keeps
+/// its own, if that is free. After an error, `next` must not be used. Errors: `unknown_bucket`,
+/// `invalid_argument`.
 [[nodiscard]] Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                                           std::span<const std::string> names);
 

@@ -93,6 +93,22 @@ Result<void> check_voters(const EpochContents& c) {
   return {};
 }
 
+Result<void> check_redis_settings(const Bucket& bucket) {
+  const auto wrong = [&bucket](const std::string& why) {
+    return fail(ErrorCode::invalid_argument, "bucket " + bucket.name + ": " + why);
+  };
+  if (bucket.redis_layout != RedisLayout::none && !bucket.is_linearizable()) {
+    return wrong("only a linearizable bucket has a Redis layout");
+  }
+  if (bucket.has_redis_settings() && !bucket.suits_redis()) {
+    return wrong("a Redis database must be linearizable, or eventual with the resolver lww");
+  }
+  if (bucket.redis_database.value_or(0) >= limits::buckets) {
+    return wrong("the number of a Redis database must be below " + std::to_string(limits::buckets));
+  }
+  return {};
+}
+
 Result<void> check_buckets(const EpochContents& c) {
   if (c.buckets.size() > limits::buckets) {
     return refuse(std::to_string(c.buckets.size()) + " buckets; at most " +
@@ -103,9 +119,12 @@ Result<void> check_buckets(const EpochContents& c) {
     return refuse("buckets must be sorted by id, from 1, none twice");
   }
   std::set<std::string_view> names;
+  std::set<std::uint32_t> databases;
   for (const Bucket& bucket : c.buckets) {
     if (auto fine = check_bucket(bucket, c.replicas); !fine) return refuse(fine.error().message);
     if (!names.insert(bucket.name).second) return refuse("bucket " + bucket.name + " twice");
+    if (!bucket.redis_database || bucket.is_staging()) continue;
+    if (!databases.insert(*bucket.redis_database).second) return refuse("a Redis database twice");
   }
   return {};
 }
@@ -272,7 +291,7 @@ Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
     return fail(ErrorCode::invalid_argument,
                 which + "the default time to live is at most a century");
   }
-  return {};
+  return check_redis_settings(bucket);
 }
 
 Result<void> check_epoch(const EpochContents& contents) {

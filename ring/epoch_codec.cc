@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/hash.h"
 #include "base/limits.h"
+#include "ring/bucket_kinds.h"
 
 namespace coterie {
 namespace {
@@ -17,7 +18,9 @@ constexpr std::uint16_t format_changing = 2;
 // The format version for epochs after a bucket's R or W was raised.
 constexpr std::uint16_t format_raised = 3;
 // The format version for epochs during a resize, or after a bucket was deleted or restored.
-constexpr std::uint16_t format = 4;
+constexpr std::uint16_t format_deleted = 4;
+// The format version for epochs in which a bucket has Redis settings.
+constexpr std::uint16_t format = 5;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -28,11 +31,12 @@ void write(ByteWriter& writer, const Id128<Tag>& id) {
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
+  if (has_redis_settings(contents.buckets)) return format;
   const bool is_resizing = contents.new_replicas() != contents.replicas;
-  if (is_resizing || contents.highest_deleted_bucket != BucketId{}) return format;
+  if (is_resizing || contents.highest_deleted_bucket != BucketId{}) return format_deleted;
   const bool is_restored = std::ranges::any_of(
       contents.buckets, [](const Bucket& bucket) { return bucket.revision_base != 0; });
-  if (is_restored || contents.next_revision_base != 0) return format;
+  if (is_restored || contents.next_revision_base != 0) return format_deleted;
   const bool has_least = std::ranges::any_of(contents.buckets, [](const Bucket& bucket) {
     return bucket.least_r != 0 || bucket.least_w != 0;
   });
@@ -103,7 +107,7 @@ Bytes encode_contents(const EpochContents& contents) {
   writer.u64(contents.hash_seed);
   writer.u32(contents.partitions);
   writer.u8(static_cast<std::uint8_t>(contents.replicas));
-  if (version == format) {
+  if (version >= format_deleted) {
     writer.u8(static_cast<std::uint8_t>(contents.new_replicas()));
     writer.varint(contents.highest_deleted_bucket.value);
     writer.varint(contents.next_revision_base);
@@ -121,7 +125,10 @@ Bytes encode_contents(const EpochContents& contents) {
   writer.varint(contents.buckets.size());
   for (const Bucket& bucket : contents.buckets) {
     write(writer, bucket, version >= format_raised);
-    if (version == format) writer.varint(bucket.revision_base);
+    if (version >= format_deleted) writer.varint(bucket.revision_base);
+    if (version < format) continue;
+    writer.u8(std::to_underlying(bucket.redis_layout));
+    writer.varint(bucket.redis_database ? *bucket.redis_database + 1ULL : 0);
   }
   for (std::size_t partition = 0; partition < contents.partitions; ++partition) {
     writer.u8(std::to_underlying(contents.stages[partition]));
@@ -185,7 +192,7 @@ class Decoder {
     out_.partitions = reader_.u32();
     out_.replicas = reader_.u8();
     new_replicas_ = out_.replicas;
-    if (format_ < format) return;
+    if (format_ < format_deleted) return;
     new_replicas_ = reader_.u8();
     out_.highest_deleted_bucket = BucketId{static_cast<std::uint32_t>(reader_.varint())};
     out_.next_revision_base = reader_.varint();
@@ -237,7 +244,7 @@ class Decoder {
       bucket.least_r = reader_.u8();
       bucket.least_w = reader_.u8();
     }
-    if (format_ == format) bucket.revision_base = reader_.varint();
+    if (format_ >= format_deleted) bucket.revision_base = reader_.varint();
     if (!reader_.ok() || id != bucket.id.value || sloppy > 1) return corrupt("a malformed bucket");
     if (ttl_ms > static_cast<std::uint64_t>(limits::time_to_live_most.count())) {
       return corrupt("a bucket's time to live");
@@ -252,6 +259,16 @@ class Decoder {
     bucket.durability = static_cast<Durability>(durability);
     bucket.resolver = static_cast<Resolver>(resolver);
     bucket.default_ttl = std::chrono::milliseconds(ttl_ms);
+    return format_ == format ? read_redis_settings(bucket) : Result<void>();
+  }
+
+  Result<void> read_redis_settings(Bucket& bucket) {
+    const std::uint8_t layout = reader_.u8();
+    const std::uint64_t database = reader_.varint();
+    if (!reader_.ok() || database > limits::buckets) return corrupt("a malformed bucket");
+    if (layout > std::to_underlying(RedisLayout::atomic)) return newer("a bucket's property");
+    bucket.redis_layout = static_cast<RedisLayout>(layout);
+    if (database != 0) bucket.redis_database = static_cast<std::uint32_t>(database - 1);
     return {};
   }
 

@@ -52,6 +52,9 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
       return refuse_next("bucket " + bucket.name +
                          ": only R, W and the default time to live change after it was created");
     }
+    if (bucket.redis_layout != RedisLayout::none && now->redis_layout != bucket.redis_layout) {
+      return refuse_next("bucket " + bucket.name + ": the Redis layout never changes");
+    }
   }
   const auto highest = base.buckets().empty() ? BucketId{} : base.buckets().back().id;
   for (const Bucket& bucket : next.buckets()) {

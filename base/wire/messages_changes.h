@@ -104,6 +104,7 @@ struct NodeFactsReply {
   std::vector<std::uint64_t> partition_bytes;  // the data size of each entry of `partitions`
   BytesView activity =
       {};  // the activity report as JSON (docs/reference/metrics.md); empty from older nodes
+  BytesView settings = {};  // see node/common/shared_settings.h; empty from older nodes
 };
 
 }  // namespace coterie::wire

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/limits.h"
+#include "base/wire/feature_bits.h"
 
 namespace coterie {
 namespace {
@@ -39,6 +40,7 @@ Bytes encode_meta(const MemberMeta& meta) {
   writer.sized(meta.unsure);
   if (meta.redis.port != 0 || meta.features != 0) write_address(writer, meta.redis);
   if (meta.features != 0) writer.varint(meta.features);
+  if ((meta.features & wire::redis_layout_feature) != 0) writer.u64(meta.settings_hash);
   return out;
 }
 
@@ -62,6 +64,7 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
   if (reader.left() > 0) meta.unsure = reader.sized();
   if (reader.left() > 0) meta.redis = read_address(reader);
   if (reader.left() > 0) meta.features = reader.varint();
+  if ((meta.features & wire::redis_layout_feature) != 0) meta.settings_hash = reader.u64();
   // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
     return fail(ErrorCode::corrupt, "the gossip about a member is malformed");

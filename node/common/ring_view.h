@@ -14,6 +14,8 @@
 
 namespace coterie {
 
+struct SharedSettings;
+
 /// Facts that gossip spreads about a member, besides whether it is alive. The gossip code calls
 /// them `meta`.
 struct MemberMeta {
@@ -33,6 +35,9 @@ struct MemberMeta {
   /// Bits that say which features the member supports (base/wire/feature_bits.h). 0 for older
   /// builds, which do not send them.
   std::uint64_t features = 0;
+  /// The hash of the member's encoded SharedSettings. 0 for builds without
+  /// wire::redis_layout_feature.
+  std::uint64_t settings_hash = 0;
 
   bool operator==(const MemberMeta&) const = default;
 };
@@ -55,6 +60,13 @@ struct PeerView {
   // True if a change in progress is removing this member as dead. The member then counts as dead
   // even if it responds.
   bool is_removed = false;
+  // The settings that `meta.settings_hash` stands for. Null if this node does not know them.
+  std::shared_ptr<const SharedSettings> settings = {};
+
+  /// Returns true if the member could be asked for settings that this node lacks.
+  [[nodiscard]] bool has_unknown_settings() const {
+    return settings == nullptr && meta.settings_hash != 0 && liveness == wire::Liveness::alive;
+  }
 
   bool operator==(const PeerView&) const = default;
 };

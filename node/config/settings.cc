@@ -154,15 +154,16 @@ void add_redis(std::vector<Setting>& out) {
        [](const Config& c) { return quoted(c.redis.listen ? c.redis.listen->text() : ""); }});
   out.push_back({"redis", "databases", "bucket names",
                  "The buckets of the Redis databases 0, 1, 2 and so on. Each must be linearizable, "
-                 "or eventual with the resolver `lww`. Write the same list on every node.",
+                 "or eventual with the resolver `lww`. A bucket without a number gets it from this "
+                 "list, and keeps it. Write the same list on every node.",
                  set_with(
                      bucket_names, [](Config & c) -> auto& { return c.redis.databases; }),
                  [](const Config& c) { return list_of(c.redis.databases); }});
   out.push_back(
       {"redis", "atomic", "bucket names",
        "The databases in which a transaction or script may use any keys. All keys of such a "
-       "database lie on one set of owners. Write the same list on every node, before the first "
-       "write: keys that were written with the other choice are not found.",
+       "database lie on one set of owners. A bucket without a layout gets it from this list, and "
+       "keeps it. Write the same list on every node.",
        set_with(
            bucket_names, [](Config & c) -> auto& { return c.redis.atomic; }),
        [](const Config& c) { return list_of(c.redis.atomic); }});

@@ -30,7 +30,8 @@ gossip::Gossip::Options gossip_options(const Control::Options& options) {
                         .weight = config.node.weight,
                         .build = options.build,
                         .redis = own.redis,
-                        .features = wire::own_features};
+                        .features = wire::own_features,
+                        .settings_hash = hash64(encode_settings(shared_settings_of(config)))};
   gossip::Gossip::Options out;
   out.id = options.identity.node;
   out.address = own.gossip;
@@ -61,6 +62,7 @@ NodeFacts facts_of(const Control::Options& options) {
   out.shards = options.identity.shards;
   out.build = options.build;
   out.features = wire::own_features;
+  out.settings = encode_settings(shared_settings_of(config));
   return out;
 }
 
@@ -167,7 +169,8 @@ Orders::Seams Control::orders_seams() {
           .changes = changes_,
           .survey = survey_,
           .adopt = [this](const auto& epoch) { adopt(epoch); },
-          .unsure_copies = [this] { return look()->unsure_copies(); }};
+          .unsure_copies = [this] { return look()->unsure_copies(); },
+          .view = [this] { return look(); }};
 }
 
 Result<void> Control::open() {
@@ -227,6 +230,7 @@ void Control::on_interval() {
   // the clone and the original would keep overwriting each other's address. So wait until the logs
   // are open: logs that are shorter than other nodes remember reveal a clone.
   if (is_compared() && restore_.own().are_logs_open() && !double_trouble()) address_.look();
+  settings_.look();
   restore_.tell_members();
   witness_.on_interval();
 }

@@ -41,6 +41,7 @@
 #include "node/control/orders/key_orders.h"
 #include "node/control/orders/node_survey.h"
 #include "node/control/orders/orders.h"
+#include "node/control/orders/settings_survey.h"
 #include "node/control/orders/topology.h"
 #include "node/control/recovery/restore_check.h"
 #include "node/control/recovery/witness.h"
@@ -233,6 +234,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   EpochFetcher fetcher_;
   RunningChanges changes_;
   NodeSurvey survey_;
+  SettingsSurvey settings_{survey_, views_, options_.config};
   Orders orders_;
   AddressCorrection address_;
   GossipNews news_;

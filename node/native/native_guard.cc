@@ -71,7 +71,8 @@ std::optional<Error> objection_to(const accounts::Visitor& visitor, const Epoch&
   }
   if (bucket->is_staging()) return lacks(*user, {});
   accounts::Need need{use->role, accounts::Scope::bucket, bucket->name, use->partition_key};
-  if (bucket->is_linearizable() && visitor.is_redis_bucket(bucket->name)) need.key = {};
+  const bool is_redis = bucket->has_redis_settings() || visitor.is_redis_bucket(bucket->name);
+  if (bucket->is_linearizable() && is_redis) need.key = {};
   if (user->may(need)) return std::nullopt;
   return lacks(*user, need);
 }

@@ -33,17 +33,24 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
                   std::to_string(limits::siblings_a_frame));
 }
 
-/// Returns the epoch without the information on deleted buckets and on any resize in progress,
-/// which older clients cannot decode. Clients need not know about a resize, because the old owners
-/// serve requests until it finishes.
+/// Returns the epoch without the information on deleted buckets, on Redis and on any resize in
+/// progress, which older clients cannot decode. Clients need not know about a resize, because the
+/// old owners serve requests until it finishes.
 std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epoch) {
-  if (!epoch->is_resizing() && !needs_deletion_support(epoch->contents())) return epoch;
+  const bool hides_changes = epoch->is_resizing() || needs_deletion_support(epoch->contents());
+  if (!hides_changes && !has_redis_settings(epoch->buckets())) return epoch;
   EpochContents contents = epoch->contents();
   contents.highest_deleted_bucket = {};
   contents.next_revision_base = 0;
-  for (Bucket& bucket : contents.buckets) bucket.revision_base = 0;
-  contents.changes.clear();
-  contents.stages.assign(contents.partitions, Stage::stable);
+  for (Bucket& bucket : contents.buckets) {
+    bucket.revision_base = 0;
+    bucket.redis_layout = RedisLayout::none;
+    bucket.redis_database.reset();
+  }
+  if (hides_changes) {
+    contents.changes.clear();
+    contents.stages.assign(contents.partitions, Stage::stable);
+  }
   auto plain = Epoch::make(std::move(contents));
   check(plain.has_value(), "an epoch without its changes is valid");
   return std::make_shared<const Epoch>(*std::move(plain));

@@ -17,6 +17,8 @@ struct PortState {
   Config config;
   accounts::Accounts* accounts = nullptr;
   MakeExtensions make_extensions = extensions_of_node();
+  InterimChoices interim;
+  Adoption::Propose propose;
 };
 
 /// Returns the error reply for a refused connection. Both messages below are standard Redis errors,
@@ -40,9 +42,13 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
                   .view = [&shard]() -> const RingView& { return shard.view(); },
                   .accounts = state.accounts,
                   .mailbox = parts.mailbox};
-  return std::make_unique<Server>(
+  context.interim_choice = [&state](BucketId bucket) { return state.interim.of(bucket); };
+  auto server = std::make_unique<Server>(
       std::move(context), std::move(requests), parts.streams,
       [&](Context& kept) { return state.make_extensions(kept, shard, parts.mailbox); });
+  // Without a name, the requests of this client do not count as those of users.
+  server->start_adoption(shard.make_local_client("", parts.seed + 1), state.interim, state.propose);
+  return server;
 }
 
 }  // namespace
@@ -53,9 +59,10 @@ std::span<const registers::Function> register_functions() {
   return {&function, 1};
 }
 
-Port make_port(const Config& config, accounts::Accounts& accounts) {
+Port make_port(const Config& config, accounts::Accounts& accounts, Adoption::Propose propose) {
   const auto state = std::make_shared<PortState>();
   state->config = config;
+  state->propose = std::move(propose);
   if (accounts.mode() != AccountsMode::off) state->accounts = &accounts;
   return {.setting = "redis.listen",
           .address = *config.redis.listen,

@@ -1,11 +1,14 @@
 #pragma once
 
+#include <functional>
 #include <span>
+#include <vector>
 
 #include "node/accounts/accounts.h"
 #include "node/common/port.h"
 #include "node/config/config.h"
 #include "node/registers/functions.h"
+#include "ring/redis/databases.h"
 
 namespace coterie::redis {
 
@@ -14,7 +17,8 @@ namespace coterie::redis {
 [[nodiscard]] std::span<const registers::Function> register_functions();
 
 /// Returns the Port through which the node serves the Redis protocol. redis.listen must be set in
-/// `config`.
-[[nodiscard]] Port make_port(const Config& config, accounts::Accounts& accounts);
+/// `config`. A shard's thread calls `propose` to have Redis settings stored in the epoch.
+[[nodiscard]] Port make_port(const Config& config, accounts::Accounts& accounts,
+                             std::function<void(std::vector<Choice>)> propose);
 
 }  // namespace coterie::redis

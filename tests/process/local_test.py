@@ -71,6 +71,12 @@ class Local(unittest.TestCase):
         self.assertEqual(self.local("restart 1")[0]["addresses"], node["addresses"])
         self.assertEqual(running(self.local("start --nodes 2")), [1, 2])
 
+    def test_a_restart_does_not_wait_for_a_wrong_file_to_become_right(self):
+        config = pathlib.Path(self.local("start --nodes 2 --free-ports")[0]["config"])
+        config.write_text(config.read_text() + "[limits]\nvalue_bytes = 5000\n")
+        self.local("restart 1")
+        self.assertEqual(running(self.local("restart 2")), [1, 2])
+
     def test_only_its_own_nodes_get_signals(self):
         nodes = self.local("start --nodes 1 --free-ports")
         copy = self.scratch / "copy"

@@ -29,6 +29,7 @@ ARROWS = {
     "ring": (*BASE, "ring/transition"),
     "ring/paxos": (*BASE, "ring"),
     "ring/plan": (*BASE, "ring", "ring/transition"),
+    "ring/redis": (*BASE, "ring"),
     "ring/transition": (*BASE, "ring"),
 
     "gossip": BASE,
@@ -72,7 +73,7 @@ ARROWS = {
     "node/redis/commands": (*RING, "storage/records", "node/redis/formats", "node/registers"),
     "node/redis/formats": (*RING, "storage/records", "node/registers"),
     "node/redis/keyless": REDIS,
-    "node/redis/lua": (*BASE, "node/redis/commands", "node/redis/formats"),
+    "node/redis/lua": (*BASE, "ring/redis", "node/redis/commands", "node/redis/formats"),
     "node/redis/server": REDIS,
     "node/registers": (*RING, "storage/records"),
     "node/replica": (*RING, "storage/records"),

@@ -29,6 +29,15 @@ std::string plain(const Json& value) {
   return value.is_string() ? value.get<std::string>() : value.dump();
 }
 
+/// Returns a text such as "0 (tags)". Nodes of earlier versions send no Redis settings.
+std::string redis_cell(const Json& bucket) {
+  const Json database = bucket.value("redis_database", Json());
+  const Json layout = bucket.value("redis_layout", Json());
+  if (database.is_null() && layout.is_null()) return {};
+  return (database.is_null() ? "-" : plain(database)) +
+         (layout.is_null() ? "" : " (" + plain(layout) + ")");
+}
+
 }  // namespace
 
 void wait_for_others(const Options& options) {
@@ -70,7 +79,8 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {"sloppy"},
                  {"durability"},
                  {"resolver"},
-                 {"expires after", true}});
+                 {"expires after", true},
+                 {"Redis database"}});
     for (const auto& bucket : ring.at("buckets")) {
       const auto seconds = bucket.at("time_to_live_s").get<std::uint64_t>();
       table.add({{plain(bucket.at("name"))},
@@ -81,7 +91,8 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {bucket.at("sloppy").get<bool>() ? "yes" : "no"},
                  {plain(bucket.at("durability"))},
                  {plain(bucket.at("resolver"))},
-                 {seconds == 0 ? "never" : seconds_text(seconds)}});
+                 {seconds == 0 ? "never" : seconds_text(seconds)},
+                 {redis_cell(bucket)}});
     }
     return Rendered{.text = table.text(use_color)};
   });
@@ -98,6 +109,8 @@ struct BucketOptions {
   std::string kind;
   std::string durability;
   std::string resolver;
+  std::string redis_database;
+  std::string redis_layout;
   bool is_sloppy = false;
   bool is_sure = false;
 };
@@ -122,6 +135,8 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   add("durability", own.durability);
   add("resolver", own.resolver);
   add("time_to_live_s", own.time_to_live);
+  add("redis_database", own.redis_database);
+  add("redis_layout", own.redis_layout);
   if (own.is_sloppy) order["sloppy"] = true;
   const std::string what = own.action == "create" ? "is created" : "is changed";
   const int code = tell_buckets(
@@ -182,7 +197,8 @@ int run_bucket(const Options& options, const BucketOptions& own) {
 
 void declare_bucket(OptionList& list, BucketOptions& own) {
   list.add("ACTION", own.action,
-           "list: show all buckets; create: make one; set: change R, W or the time to live of one; "
+           "list: show all buckets; create: make one; set: change R, W, the time to live or the "
+           "Redis database of one; "
            "delete: erase one with all its data; "
            "fence: forget that buckets had a lower R, and let refilled copies vote",
            {.choices = {"list", "create", "set", "delete", "fence"}});
@@ -207,6 +223,12 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
            "for create: what happens to concurrent values: siblings (all stay) or lww (the last "
            "write wins)",
            {.choices = {"siblings", "lww"}});
+  list.add("--redis-database", own.redis_database,
+           "the number with which Redis clients select the bucket, or none");
+  list.add("--redis-layout", own.redis_layout,
+           "where Redis keys lie: tags (on all nodes; keys with one hash tag are together) or "
+           "atomic (all keys are together). It cannot be changed later",
+           {.choices = {"tags", "atomic"}});
   list.add_flag("--sloppy", own.is_sloppy,
                 "for create: accept writes at other nodes when owners are away");
   list.add_flag("--yes", own.is_sure, "for delete: do not ask for a confirmation");

@@ -213,8 +213,14 @@ class RestoreSteps {
     const Json ring = Json::parse(asked->body);
     if (const int code = delete_staging_buckets(options_, ""); code != exit_well) return code;
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
-      const int code = give_order(staging_order(i, ring.at("cluster").at("replicas")));
-      if (code != exit_well) return code;
+      Json order = staging_order(i, ring.at("cluster").at("replicas"));
+      // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
+      // from the restored keys.
+      for (const char* setting : {"redis_database", "redis_layout"}) {
+        const bool is_known = ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
+        if (is_known) order[setting] = buckets_[i].value(setting, Json());
+      }
+      if (const int code = give_order(order); code != exit_well) return code;
     }
     wait_for_others(options_);
     return exit_well;

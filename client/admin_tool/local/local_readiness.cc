@@ -42,8 +42,14 @@ std::string unready_in(const nlohmann::ordered_json& status, std::span<const Loc
     if (runs && other.at("state") != "alive") return "it does not see the node at " + door;
     do_all_run = do_all_run && runs;
   }
-  const auto& verdict = status.at("verdict");
-  return do_all_run && verdict.at("level") != "ok" ? verdict.at("text").get<std::string>() : "";
+  if (!do_all_run) return "";
+  for (const auto& problem : status.at("problems")) {
+    // Waiting does not help against a wrong file, and the nodes serve in spite of it.
+    const bool is_in_file =
+        problem.at("code") == "settings_differ" || problem.at("code") == "setting_ignored";
+    if (problem.at("level") != "ok" && !is_in_file) return problem.at("text").get<std::string>();
+  }
+  return "";
 }
 
 /// Returns why a running node is not ready, or an empty string.

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/backup_limits.h"
+#include "base/limits.h"
 #include "node/config/settings.h"
 
 namespace coterie::admin {
@@ -28,11 +29,32 @@ SettingValue value_of(std::string_view key, const std::string& text) {
   return text;
 }
 
+/// Reads the Redis settings of an order. A [[bucket]] in a file does not have them, because the
+/// founders of a cluster may run builds that cannot read them in the first epoch.
+Result<void> read_redis_settings(const Order& order, Bucket& bucket) {
+  if (order.contains("redis_layout")) {
+    const std::string layout = field(order, "redis_layout");
+    if (layout != "tags" && layout != "atomic") {
+      return wrong("\"redis_layout\" should be tags or atomic");
+    }
+    bucket.redis_layout = layout == "tags" ? RedisLayout::tags : RedisLayout::atomic;
+  }
+  if (!order.contains("redis_database") || field(order, "redis_database") == "none") return {};
+  const auto number = number_in(order, "redis_database");
+  if (!number || *number >= limits::buckets) {
+    return wrong("\"redis_database\" should be a number from 0 to " +
+                 std::to_string(limits::buckets - 1) + ", or none");
+  }
+  bucket.redis_database = static_cast<std::uint32_t>(*number);
+  return {};
+}
+
 Result<Bucket> bucket_of(const Order& order, std::uint32_t replicas) {
   const std::uint32_t majority = replicas / 2 + 1;
   Bucket bucket{.id = {}, .name = {}, .r = majority, .w = majority};
+  if (auto fine = read_redis_settings(order, bucket); !fine) return std::unexpected(fine.error());
   for (const auto& [key, text] : order) {
-    if (key == "action") continue;
+    if (key == "action" || key == "redis_layout" || key == "redis_database") continue;
     const auto setting = std::ranges::find(bucket_settings(), key, &BucketSetting::key);
     if (setting == bucket_settings().end()) return wrong("a bucket has no setting \"" + key + "\"");
     if (const auto fine = setting->set(bucket, value_of(key, text)); !fine) {
@@ -49,8 +71,8 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   const auto bucket = bucket_of(order, replicas);
   if (!bucket) return std::unexpected(bucket.error());
   if (field(order, "action") == "create_bucket") return topology::CreateBucket{.bucket = *bucket};
-  constexpr std::array<std::string_view, 5> may_change = {"action", "name", "r", "w",
-                                                          "time_to_live_s"};
+  constexpr std::array<std::string_view, 7> may_change = {
+      "action", "name", "r", "w", "time_to_live_s", "redis_layout", "redis_database"};
   for (const auto& [key, text] : order) {
     if (std::ranges::find(may_change, key) != may_change.end()) continue;
     return wrong("a bucket's \"" + key + "\" cannot be changed after the bucket was created");
@@ -59,6 +81,9 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   if (order.contains("r")) out.settings.r = bucket->r;
   if (order.contains("w")) out.settings.w = bucket->w;
   if (order.contains("time_to_live_s")) out.settings.default_ttl = bucket->default_ttl;
+  if (order.contains("redis_layout")) out.settings.redis_layout = bucket->redis_layout;
+  out.settings.redis_database = bucket->redis_database;
+  out.settings.leaves_redis = field(order, "redis_database") == "none";
   return out;
 }
 

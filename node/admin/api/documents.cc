@@ -368,6 +368,9 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
     }
     settings["w_least"] = bucket.lowest_w();
     settings["revision_base"] = bucket.revision_base;
+    settings["redis_database"] = bucket.redis_database ? Json(*bucket.redis_database) : Json();
+    settings["redis_layout"] =
+        bucket.redis_layout == RedisLayout::none ? Json() : Json(name_of(bucket.redis_layout));
     buckets.push_back(std::move(settings));
   }
   out["buckets"] = std::move(buckets);

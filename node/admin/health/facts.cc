@@ -62,6 +62,7 @@ Facts facts_of(const NodeStatus& status) {
   if (is_short(status.descriptors)) out.descriptor_shortage = describe_shortage(status.descriptors);
   if (status.view == nullptr) return out;
   out.lagging = lagging_of(status);
+  out.view = status.view;
   out.epoch = status.view->epoch;
   out.unsure = status.view->unsure_copies();
   for (const auto& member : out.epoch->members()) {

@@ -9,6 +9,7 @@
 
 #include "base/address.h"
 #include "base/limits.h"
+#include "node/admin/health/settings_facts.h"
 #include "node/admin/health/tls_facts.h"
 #include "node/admin/health/voters.h"
 
@@ -362,6 +363,7 @@ Verdict judge(const Facts& facts) {
   judge_tls(facts, out.problems);
   judge_clock(facts, out.problems);
   judge_epochs(facts, out.problems);
+  judge_settings(facts, out.problems);
   judge_lagging(facts, out.problems);
   std::ranges::stable_sort(out.problems, std::ranges::greater{}, &Problem::level);
   say_once(consequence(out.availability), out.problems);

@@ -11,6 +11,7 @@
 #include "base/instant.h"
 #include "node/admin/health/availability.h"
 #include "node/admin/health/lagging.h"
+#include "node/common/ring_view.h"
 #include "node/control/members/silence.h"
 #include "ring/epoch.h"
 
@@ -79,6 +80,7 @@ struct Facts {
   std::string descriptor_shortage;
   TlsStatus tls = {};
   WallTime now = {};
+  std::shared_ptr<const RingView> view = {};  // has the settings of the members; may be null
 };
 
 /// The severity of a problem, in ascending order.

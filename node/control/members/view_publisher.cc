@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "base/hash.h"
+#include "node/common/shared_settings.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -48,6 +50,8 @@ std::shared_ptr<const RingView> ViewPublisher::look() const {
                   .is_epoch_late = member->epoch_differed >= epochs_differ_most};
     if (member->id == self) peer.epoch = epoch->number();
     if (auto meta = decode_meta(member->meta)) peer.meta = *std::move(meta);
+    const auto settings = settings_.find(peer.meta.settings_hash);
+    if (settings != settings_.end()) peer.settings = settings->second;
     view->peers.push_back(std::move(peer));
   }
   for (const auto& member : epoch->members()) {
@@ -63,6 +67,12 @@ std::shared_ptr<const RingView> ViewPublisher::look() const {
   return view;
 }
 
+void ViewPublisher::learn_settings(BytesView encoded) {
+  auto settings = decode_settings(encoded);
+  if (!settings) return;
+  settings_.try_emplace(hash64(encoded), std::make_shared<SharedSettings>(*std::move(settings)));
+}
+
 void ViewPublisher::on_step(bool has_events) {
   if (const bool moved = clock_.judge(); moved || has_events) publish();
 }
@@ -75,6 +85,8 @@ void ViewPublisher::publish() {
     return;
   }
   view_ = std::move(view);
+  // Forget the settings that no view refers to.
+  std::erase_if(settings_, [](const auto& entry) { return entry.second.use_count() == 1; });
   on_view_(view_);
 }
 

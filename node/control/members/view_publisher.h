@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 
 #include "base/ids.h"
@@ -29,6 +30,8 @@ class ViewPublisher {
   /// Call this each time gossip has processed an input. Publishes a new view if gossip reported
   /// events, or if the result of comparing this node's clock with its peers' has changed.
   void on_step(bool has_events);
+  /// Lets later views show these encoded SharedSettings for all members that announce their hash.
+  void learn_settings(BytesView encoded);
   /// Returns the last published view, or nullptr before the first one.
   [[nodiscard]] const std::shared_ptr<const RingView>& last() const { return view_; }
   /// Builds a view of the current state without publishing it. Returns nullptr before the first
@@ -43,6 +46,7 @@ class ViewPublisher {
   OnView on_view_;
   ClockWatch clock_;
   std::shared_ptr<const RingView> view_;
+  std::map<std::uint64_t, std::shared_ptr<const SharedSettings>> settings_;  // by their hashes
 };
 
 }  // namespace coterie

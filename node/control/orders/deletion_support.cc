@@ -18,16 +18,21 @@ bool needs_deletion_support(const EpochContents& epoch) {
 
 Result<void> check_deletion_support(const EpochContents& epoch, const Membership& members) {
   if (needs_deletion_support(epoch)) return {};
+  return check_support(epoch, members, wire::bucket_deletion_feature,
+                       "buckets can be deleted or restored only when all members can follow");
+}
+
+Result<void> check_support(const EpochContents& epoch, const Membership& members,
+                           std::uint64_t feature, std::string why) {
   std::string old;
   std::string unknown;
   for (const Member& member : epoch.members) {
     const auto meta = decode_meta(members.meta_of(member.id));
-    if (meta && (meta->features & wire::bucket_deletion_feature) != 0) continue;
+    if (meta && (meta->features & feature) != 0) continue;
     std::string& names = meta ? old : unknown;
     names += (names.empty() ? "" : ", ") + short_name(member.id) + " at " + member.address;
   }
   if (old.empty() && unknown.empty()) return {};
-  std::string why = "buckets can be deleted or restored only when all members can follow";
   if (!old.empty()) why += "; install a newer version on these nodes first: " + old;
   if (!unknown.empty()) {
     why += "; the version of these nodes is unknown, so start or remove them: " + unknown;

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <cstdint>
+#include <string>
+
 #include "base/error.h"
 #include "node/control/members/membership.h"
 #include "ring/epoch.h"
@@ -13,5 +16,9 @@ namespace coterie {
 /// For a member that is down, its last known version is checked. Errors: refused.
 [[nodiscard]] Result<void> check_deletion_support(const EpochContents& epoch,
                                                   const Membership& members);
+
+/// The same check for any `feature` (base/wire/feature_bits.h). The error begins with `why`.
+[[nodiscard]] Result<void> check_support(const EpochContents& epoch, const Membership& members,
+                                         std::uint64_t feature, std::string why);
 
 }  // namespace coterie

@@ -22,6 +22,11 @@ Result<void> check_newcomer_knows(const NodeFacts& facts, const Epoch& epoch) {
                                         facts.gossip_address +
                                         " does not know them; install a newer version there first");
   }
+  if (has_redis_settings(epoch.buckets()) && (facts.features & wire::redis_layout_feature) == 0) {
+    return fail(ErrorCode::refused,
+                "this cluster stores the Redis settings of its buckets, which the node at " +
+                    facts.gossip_address + " does not understand; install a newer version there");
+  }
   if (!has_linearizable(epoch.buckets()) || wire::knows_linearizable_buckets(facts.features)) {
     return {};
   }

@@ -65,7 +65,8 @@ NodeFacts facts_of(wire::NodeFactsReply reply, std::uint64_t features) {
                     .data_bytes = reply.data_bytes,
                     .stream_bytes_a_second = reply.stream_bytes_a_second,
                     .partitions = std::move(reply.partitions),
-                    .partition_bytes = std::move(reply.partition_bytes)}};
+                    .partition_bytes = std::move(reply.partition_bytes)},
+          .settings = Bytes(reply.settings)};
 }
 
 wire::NodeFactsReply reply_of(const NodeFacts& facts) {
@@ -83,7 +84,8 @@ wire::NodeFactsReply reply_of(const NodeFacts& facts) {
           .data_bytes = facts.sizes.data_bytes,
           .stream_bytes_a_second = facts.sizes.stream_bytes_a_second,
           .partitions = facts.sizes.partitions,
-          .partition_bytes = facts.sizes.partition_bytes};
+          .partition_bytes = facts.sizes.partition_bytes,
+          .settings = facts.settings};
 }
 
 Result<Member> member_of(const NodeFacts& facts, const Newcomer& wanted, const Epoch& epoch,

@@ -43,6 +43,7 @@ struct NodeFacts {
   /// The feature bits from the node's hello (base/wire/feature_bits.h).
   std::uint64_t features = 0;
   NodeSizes sizes;
+  Bytes settings = {};  ///< the encoded SharedSettings; empty from older builds
 };
 
 [[nodiscard]] NodeFacts facts_of(wire::NodeFactsReply reply, std::uint64_t features);

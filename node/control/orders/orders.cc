@@ -9,6 +9,7 @@
 #include "base/wire/feature_bits.h"
 #include "node/control/orders/deletion_support.h"
 #include "node/control/orders/linearizable_support.h"
+#include "node/control/orders/redis_support.h"
 #include "ring/bucket_entries.h"
 #include "ring/transition/entries.h"
 
@@ -56,10 +57,6 @@ Result<void> change_entry(EpochContents& next, const topology::Pause& order) {
   return transition::pause_change(next, order.change, order.is_paused);
 }
 
-Result<void> change_entry(EpochContents& next, const topology::SetBucket& order) {
-  return set_bucket(next, order.name, order.settings);
-}
-
 Result<void> change_entry(EpochContents& next, const topology::FenceBuckets& /*order*/) {
   return transition::open_fence(next);
 }
@@ -77,6 +74,7 @@ Orders::Orders(const Seams& seams, Options options)
       decisions_(seams.decisions),
       changes_(seams.changes),
       survey_(seams.survey),
+      view_(seams.view),
       staging_(seams.files),
       planner_({.log = seams.log,
                 .epochs = seams.epochs,
@@ -156,7 +154,7 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
       } else if (order.bucket.is_linearizable()) {
         if (auto fine = check_members_know(next.members, facts); !fine) return fine;
       }
-      return create_bucket(next, order.bucket);
+      return create_with_redis(next, order.bucket, members_, *view_());
     };
     queue_.propose(create, [this, then = std::move(then)](Result<void> result) mutable {
       answer_after(std::move(result), std::move(then));
@@ -168,6 +166,18 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
   auto ended = std::make_shared<Answered>(std::move(done));
   survey_.ask(members_.addresses(), false,
               [propose, ended](const FactsByAddress& facts) { propose(facts, std::move(*ended)); });
+}
+
+void Orders::carry_out(const topology::SetBucket& order, Answered done) {
+  const auto change = [this, order](EpochContents& next) {
+    return set_with_redis(next, order, members_, *view_());
+  };
+  propose_entry(change, std::move(done));
+}
+
+void Orders::carry_out(const topology::AdoptRedis& order, Answered done) {
+  propose_entry([this, order](EpochContents& next) { return adopt_redis(next, order, members_); },
+                std::move(done));
 }
 
 void Orders::carry_out(const topology::DeleteBucket& order, Answered done) {
@@ -182,10 +192,14 @@ void Orders::carry_out(const topology::DeleteBucket& order, Answered done) {
 
 template <class Entry>
 void Orders::carry_out(const Entry& order, Answered done) {
-  queue_.propose([order](EpochContents& next) { return change_entry(next, order); },
-                 [this, done = std::move(done)](Result<void> result) mutable {
-                   answer_after(std::move(result), std::move(done));
-                 });
+  propose_entry([order](EpochContents& next) { return change_entry(next, order); },
+                std::move(done));
+}
+
+void Orders::propose_entry(EpochQueue::MakeEntry make, Answered done) {
+  queue_.propose(std::move(make), [this, done = std::move(done)](Result<void> result) mutable {
+    answer_after(std::move(result), std::move(done));
+  });
 }
 
 void Orders::carry_out(const topology::Commit& order, Answered done) {

@@ -11,6 +11,7 @@
 #include "base/env/timers.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "node/common/ring_view.h"
 #include "node/control/epochs/epoch_decisions.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/epochs/running_changes.h"
@@ -42,6 +43,7 @@ class Orders {
     std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
     /// Returns the unsure copies, which do not count towards any quorum.
     std::function<MarkedCopies()> unsure_copies;
+    std::function<std::shared_ptr<const RingView>()> view;
   };
   struct Options {
     std::string cluster_name;
@@ -68,11 +70,14 @@ class Orders {
   void carry_out(const topology::Commit& order, Answered done);
   void carry_out(const topology::ForceLineage& order, Answered done);
   void carry_out(const topology::CreateBucket& order, Answered done);
+  void carry_out(const topology::SetBucket& order, Answered done);
+  void carry_out(const topology::AdoptRedis& order, Answered done);
   void carry_out(const topology::DeleteBucket& order, Answered done);
-  /// Executes all other orders, such as SetBucket, Abort and Pause. Proposes a new epoch with the
+  /// Executes all other orders, such as Abort and Pause. Proposes a new epoch with the
   /// change that the order asks for, and answers with the result.
   template <class Entry>
   void carry_out(const Entry& order, Answered done);
+  void propose_entry(EpochQueue::MakeEntry make, Answered done);
   void answer_after(Result<void> result, Answered done);
 
   Log& log_;
@@ -81,6 +86,7 @@ class Orders {
   EpochDecisions& decisions_;
   const RunningChanges& changes_;
   const NodeSurvey& survey_;
+  std::function<std::shared_ptr<const RingView>()> view_;
   Staging staging_;
   Planner planner_;
   EpochQueue queue_;

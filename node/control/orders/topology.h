@@ -16,6 +16,7 @@
 #include "ring/plan/plan.h"
 #include "ring/plan/report.h"
 #include "ring/plan/staged.h"
+#include "ring/redis/databases.h"
 
 /// The orders with which operators change the ring, and the answers to them. All types are plain
 /// data. Any node accepts orders. A staged change is stored only on the node that received the
@@ -85,6 +86,12 @@ struct SetBucket {
   BucketSettings settings;
 };
 
+/// Stores the Redis settings that a node has chosen for buckets without any. Nodes give this order
+/// by themselves (node/redis/server/adoption.h).
+struct AdoptRedis {
+  std::vector<redis::Choice> choices;
+};
+
 /// Deletes a bucket. See delete_bucket in ring/bucket_entries.h.
 struct DeleteBucket {
   std::string name;
@@ -111,8 +118,9 @@ struct ForceLineage {
   bool is_confirmed = false;
 };
 
-using Order = std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket,
-                           SetBucket, DeleteBucket, FinishRestore, FenceBuckets, ForceLineage>;
+using Order =
+    std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket, SetBucket,
+                 AdoptRedis, DeleteBucket, FinishRestore, FenceBuckets, ForceLineage>;
 
 /// The state of the ring after an order was carried out.
 struct Answer {

@@ -30,7 +30,7 @@ Group connection_commands() {
               .arity = 2,
               .flags = fast | noscript,
               .keys = {},
-              .help = "Chooses a database of the setting redis.databases."},
+              .help = "Chooses a database by its number."},
       Command{.name = "client",
               .arity = -2,
               .flags = fast | noscript,

@@ -10,7 +10,7 @@
 #include "node/redis/commands/members.h"
 #include "node/redis/commands/sorted_set.h"
 #include "node/redis/formats/numbers.h"
-#include "node/redis/formats/partition_key.h"
+#include "ring/redis/partition_key.h"
 
 namespace coterie::redis {
 namespace {

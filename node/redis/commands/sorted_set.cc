@@ -29,13 +29,6 @@ Bytes rank_key(const Scored& member) {
 
 }  // namespace
 
-double decode_score(BytesView bytes) {
-  const std::uint64_t bits = ByteReader(bytes).u64_sorted();
-  const auto score = std::bit_cast<double>((bits & score_sign) != 0 ? bits ^ score_sign : ~bits);
-  // A missing record reads as empty bytes, which decode to NaN. NaN cannot be sorted, so use 0.
-  return std::isnan(score) ? 0 : score;
-}
-
 std::optional<double> SortedSet::score(BytesView name) const {
   const auto value = elements_.find(member_key(name));
   return value ? std::optional(decode_score(*value)) : std::nullopt;

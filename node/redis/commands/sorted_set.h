@@ -20,9 +20,6 @@ struct Scored {
   auto operator<=>(const Scored&) const = default;
 };
 
-/// Reads a stored score from the first eight bytes.
-[[nodiscard]] double decode_score(BytesView bytes);
-
 /// A Redis sorted set. Each member is stored as two elements of the collection. One is ordered by
 /// the hash of the member's name (see `Members`), for lookup by name. The other is ordered by score
 /// and name, for lookup by rank. All elements of the first kind come before those of the second.

@@ -1,7 +1,6 @@
 #include "node/redis/formats/keyspace.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "base/codec.h"
@@ -10,39 +9,10 @@
 namespace coterie::redis {
 namespace {
 
-// The first byte of a sort key identifies the kind of record.
-constexpr char key_mark = 'k';  // Marks the record of a Redis key. The key's hash and name follow.
-// Marks an element of a collection. The collection's id and the element's key follow.
-constexpr char element_mark = 'o';
-
-constexpr std::size_t head_prefix_bytes = 9;
-
-Bytes head_prefix(std::uint64_t hash) {
-  Bytes out(1, key_mark);
-  for (int shift = 56; shift >= 0; shift -= 8) out += static_cast<char>(hash >> shift & 0xff);
-  return out;
-}
-
-Bytes head_key(BytesView key) {
-  return head_prefix(Keyspace::key_hash(key)).append(key);
-}
-
 /// Returns the sort key without its prefix. Also accepts an empty sort key, which occurs when a
 /// page of the register is missing (Draft::is_stuck()).
 BytesView without_prefix(BytesView sort_key, std::size_t prefix_bytes) {
   return sort_key.substr(std::min(prefix_bytes, sort_key.size()));
-}
-
-/// Returns the prefix of a collection's sort keys. It encodes the collection's id, `object`, in as
-/// few bytes as possible. Prefixes sort in the same order as the ids.
-Bytes element_prefix(std::uint64_t object) {
-  const auto bytes = static_cast<std::uint8_t>((std::bit_width(object) + 7) / 8);
-  Bytes out(1, element_mark);
-  out += static_cast<char>(bytes);
-  for (unsigned left = bytes; left > 0; --left) {
-    out += static_cast<char>(object >> (8 * (left - 1)) & 0xff);
-  }
-  return out;
 }
 
 Bytes head(Type type, std::uint64_t object) {
@@ -57,36 +27,11 @@ Bytes head(Type type, std::uint64_t object) {
 std::uint64_t next_object(registers::Draft& draft) {
   const std::size_t end = draft.position(Bytes(1, element_mark + 1));
   if (end == 0) return 0;
-  ByteReader last(draft.at(end - 1).sort_key);
-  if (last.u8() != element_mark) return 0;
-  std::uint64_t object = 0;
-  for (unsigned left = last.u8(); left > 0; --left) object = object << 8 | last.u8();
-  return object + 1;
+  const auto last = element_in(draft.at(end - 1).sort_key);
+  return last ? last->object + 1 : 0;
 }
 
 }  // namespace
-
-std::string_view name_of(Type type) {
-  switch (type) {
-    case Type::string:
-      return "string";
-    case Type::list:
-      return "list";
-    case Type::set:
-      return "set";
-    case Type::hash:
-      return "hash";
-    case Type::sorted_set:
-      return "zset";
-  }
-  return "none";
-}
-
-std::optional<std::pair<BytesView, Type>> key_in(const RegisterEntry& entry) {
-  if (!entry.sort_key.starts_with(key_mark) || entry.value.empty()) return std::nullopt;
-  return std::pair(without_prefix(entry.sort_key, head_prefix_bytes),
-                   static_cast<Type>(entry.value[0]));
-}
 
 Elements::Elements(registers::Draft& draft, BytesView key, Type type,
                    const std::optional<Value>& present)

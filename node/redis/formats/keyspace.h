@@ -8,19 +8,11 @@
 
 #include "base/bytes.h"
 #include "node/registers/draft.h"
+#include "ring/redis/records.h"
 
 /// How Redis keys and their values are laid out in a register (docs/reference/storage-formats.md,
 /// Redis data).
 namespace coterie::redis {
-
-enum class Type : std::uint8_t { string = 1, list = 2, set = 3, hash = 4, sorted_set = 5 };
-
-/// Returns the type's name as the Redis TYPE command reports it.
-[[nodiscard]] std::string_view name_of(Type type);
-
-/// Returns the name and type of the Redis key stored in `entry`, or nullopt if `entry` is an
-/// element of a collection.
-[[nodiscard]] std::optional<std::pair<BytesView, Type>> key_in(const RegisterEntry& entry);
 
 /// The value stored under a Redis key.
 struct Value {

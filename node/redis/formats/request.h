@@ -33,8 +33,8 @@ struct Request {
   bool is_transaction = false;
   /// True if no command changes data.
   bool only_reads = false;
-  /// True if commands may treat the register as the whole Redis database, as in a bucket that the
-  /// setting `redis.atomic` names. If false, all keys of a script must share one hash tag, and
+  /// True if commands may treat the register as the whole Redis database, as in a bucket with
+  /// the layout `atomic`. If false, all keys of a script must share one hash tag, and
   /// commands such as DBSIZE are refused.
   bool is_whole_database = false;
   std::uint64_t seed = 0;  ///< the random seed for commands such as SPOP

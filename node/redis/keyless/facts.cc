@@ -101,7 +101,7 @@ void Facts::config(const Command& command, Words words, Reply& reply) const {
   }
   NamedTexts settings = {{"appendonly", "yes"},
                          {"cluster-require-full-coverage", "no"},
-                         {"databases", std::to_string(context_.config.redis.databases.size())},
+                         {"databases", std::to_string(context_.database_names().size())},
                          {"maxmemory", "0"},
                          {"maxmemory-policy", "noeviction"},
                          {"notify-keyspace-events", ""},

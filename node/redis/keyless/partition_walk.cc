@@ -8,8 +8,8 @@
 #include "base/redis_limits.h"
 #include "node/coordinator/reads/scan_range.h"
 #include "node/redis/formats/numbers.h"
-#include "node/redis/formats/partition_key.h"
 #include "node/redis/formats/request.h"
+#include "ring/redis/partition_key.h"
 
 namespace coterie::redis {
 namespace {
@@ -107,6 +107,10 @@ void PartitionWalk::read_page() {
 void PartitionWalk::on_page(const wire::ScanReply& page) {
   const Epoch& epoch = *context_.view().epoch;
   for (const wire::ScanEntry& entry : page.entries) {
+    // Commands do not find keys that were written in the other layout, but FLUSHDB erases them.
+    const bool is_hidden = task_.database.is_linearizable && task_.purpose != Purpose::erase &&
+                           entry.partition_key == atomic_partition_key;
+    if (is_hidden) continue;
     Sight sight{.stretch = stretch_of(epoch.token(task_.database.bucket, entry.partition_key)),
                 .partition_key = Bytes(entry.partition_key)};
     if (!task_.database.is_linearizable) {
@@ -115,10 +119,9 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
       sight.context = entry.context;
     } else if (entry.siblings.empty()) {
       sight.kind = Sight::Kind::unread_register;
-    } else if (const auto found =
-                   key_in({.sort_key = entry.sort_key, .value = entry.siblings[0].value})) {
-      sight.key = found->first;
-      sight.type = found->second;
+    } else if (const auto head = head_in(entry.sort_key, entry.siblings[0].value)) {
+      sight.key = head->key;
+      sight.type = head->type;
     } else {
       continue;
     }

@@ -23,8 +23,8 @@ inline constexpr unsigned cursor_bits = stretch_bits + register_cursor_bits;
   return Token{cursor >> register_cursor_bits << (64 - stretch_bits)};
 }
 
-/// Visits the keys of a Redis database in one partition. A database named in the setting
-/// `redis.atomic` has all its keys in one partition, so one walk visits them all. The walk has one
+/// Visits the keys of a Redis database in one partition. A database with the layout
+/// `atomic` has all its keys in one partition, so one walk visits them all. The walk has one
 /// request in flight at a time. Destroying the object stops it.
 class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
  public:

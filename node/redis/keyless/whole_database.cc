@@ -56,8 +56,9 @@ Refusable<std::vector<PartitionWalk::Task>> WholeDatabase::plan(std::string_view
   if (!is_valid_flush(words)) return std::unexpected(Bytes(syntax_error));
   task.purpose = Purpose::erase;
   std::vector<Task> all;
-  for (std::size_t number = 0; number < context_.config.redis.databases.size(); ++number) {
-    if (name == "flushdb" && number != caller.database) continue;
+  const std::vector<std::string> buckets = context_.database_names();
+  for (std::size_t number = 0; number < buckets.size(); ++number) {
+    if (buckets[number].empty() || (name == "flushdb" && number != caller.database)) continue;
     const auto database = context_.database(number);
     if (!database) return std::unexpected(database.error());
     task.database = *database;

@@ -13,9 +13,9 @@
 
 #include "base/redis_limits.h"
 #include "node/redis/commands/permits.h"
-#include "node/redis/formats/partition_key.h"
 #include "node/redis/lua/library.h"
 #include "node/redis/lua/values.h"
+#include "ring/redis/partition_key.h"
 
 namespace coterie::redis::lua {
 namespace {

@@ -57,11 +57,13 @@ void Access::log_out() {
 }
 
 const std::shared_ptr<const Bytes>& Access::permits() {
-  if (permits_database_ == caller_.database) return permits_;
+  const EpochNumber epoch = context_.view().epoch->number();
+  if (permits_database_ == caller_.database && permits_epoch_ == epoch) return permits_;
+  permits_epoch_ = epoch;
   permits_database_ = caller_.database;
   permits_.reset();
   if (const accounts::User& user = *visitor_.user(); !user.is_administrator()) {
-    const auto& buckets = context_.config.redis.databases;
+    const auto buckets = context_.database_names();
     permits_ = std::make_shared<const Bytes>(
         permits_of(user, caller_.database < buckets.size() ? buckets[caller_.database] : ""));
   }
@@ -76,10 +78,10 @@ BytesView Access::objection(const Command& command, Words words) {
   if (user == nullptr) return "NOAUTH Authentication required.";
   if (permits() == nullptr) return {};
   const auto may_erase = [user](const std::string& bucket) {
-    return user->may({accounts::Role::write, accounts::Scope::bucket, bucket});
+    return bucket.empty() || user->may({accounts::Role::write, accounts::Scope::bucket, bucket});
   };
   if ((name == "flushall" || (name == "script" && is_word(words[1], "flush"))) &&
-      !std::ranges::all_of(context_.config.redis.databases, may_erase)) {
+      !std::ranges::all_of(context_.database_names(), may_erase)) {
     return "NOPERM this command needs the role write for all databases";
   }
   return denial(*permits_, command, words);

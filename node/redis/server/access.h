@@ -47,6 +47,7 @@ class Access : public std::enable_shared_from_this<Access> {
   std::shared_ptr<const Bytes> permits_;
   // The Redis database that permits_ was computed for; nullopt if permits_ is out of date.
   std::optional<std::size_t> permits_database_;
+  EpochNumber permits_epoch_;  // a later epoch may give that number to another bucket
 };
 
 }  // namespace coterie::redis

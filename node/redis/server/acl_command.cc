@@ -114,7 +114,8 @@ void run_acl(const Context& context, const Caller& caller, const accounts::Visit
     context.accounts->audit().record_limited(entry);
     return done(error_reply("NOPERM this command needs a log-in with the role admin"));
   }
-  const auto& databases = context.config.redis.databases;
+  std::vector<std::string> databases = context.database_names();
+  std::erase(databases, "");
   if (*chosen == "setuser" || *chosen == "deluser") {
     if (words.size() > acl_words_most)
       return done(error_reply("ERR the command has too many words"));

@@ -6,7 +6,7 @@
 #include "node/accounts/user.h"
 
 /// Translates between Redis ACL rules and grants. The parameter `databases` lists the buckets named
-/// in the setting redis.databases.
+/// that are Redis databases.
 namespace coterie::redis {
 
 /// Applies the rules of ACL SETUSER to `user`. Fails if a rule cannot be expressed as grants. Do

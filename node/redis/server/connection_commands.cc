@@ -60,9 +60,10 @@ void echo(Call& call) {
 void select(Call& call) {
   const auto number = read_integer(call.words[1]);
   if (!number) return call.reply.error(not_an_integer);
-  const auto database = call.context.database(static_cast<std::size_t>(*number));
-  if (!database) return call.reply.error(database.error());
-  call.caller.database = static_cast<std::size_t>(*number);
+  const auto wanted = static_cast<std::size_t>(*number);
+  const auto database = call.context.database(wanted);
+  if (!database && !call.context.is_loading(wanted)) return call.reply.error(database.error());
+  call.caller.database = wanted;
   call.reply.ok();
 }
 

@@ -2,9 +2,55 @@
 
 #include <algorithm>
 
-#include "node/redis/formats/partition_key.h"
+#include "ring/bucket_kinds.h"
+#include "ring/redis/partition_key.h"
 
 namespace coterie::redis {
+namespace {
+
+constexpr BytesView still_loading =
+    "LOADING this node has yet to find out how the keys of the database are laid out; if this "
+    "does not end, see cluster-admin status";
+
+Database database_in(const Bucket& bucket, RedisLayout layout) {
+  return {.bucket = bucket.id,
+          .is_linearizable = bucket.is_linearizable(),
+          .is_atomic = layout == RedisLayout::atomic};
+}
+
+/// Returns the bucket that this node's file names for a number that no bucket has in the epoch.
+Refusable<const Bucket*> bucket_in_file(const Context& context, std::size_t number) {
+  const Config& config = context.config;
+  if (number >= config.redis.databases.size()) {
+    return std::unexpected(
+        "ERR DB index is out of range; add a bucket to the setting redis.databases, or run: "
+        "cluster-admin bucket set NAME --redis-database NUMBER");
+  }
+  const std::string& name = config.redis.databases[number];
+  const auto refuse = [&](const Bytes& why) {
+    return std::unexpected("ERR database " + std::to_string(number) + " is the bucket \"" + name +
+                           "\" (setting redis.databases), which " + why);
+  };
+  const Bucket* bucket = context.view().epoch->bucket(name);
+  if (bucket == nullptr || bucket->is_system()) {
+    return refuse("does not exist; create it with: cluster-admin --node " +
+                  announced(config).admin.text() + " bucket create " + name +
+                  " --kind linearizable");
+  }
+  if (bucket->redis_database) {
+    return refuse("the cluster serves as database " + std::to_string(*bucket->redis_database) +
+                  "; select that database, and correct the setting");
+  }
+  if (!bucket->is_linearizable() && std::ranges::count(config.redis.atomic, name) > 0) {
+    return refuse("is eventual; remove it from the setting redis.atomic");
+  }
+  if (!bucket->suits_redis()) {
+    return refuse("keeps siblings; name a linearizable bucket, or one with the resolver lww");
+  }
+  return bucket;
+}
+
+}  // namespace
 
 Bytes Database::partition_key(BytesView key) const {
   if (!is_linearizable) return Bytes(key);
@@ -16,30 +62,47 @@ bool Database::are_together(BytesView key, BytesView other) const {
 }
 
 Refusable<Database> Context::database(std::size_t number) const {
-  if (number >= config.redis.databases.size()) {
-    return std::unexpected(
-        "ERR DB index is out of range; add a bucket to the setting redis.databases");
+  const Bucket* bucket = redis_database(view().epoch->buckets(), number);
+  if (bucket != nullptr && bucket->is_settled_for_redis()) {
+    return database_in(*bucket, bucket->redis_layout);
   }
-  const std::string& name = config.redis.databases[number];
-  const auto refuse = [&](const Bytes& why) {
-    return std::unexpected("ERR database " + std::to_string(number) + " is the bucket \"" + name +
-                           "\" (setting redis.databases), which " + why);
-  };
-  const Bucket* bucket = view().epoch->bucket(name);
-  if (bucket == nullptr || bucket->is_system()) {
-    return refuse("does not exist; create it with: cluster-admin --node " +
-                  announced(config).admin.text() + " bucket create " + name +
-                  " --kind linearizable");
+  if (bucket == nullptr) {
+    const auto named = bucket_in_file(*this, number);
+    if (!named) return std::unexpected(named.error());
+    bucket = *named;
   }
-  const bool is_atomic = std::ranges::count(config.redis.atomic, name) > 0;
-  if (!bucket->is_linearizable()) {
-    if (is_atomic) return refuse("is eventual; remove it from the setting redis.atomic");
-    if (bucket->resolver != Resolver::lww) {
-      return refuse("keeps siblings; name a linearizable bucket, or one with the resolver lww");
-    }
+  const auto choice = interim_choice(bucket->id);
+  if (choice && choice->state == Choice::State::refused) {
+    return std::unexpected("ERR database " + std::to_string(number) +
+                           " is not served, because the stored keys do not show which settings "
+                           "are right: " +
+                           choice->dispute);
   }
-  return Database{
-      .bucket = bucket->id, .is_linearizable = bucket->is_linearizable(), .is_atomic = is_atomic};
+  if (!choice || choice->state != Choice::State::made || choice->number != number) {
+    return std::unexpected(Bytes(still_loading));
+  }
+  return database_in(*bucket, choice->layout);
+}
+
+bool Context::is_loading(std::size_t number) const {
+  const auto found = database(number);
+  return !found && found.error() == still_loading;
+}
+
+std::vector<std::string> Context::database_names() const {
+  const Epoch& epoch = *view().epoch;
+  std::vector<std::string> out = config.redis.databases;
+  // The file counts only for buckets and numbers of which the epoch says nothing.
+  for (std::string& name : out) {
+    const Bucket* bucket = epoch.bucket(name);
+    if (bucket != nullptr && bucket->redis_database) name.clear();
+  }
+  for (const Bucket& bucket : epoch.buckets()) {
+    if (!bucket.redis_database || bucket.is_staging()) continue;
+    out.resize(std::max<std::size_t>(out.size(), *bucket.redis_database + 1));
+    out[*bucket.redis_database] = bucket.name;
+  }
+  return out;
 }
 
 Bytes error_reply(BytesView text) {

@@ -5,7 +5,10 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
+#include <string>
+#include <vector>
 
 #include "base/address.h"
 #include "base/env/clock.h"
@@ -16,6 +19,7 @@
 #include "node/config/config.h"
 #include "node/redis/commands/command.h"
 #include "node/service/local_client.h"
+#include "ring/redis/databases.h"
 
 namespace coterie {
 class Mailbox;
@@ -99,11 +103,20 @@ struct Context {
   std::function<void(BytesView)> publish = [](BytesView) {};
   accounts::Accounts* accounts = nullptr;  ///< the user accounts; null if they are turned off
   std::shared_ptr<Mailbox> mailbox = {};   ///< lets other threads post tasks to this shard
+  /// Returns this node's choice for a bucket whose Redis settings are not in the epoch yet.
+  std::function<std::optional<Choice>(BucketId)> interim_choice = [](BucketId) {
+    return std::optional<Choice>();
+  };
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
   /// Looks up a Redis database by number. If its bucket is missing or unsuitable, the error message
   /// says how to fix that.
   [[nodiscard]] Refusable<Database> database(std::size_t number) const;
+  /// Returns true if database() fails only because this node is still looking for the bucket's
+  /// keys, or for the settings of another node.
+  [[nodiscard]] bool is_loading(std::size_t number) const;
+  /// Returns the bucket's name for each database number. An unused number has an empty name.
+  [[nodiscard]] std::vector<std::string> database_names() const;
 };
 
 /// These functions encode an error in RESP.
@@ -115,6 +128,6 @@ inline constexpr BytesView wrong_user =
     "WRONGPASS invalid username-password pair or user is disabled.";
 inline constexpr BytesView cross_slot =
     "CROSSSLOT Keys in request don't hash to the same slot. Give the keys one hash tag, as in "
-    "{user1}:cart and {user1}:name, or name the bucket in the setting redis.atomic";
+    "{user1}:cart and {user1}:name, or use a bucket with the layout atomic (redis.atomic)";
 
 }  // namespace coterie::redis

@@ -2,10 +2,13 @@
 
 #include <map>
 #include <memory>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "node/common/alarm.h"
 #include "node/common/port.h"
+#include "node/redis/server/adoption.h"
 #include "node/redis/server/session.h"
 
 namespace coterie::redis {
@@ -17,6 +20,15 @@ class Server final : public PortServer {
   /// `context` must hold a reference to the same LocalClient that `requests` owns.
   Server(Context context, std::unique_ptr<service::LocalClient> requests, ByteStreams& streams,
          const std::function<Extensions(Context&)>& make_extensions);
+
+  /// Lets shard 0 choose the Redis settings of buckets for the whole node. All shards need
+  /// `requests`, because they may have to copy the answers.
+  void start_adoption(std::unique_ptr<service::LocalClient> requests, InterimChoices& interim,
+                      Adoption::Propose propose) {
+    adoption_requests_ = std::move(requests);
+    if (context_.shard.value != 0) return;
+    adoption_.emplace(context_, *adoption_requests_, interim, std::move(propose));
+  }
 
   void on_open(ConnectionId id, const StreamEnds& ends) override;
   void on_bytes(ConnectionId id, BytesView bytes) override;
@@ -62,6 +74,8 @@ class Server final : public PortServer {
   ByteStreams& streams_;
   Waits waits_;
   Extensions extensions_;
+  std::unique_ptr<service::LocalClient> adoption_requests_;
+  std::optional<Adoption> adoption_;
   Session::Parts session_parts_;
   std::map<ConnectionId, Connection> connections_;
   // The connections that have yet to log in, oldest first, with the number of bytes received on

@@ -1,9 +1,12 @@
 #include "node/redis/server/session.h"
 
 #include <algorithm>
+#include <array>
+#include <chrono>
 #include <string>
 #include <utility>
 
+#include "base/local_client_limits.h"
 #include "node/redis/server/acl_command.h"
 #include "node/redis/server/connection_commands.h"
 
@@ -24,6 +27,14 @@ bool goes_in_batch(const Command& command) {
   if (command.name.starts_with("eval")) return true;
   return command.run != nullptr && takes_keys(command) && (command.flags & blocking) == 0 &&
          command.name != "watch";
+}
+
+constexpr auto loading_look = std::chrono::milliseconds(10);
+
+bool uses_database(const Command& command) {
+  static constexpr auto without_keys = std::to_array<std::string_view>(
+      {"scan", "keys", "dbsize", "randomkey", "flushdb", "flushall", "multi", "exec", "wait"});
+  return takes_keys(command) || std::ranges::count(without_keys, command.name) > 0;
 }
 
 }  // namespace
@@ -66,10 +77,31 @@ Session::Step Session::begin_next() {
     }
     return has_input_ended_ ? Step::ended : Step::needs_input;
   }
+  if (waits_for_database(*words)) return Step::busy;
   if (access_ != nullptr && !may_take_command()) return Step::ended;
   pop_command();
   dispatch(*words);
   return Step::advanced;
+}
+
+bool Session::waits_for_database(Words words) {
+  Context& context = parts_.context;
+  bool is_loading = context.is_loading(caller_.database);
+  const std::size_t others = is_word(words[0], "flushall") ? context.database_names().size() : 0;
+  for (std::size_t number = 0; number < others; ++number) {
+    is_loading = is_loading || context.is_loading(number);
+  }
+  if (!is_loading) {
+    loading_due_.reset();
+    return false;
+  }
+  const Command* command = accepted_command(words);
+  if (command == nullptr || !uses_database(*command) || must_log_in()) return false;
+  const Instant now = context.clock.now();
+  if (!loading_due_) loading_due_ = now + limits::local_retry_time;
+  if (now >= *loading_due_) return false;
+  context.timers.start(loading_look, [done = await()]() mutable { done({}); });
+  return true;
 }
 
 bool Session::may_go_on() {

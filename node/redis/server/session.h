@@ -59,6 +59,8 @@ class Session : public std::enable_shared_from_this<Session> {
 
  private:
   [[nodiscard]] Step begin_next();
+  /// Pauses the session for a moment if the command needs a database that is still loading.
+  [[nodiscard]] bool waits_for_database(Words words);
   void dispatch(Words words);
   /// Returns true if the client may send another command. Checks that its login is still valid
   /// (may_go_on()), and limits how many commands it may send before it logs in.
@@ -102,6 +104,8 @@ class Session : public std::enable_shared_from_this<Session> {
   bool is_in_acl_ = false;  // true while an ACL command is in progress
   // The deadline of the ACL command or login that is in progress, if any.
   std::optional<Instant> accounts_due_;
+  // The time at which commands stop waiting for a database that is still loading.
+  std::optional<Instant> loading_due_;
   bool has_input_ended_ = false;
   bool is_stopping_ = false;
 };

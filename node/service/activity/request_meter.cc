@@ -37,6 +37,8 @@ RequestMeter::OfBucket* RequestMeter::find(BucketId id) {
 }
 
 void RequestMeter::count(const Timing& request, std::size_t protocol, Duration total, Instant now) {
+  // A protocol without a name carries the node's own requests, not those of clients.
+  if (protocols_[protocol].empty()) return;
   const BucketId bucket = request.subject.bucket;
   if (last_found_ == nullptr || last_found_->id != bucket) last_found_ = find(bucket);
   if (last_found_ == nullptr) return;
@@ -51,7 +53,7 @@ void RequestMeter::count(const Timing& request, std::size_t protocol, Duration t
 
 void RequestMeter::note_slow(const Timing& request, const SlowEnd& end, Instant now,
                              WallTime wall) {
-  if (find(request.subject.bucket) == nullptr) return;
+  if (find(request.subject.bucket) == nullptr || protocols_[end.protocol].empty()) return;
   SlowRequest slow{.subject = request.subject,
                    .ended = wall,
                    .operation = request.operation,

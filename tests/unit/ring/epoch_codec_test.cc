@@ -110,6 +110,25 @@ TEST_CASE("golden bytes of buckets that have had smaller numbers") {
   CHECK(decode_epoch(sealed(plain)).error().code == ErrorCode::corrupt);
 }
 
+TEST_CASE("golden bytes of a bucket without and with Redis settings") {
+  EpochContents contents = first_epoch(birth_of(3))->contents();
+  contents.buckets = {
+      {.id = BucketId{1}, .name = "redis", .kind = BucketKind::linearizable, .revision_base = 7}};
+  const auto has_bytes = [&contents](const char* format, const std::string& end_of_bucket) {
+    const Epoch epoch = *Epoch::make(contents);
+    const Bytes bytes = encode_epoch(epoch);
+    CHECK(decode_epoch(bytes) == epoch);
+    // The stage and the configuration of the first partition follow the bucket.
+    return hex_of(bytes).starts_with(format) &&
+           hex_of(bytes).contains("057265646973010202000000000000" + end_of_bucket + "0001");
+  };
+  CHECK(has_bytes("0400", "07"));
+  contents.buckets[0].redis_layout = RedisLayout::atomic;
+  CHECK(has_bytes("0500", "070200"));
+  contents.buckets[0].redis_database = 3;
+  CHECK(has_bytes("0500", "070204"));
+}
+
 TEST_CASE("an epoch comes back from its bytes") {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     CAPTURE(seed);

@@ -352,6 +352,8 @@ void add_changes(std::vector<SampleFrame>& out) {
   out.push_back({"node_facts_activity", encode(NodeFacts{.with_activity = true}, envelope)});
   out.push_back({"node_facts_reply_activity",
                  encode(NodeFactsReply{.node = node_b, .activity = "{}"}, envelope)});
+  out.push_back({"node_facts_reply_settings",
+                 encode(NodeFactsReply{.node = node_b, .settings = "abc"}, envelope)});
   out.push_back({"node_facts_reply", encode(NodeFactsReply{.node = node_b,
                                                            .standing = NodeStanding::member,
                                                            .cluster_name = "coterie",

@@ -50,6 +50,21 @@ TEST_CASE("clients that do not know linearizable buckets get the epoch without t
   CHECK(theirs->contents() == contents);
 }
 
+TEST_CASE("clients get epochs without Redis settings, which older ones could not read") {
+  ShardWorld world;
+  world.shard.on_open(newer_client, wire::Hello{.features = wire::own_features});
+  EpochContents contents = world.epoch->contents();
+  contents.number.number += 1;
+  contents.buckets.push_back(
+      {.id = BucketId{3}, .name = "redis", .kind = BucketKind::linearizable});
+  const Bytes without = encode_epoch(*Epoch::make(contents));
+  contents.buckets.back().redis_database = 0;
+  contents.buckets.back().redis_layout = RedisLayout::atomic;
+  world.epoch = std::make_shared<const Epoch>(*Epoch::make(contents));
+  world.shard.set_view(world.view());
+  CHECK(epoch_sent_to(world, newer_client) == without);
+}
+
 TEST_CASE("during a resize, clients get the old owners in the first format of epochs") {
   ShardWorld world;
   const auto before = world.epoch;

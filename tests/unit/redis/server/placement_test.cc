@@ -3,8 +3,8 @@
 #include <set>
 #include <string>
 
-#include "node/redis/formats/partition_key.h"
 #include "node/service/change_numbers.h"
+#include "ring/redis/partition_key.h"
 #include "ring/token.h"
 
 using namespace coterie;

@@ -1,4 +1,4 @@
-#include "node/redis/formats/partition_key.h"
+#include "ring/redis/partition_key.h"
 
 #include <array>
 #include <cstdint>

@@ -1,0 +1,69 @@
+#include "node/control/orders/redis_support.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/wire/feature_bits.h"
+#include "node/common/shared_settings.h"
+#include "node/control/orders/deletion_support.h"
+#include "ring/bucket_kinds.h"
+
+namespace coterie {
+namespace {
+
+Result<void> check_redis_support(const EpochContents& epoch, const Membership& members) {
+  if (has_redis_settings(epoch.buckets)) return {};
+  return check_support(epoch, members, wire::redis_layout_feature,
+                       "a bucket can have Redis settings only when all members know them");
+}
+
+}  // namespace
+
+Result<void> create_with_redis(EpochContents& next, Bucket bucket, const Membership& members,
+                               const RingView& view) {
+  auto supported = check_redis_support(next, members);
+  if (!supported && bucket.has_redis_settings()) {
+    if (!bucket.is_staging()) return supported;
+    // The nodes find the layout of a restored bucket from its keys.
+    bucket.redis_layout = RedisLayout::none;
+    bucket.redis_database.reset();
+  }
+  if (auto made = create_bucket(next, std::move(bucket)); !made) return made;
+  const RedisFiles known = redis_files(view);
+  if (!supported || !known.is_complete) return {};
+  const BucketId id = next.buckets.back().id;
+  redis::Findings empty;
+  for (const auto layout : {RedisLayout::none, RedisLayout::tags, RedisLayout::atomic}) {
+    empty[{.bucket = id, .layout = layout}] = false;
+  }
+  auto choices = redis::choose_databases(next.buckets, known.files, empty);
+  std::erase_if(choices, [id](const redis::Choice& choice) { return choice.bucket != id; });
+  redis::adopt_choices(next, choices);
+  return {};
+}
+
+Result<void> set_with_redis(EpochContents& next, const topology::SetBucket& order,
+                            const Membership& members, const RingView& view) {
+  const BucketSettings& settings = order.settings;
+  if (settings.redis_layout || settings.redis_database || settings.leaves_redis) {
+    if (auto fine = check_redis_support(next, members); !fine) return fine;
+  }
+  if (auto changed = set_bucket(next, order.name, settings); !changed) return changed;
+  if (!settings.leaves_redis) return {};
+  const BucketId id = std::ranges::find(next.buckets, order.name, &Bucket::name)->id;
+  const auto choices = redis::choose_databases(next.buckets, redis_files(view).files, {});
+  if (std::ranges::count(choices, id, &redis::Choice::bucket) == 0) return {};
+  return fail(ErrorCode::refused,
+              "bucket " + order.name +
+                  " would get a number again, because redis.databases names it; first take it out "
+                  "of that setting on all nodes, and restart them");
+}
+
+Result<void> adopt_redis(EpochContents& next, const topology::AdoptRedis& order,
+                         const Membership& members) {
+  if (auto fine = check_redis_support(next, members); !fine) return fine;
+  if (redis::adopt_choices(next, order.choices)) return {};
+  return fail(ErrorCode::refused, "the buckets already have their Redis settings");
+}
+
+}  // namespace coterie

@@ -1,0 +1,77 @@
+#include "ring/redis/records.h"
+
+#include <bit>
+#include <cmath>
+
+#include "base/codec.h"
+#include "base/hash.h"
+
+namespace coterie::redis {
+
+std::string_view name_of(Type type) {
+  switch (type) {
+    case Type::string:
+      return "string";
+    case Type::list:
+      return "list";
+    case Type::set:
+      return "set";
+    case Type::hash:
+      return "hash";
+    case Type::sorted_set:
+      return "zset";
+  }
+  return "none";
+}
+
+Bytes head_prefix(std::uint64_t hash) {
+  Bytes out(1, key_mark);
+  for (int shift = 56; shift >= 0; shift -= 8) out += static_cast<char>(hash >> shift & 0xff);
+  return out;
+}
+
+Bytes head_key(BytesView key) {
+  return head_prefix(hash64(key)).append(key);
+}
+
+Bytes element_prefix(std::uint64_t object) {
+  const auto bytes = static_cast<std::uint8_t>((std::bit_width(object) + 7) / 8);
+  Bytes out(1, element_mark);
+  out += static_cast<char>(bytes);
+  for (unsigned left = bytes; left > 0; --left) {
+    out += static_cast<char>(object >> (8 * (left - 1)) & 0xff);
+  }
+  return out;
+}
+
+std::optional<Head> head_in(BytesView sort_key, BytesView value) {
+  if (sort_key.size() < head_prefix_bytes || sort_key[0] != key_mark || value.empty()) {
+    return std::nullopt;
+  }
+  const BytesView key = sort_key.substr(head_prefix_bytes);
+  if (!sort_key.starts_with(head_prefix(hash64(key)))) return std::nullopt;
+  const auto type = static_cast<Type>(value[0]);
+  if (type == Type::string) return Head{.key = key, .type = type, .text = value.substr(1)};
+  return Head{.key = key, .type = type, .text = {}, .object = ByteReader(value.substr(1)).varint()};
+}
+
+std::optional<ElementKey> element_in(BytesView sort_key) {
+  ByteReader reader(sort_key);
+  if (reader.u8() != element_mark) return std::nullopt;
+  const unsigned bytes = reader.u8();
+  if (bytes > sizeof(std::uint64_t)) return std::nullopt;
+  std::uint64_t object = 0;
+  for (unsigned left = bytes; left > 0; --left) object = object << 8 | reader.u8();
+  if (!reader.ok()) return std::nullopt;
+  return ElementKey{.object = object, .key = reader.raw(reader.left())};
+}
+
+double decode_score(BytesView bytes) {
+  constexpr std::uint64_t sign = 1ULL << 63;
+  const std::uint64_t bits = ByteReader(bytes).u64_sorted();
+  const auto score = std::bit_cast<double>((bits & sign) != 0 ? bits ^ sign : ~bits);
+  // A missing record reads as empty bytes, which decode to NaN. NaN cannot be sorted, so use 0.
+  return std::isnan(score) ? 0 : score;
+}
+
+}  // namespace coterie::redis

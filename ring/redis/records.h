@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "base/bytes.h"
+
+/// The records that hold Redis keys in a register (docs/reference/storage-formats.md, Redis data).
+/// Each key has a *head*. A collection has further records for its elements, after all heads.
+namespace coterie::redis {
+
+enum class Type : std::uint8_t { string = 1, list = 2, set = 3, hash = 4, sorted_set = 5 };
+
+/// Returns the type's name as the Redis TYPE command reports it.
+[[nodiscard]] std::string_view name_of(Type type);
+
+/// The first byte of a head's sort key. The key's hash and name follow.
+inline constexpr char key_mark = 'k';
+/// The first byte of an element's sort key. The collection's id and the element's key follow.
+inline constexpr char element_mark = 'o';
+inline constexpr std::size_t head_prefix_bytes = 9;
+
+/// Returns the beginning of the sort keys of all heads whose keys have this hash.
+[[nodiscard]] Bytes head_prefix(std::uint64_t hash);
+/// Returns the sort key of a Redis key's head.
+[[nodiscard]] Bytes head_key(BytesView key);
+/// Returns the prefix of a collection's sort keys. It encodes the collection's id, `object`, in as
+/// few bytes as possible. Prefixes sort in the same order as the ids.
+[[nodiscard]] Bytes element_prefix(std::uint64_t object);
+
+struct Head {
+  BytesView key;
+  Type type{};
+  BytesView text;            ///< the value of a string
+  std::uint64_t object = 0;  ///< the id of a collection
+};
+/// Decodes a head. Returns nullopt for any other record. A head contains the hash of its key, so
+/// records of the native protocol are not mistaken for heads.
+[[nodiscard]] std::optional<Head> head_in(BytesView sort_key, BytesView value);
+
+struct ElementKey {
+  std::uint64_t object = 0;
+  BytesView key;
+};
+/// Splits the sort key of an element. Returns nullopt if it has another form.
+[[nodiscard]] std::optional<ElementKey> element_in(BytesView sort_key);
+
+/// Decodes the eight bytes of a sorted set's score.
+[[nodiscard]] double decode_score(BytesView bytes);
+
+}  // namespace coterie::redis
