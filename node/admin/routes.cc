@@ -123,11 +123,9 @@ HttpAnswer config(const NodeStatus& status, const HttpRequest&, const Source&) {
 
 HttpAnswer explain(const NodeStatus& status, const HttpRequest& request, const Source& source) {
   if (status.view == nullptr) return refusal(forming(status));
-  const auto question = read_question(request, *status.view->epoch);
-  if (!question) return refusal(question.error());
-  auto answers = source.inspect(question->partition, question->key);
-  if (!answers) return refusal(answers.error());
-  return {.body = explain_document(status, *question, *answers, wall_now())};
+  auto document = explain_key(status, request, source, wall_now());
+  if (!document) return refusal(document.error());
+  return {.body = *std::move(document)};
 }
 
 HttpAnswer all_activity(const NodeStatus& status, const HttpRequest& request,

@@ -72,7 +72,8 @@ Command explain_command() {
                                               show whether its copies agree)",
        .takes_any_bytes = true},
       [](OptionList& list, ExplainOptions& own) {
-        list.add("KEY", own.key, "the record's partition key", {.is_required = true});
+        list.add("KEY", own.key, "the record's partition key, or a Redis key",
+                 {.is_required = true});
         list.add("-b,--bucket", own.bucket, "the record's bucket");
         list.add("-s,--sort-key", own.sort_key, "the record's sort key, if it has one");
         list.add_flag("--base64", own.is_base64, "KEY and the sort key are given in base64");

@@ -174,6 +174,12 @@ std::vector<Cell> silent_owner(const Json& owner, std::string who) {
           {}};
 }
 
+/// Returns the state of an owner's copy, or the type of a Redis key that exists.
+std::string holds_text(const Json& owner) {
+  const std::string state = text_or_dash(owner.at("state"));
+  return state == "value" ? owner.value("type", state) : state;
+}
+
 std::string owners_table(const Json& document, ActorNames& actors, bool use_color) {
   Table table({{"owner"},
                {"zone"},
@@ -193,7 +199,7 @@ std::string owners_table(const Json& document, ActorNames& actors, bool use_colo
     table.add({{std::move(who)},
                {text_or_dash(owner.at("zone"))},
                {text_or_dash(owner.at("node_state"))},
-               {text_or_dash(owner.at("state"))},
+               {holds_text(owner)},
                {context_text(owner, actors)},
                {owner.at("digest").get<std::string>().substr(0, 8)},
                {cell_text(owner.at("leaf"))},
@@ -233,7 +239,7 @@ std::string explain_text(const Json& document, bool use_color) {
                     "\n\n";
   out += "bucket " + document.at("bucket").get<std::string>() +
          " (r=" + text_or_dash(placement.at("r")) + ", w=" + text_or_dash(placement.at("w")) +
-         "), key " + document.at("key").dump();
+         (document.contains("redis") ? "), Redis key " : "), key ") + document.at("key").dump();
   if (!document.at("sort_key").get<std::string>().empty()) {
     out += ", sort key " + document.at("sort_key").dump();
   }

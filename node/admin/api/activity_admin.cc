@@ -12,9 +12,11 @@
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/api/handoff_admin.h"
+#include "node/admin/api/redis_keys.h"
 #include "node/admin/api/repair_admin.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/health/facts.h"
+#include "ring/redis/partition_key.h"
 
 namespace coterie::admin {
 namespace {
@@ -45,12 +47,23 @@ void add_key_start(Json& to, const std::string& field, const activity::KeyStart&
   to[field + "_base64"] = to_base64(bytes);
 }
 
+/// Says which Redis keys the subject's partition key stands for. Returns null in other buckets.
+const char* redis_keys_of(const NodeStatus& status, const activity::Subject& subject) {
+  const Bucket* bucket =
+      status.view == nullptr ? nullptr : status.view->epoch->bucket(subject.bucket);
+  const BytesView key = subject.key.view();
+  if (bucket == nullptr || key.empty() || layouts_of(*bucket, *status.view).empty()) return nullptr;
+  if (key == redis::atomic_partition_key) return "all";
+  return redis::partition_key_of(key) == key ? "tag" : "hashed_tag";
+}
+
 Json subject_entry(const NodeStatus& status, const activity::Subject& subject, const Json& facts) {
   Json out = {{"bucket", bucket_named(status, subject.bucket)},
               {"partition", subject.partition.value}};
   add_key_start(out, "key", subject.key);
   add_key_start(out, "sort_key", subject.sort_key);
   out["key_is_cut"] = subject.key.is_cut() || subject.sort_key.is_cut();
+  if (const char* keys = redis_keys_of(status, subject)) out["redis_keys"] = keys;
   out.update(facts);
   return out;
 }

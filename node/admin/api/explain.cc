@@ -12,6 +12,7 @@
 #include "node/admin/api/handoff_admin.h"
 #include "node/admin/api/versions.h"
 #include "node/admin/health/facts.h"
+#include "ring/redis/partition_key.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
 #include "storage/records/register.h"
@@ -126,6 +127,75 @@ void describe_record(Json& out, const Question& question, const LocalCopies::Ins
   }
 }
 
+bool has_expired(const RedisCopy& copy, std::uint64_t now_ms) {
+  return copy.expires_ms != 0 && copy.expires_ms <= now_ms;
+}
+
+/// Makes the description of an owner's register one of the Redis key in it.
+void describe_redis_copy(Json& out, const RedisCopy& copy, std::uint64_t now_ms) {
+  if (copy.state == RedisCopy::State::absent) out["state"] = "absent";
+  if (copy.state != RedisCopy::State::present) return;
+  out["state"] = has_expired(copy, now_ms) ? "expired" : "value";
+  out["record_revision"] = copy.revision;
+  out["type"] = redis::name_of(copy.type);
+  out["expires"] = copy.expires_ms == 0 ? Json() : Json(time_text(copy.expires_ms));
+  if (copy.type == redis::Type::string) out["value_bytes"] = copy.text_bytes;
+}
+
+/// Describes a Redis key as the newest copy has it.
+std::string redis_text(const Question& question, std::uint64_t now_ms) {
+  const RedisCopy* newest = nullptr;
+  for (const RedisCopy& copy : question.redis_copies) {
+    if (copy.state == RedisCopy::State::unknown) continue;
+    if (newest == nullptr || copy.accepted > newest->accepted) newest = &copy;
+  }
+  if (newest == nullptr) return {};
+  if (newest->state == RedisCopy::State::absent) {
+    const bool has_others = newest->has_records && question.layout == RedisLayout::tags;
+    return has_others ? "\nthere is no such Redis key, but there are other keys with its hash tag"
+                      : "\nthere is no such Redis key";
+  }
+  std::string out = "\nthe Redis key is a " + std::string(redis::name_of(newest->type));
+  if (newest->type == redis::Type::string) {
+    out += " of length " + std::to_string(newest->text_bytes);
+  }
+  if (newest->expires_ms == 0) return out + ", and does not expire";
+  return out + (has_expired(*newest, now_ms) ? ", and has expired at " : ", and expires at ") +
+         time_text(newest->expires_ms);
+}
+
+/// Returns true if an owner holds the Redis key or the record of a linearizable bucket.
+bool is_held(const Question& question, std::span<const Inspection> owners) {
+  if (question.layout != RedisLayout::none) {
+    return std::ranges::count(question.redis_copies, RedisCopy::State::present, &RedisCopy::state) >
+           0;
+  }
+  return std::ranges::any_of(owners, [&question](const Inspection& owner) {
+    if (!owner.found) return false;
+    const auto found = decode_register(question.key, owner.found->record);
+    return found && std::ranges::count(found->entries, BytesView(question.sort_key),
+                                       &RegisterEntry::sort_key) > 0;
+  });
+}
+
+std::string bucket_parameter(const HttpRequest& request) {
+  const auto asked = request.parameters.find("bucket");
+  return asked == request.parameters.end() ? "default" : asked->second;
+}
+
+void describe_key(Json& out, const Question& question) {
+  const bool is_redis = question.layout != RedisLayout::none;
+  const Bytes& key = is_redis ? question.redis_key : question.partition_key;
+  out["bucket"] = question.bucket->name;
+  out["key"] = key;
+  out["key_base64"] = to_base64(key);
+  out["sort_key"] = question.sort_key;
+  out["sort_key_base64"] = to_base64(question.sort_key);
+  if (!is_redis) return;
+  out["redis"] = {{"layout", name_of(question.layout)},
+                  {"partition_key_base64", to_base64(question.partition_key)}};
+}
+
 Json cell_of(const TreeCell& cell) {
   return {{"hash", to_hex(cell.hash)}, {"records", cell.records}};
 }
@@ -219,10 +289,9 @@ std::string remedy_of(const NodeStatus& status, NodeId owner) {
 
 }  // namespace
 
-Result<Question> read_question(const HttpRequest& request, const Epoch& epoch) {
+Result<Question> read_question(const HttpRequest& request, const Epoch& epoch, RedisLayout layout) {
   Question out;
-  const auto asked = request.parameters.find("bucket");
-  const std::string bucket = asked == request.parameters.end() ? "default" : asked->second;
+  const std::string bucket = bucket_parameter(request);
   out.bucket = epoch.bucket(bucket);
   if (out.bucket == nullptr || out.bucket->is_system()) {
     std::string names;
@@ -244,6 +313,12 @@ Result<Question> read_question(const HttpRequest& request, const Epoch& epoch) {
   if (!request.may_read(bucket, out.partition_key)) {
     return fail(ErrorCode::forbidden,
                 "the user " + request.user + " lacks the role read for this key");
+  }
+  if (layout != RedisLayout::none) {
+    out.layout = layout;
+    out.redis_key = out.partition_key;
+    out.partition_key = layout == RedisLayout::atomic ? Bytes(redis::atomic_partition_key)
+                                                      : redis::partition_key_of(out.redis_key);
   }
   // Check the length first: computing the token requires a key within the size limit.
   if (out.partition_key.size() + out.sort_key.size() > limits::key_bytes) {
@@ -276,11 +351,7 @@ std::string explain_document(const NodeStatus& status, const Question& question,
   if (root && *root) leaf = true;
 
   Json out = {{"format", 1}};
-  out["bucket"] = question.bucket->name;
-  out["key"] = question.partition_key;
-  out["key_base64"] = to_base64(question.partition_key);
-  out["sort_key"] = question.sort_key;
-  out["sort_key_base64"] = to_base64(question.sort_key);
+  describe_key(out, question);
   Json preference = Json::array();
   for (const auto node : epoch.owners(question.partition)) preference.push_back(to_hex(node));
   const auto configuration = epoch.at(question.partition);
@@ -297,13 +368,16 @@ std::string explain_document(const NodeStatus& status, const Question& question,
       {"r", question.bucket->r},
       {"w", question.bucket->w}};
   out["equal"] = {{"record", json_of(record)}, {"leaf", json_of(leaf)}, {"root", json_of(root)}};
-  std::string text = verdict_text(owners, record, root);
+  std::string text = verdict_text(owners, record, root) + redis_text(question, now_ms);
   const auto lacking = question.bucket->is_linearizable()
                            ? lacking_revisions(question.key, owners)
                            : lacking_versions(question.key, owners, now);
   Json of_owners = Json::array();
   for (std::size_t i = 0; i < owners.size(); ++i) {
     auto owner = owner_of(status, question, owners[i], now_ms);
+    if (i < question.redis_copies.size()) {
+      describe_redis_copy(owner, question.redis_copies[i], now_ms);
+    }
     owner["lacks"] = lacking[i] ? Json(*lacking[i]) : Json();
     owner["remedy"] = lacking[i] ? Json(remedy_of(status, owners[i].node)) : Json();
     if (lacking[i]) {
@@ -324,6 +398,35 @@ std::string explain_document(const NodeStatus& status, const Question& question,
   out["text"] = std::move(text);
   out["owners"] = std::move(of_owners);
   return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+}
+
+Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& request,
+                                const Source& source, WallTime now) {
+  const Epoch& epoch = *status.view->epoch;
+  const Bucket* bucket = epoch.bucket(bucket_parameter(request));
+  std::vector<RedisLayout> layouts;
+  if (bucket != nullptr && bytes_parameter(request, "sort_key").value_or("").empty()) {
+    layouts = layouts_of(*bucket, *status.view);
+  }
+  layouts.push_back(RedisLayout::none);
+  std::string first;  // the answer if the key is found nowhere
+  for (const RedisLayout layout : layouts) {
+    auto question = read_question(request, epoch, layout);
+    if (!question && !first.empty()) break;
+    if (!question) return std::unexpected(question.error());
+    const InspectKey inspect = [&](Bytes key) {
+      return source.inspect(question->partition, std::move(key));
+    };
+    const auto owners = inspect(question->key);
+    if (!owners) return std::unexpected(owners.error());
+    if (layout != RedisLayout::none) {
+      question->redis_copies = find_redis_key(question->redis_key, question->key, *owners, inspect);
+    }
+    std::string document = explain_document(status, *question, *owners, now);
+    if (layouts.size() == 1 || is_held(*question, *owners)) return document;
+    if (first.empty()) first = std::move(document);
+  }
+  return first;
 }
 
 }  // namespace coterie::admin

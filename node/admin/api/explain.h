@@ -2,8 +2,11 @@
 
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/instant.h"
+#include "node/admin/api/redis_keys.h"
+#include "node/admin/api/source.h"
 #include "node/admin/http/http_server.h"
 #include "node/process/node.h"
 #include "node/shard/inspections.h"
@@ -19,15 +22,27 @@ struct Question {
   Token token;
   PartitionId partition;
   Bytes key;  // the key as encoded for storage
+  // If the question is about a Redis key: the layout in which it is looked for, the key, and what
+  // each owner holds of it.
+  RedisLayout layout = RedisLayout::none;
+  Bytes redis_key = {};
+  std::vector<RedisCopy> redis_copies = {};
 };
 
 /// Reads the parameters of the request: bucket (if missing, "default"), key or key_base64, and
-/// sort_key or sort_key_base64. Errors: invalid_argument, too_large, unknown_bucket.
-[[nodiscard]] Result<Question> read_question(const HttpRequest& request, const Epoch& epoch);
+/// sort_key or sort_key_base64. With a `layout`, the key is a Redis key. Errors: invalid_argument,
+/// too_large, unknown_bucket.
+[[nodiscard]] Result<Question> read_question(const HttpRequest& request, const Epoch& epoch,
+                                             RedisLayout layout = RedisLayout::none);
 
 /// Returns the JSON response to an `explain` request; docs/reference/http.md describes it.
 /// `status.view` must be set.
 [[nodiscard]] std::string explain_document(const NodeStatus& status, const Question& question,
                                            std::span<const Inspection> owners, WallTime now);
+
+/// Asks the owners, and returns the explain_document(). In a Redis database, a key without a sort
+/// key is a Redis key, unless only a record of the native protocol has that name.
+[[nodiscard]] Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& request,
+                                              const Source& source, WallTime now);
 
 }  // namespace coterie::admin

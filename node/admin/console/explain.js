@@ -18,7 +18,9 @@ function versionOf({revision, siblings}) {
 function ownerRow(owner) {
   const start = [nodeName(currentView, owner.id), owner.zone];
   if (owner.error) return [...start, el("span", {class: "bad"}, sentence(owner.error))];
-  return [...start, pill(owner.state, owner.lacks ? "warning" : "faint"), versionOf(owner),
+  // Only a Redis key has a type.
+  const holds = owner.state === "value" ? owner.type ?? "value" : owner.state;
+  return [...start, pill(holds, owner.lacks ? "warning" : "faint"), versionOf(owner),
     bytes(owner.record_bytes), el("code", {}, owner.digest)];
 }
 

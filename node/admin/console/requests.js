@@ -12,9 +12,13 @@ function keyOf(entry) {
   const part = name =>
     entry[name] ?? (entry[`${name}_base64`] && `base64:${entry[`${name}_base64`]}`);
   if (!part("key")) return el("span", {class: "key faint"}, `in partition ${entry.partition}`);
+  const shared = {all: "all Redis keys", hashed_tag: "Redis keys with a long or empty tag"};
+  if (entry.redis_keys in shared) return el("span", {class: "key faint"}, shared[entry.redis_keys]);
   const text = [part("key"), part("sort_key")].filter(Boolean).join(" / ");
   if (entry.key_is_cut) return el("span", {class: "key", title: text}, `${text}…`);
-  return el("button", {class: "key", title: text, onclick: () => explain(entry)}, text);
+  // The requests for all Redis keys with one hash tag are counted together.
+  const title = entry.redis_keys === "tag" ? `${text}, or Redis keys with the tag {${text}}` : text;
+  return el("button", {class: "key", title, onclick: () => explain(entry)}, text);
 }
 
 /** Adds up the rates of equal entries from all nodes. Returns the busiest entries. */
