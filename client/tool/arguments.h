@@ -58,6 +58,7 @@ struct Arguments {
 
   // The output format of `export`. For `import` and `compare`, the input format is in `file`.
   std::optional<Format> format;
+  bool is_raw = false;  // `export` prints the records that hold Redis keys, not the keys
   std::size_t in_flight = 128;
   FileChoice file;
   std::int64_t retry_for_s = 60;

@@ -41,6 +41,7 @@ test('process completions', find_program('/usr/bin/python3', 'python3'),
 foreach name, suites : {
     'doctor': ['process'],
     'redis_port': ['process'],
+    'redis_layout': ['process'],
     'growth': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'backup': ['process'],

@@ -45,6 +45,10 @@ Result<void> take_field(FileRecord& record, const std::string& full_name, const 
   if (name == "key") field = &record.key;
   if (name == "sort_key") field = &record.sort_key;
   if (name == "value") field = &record.value;
+  if (name == "type") {
+    return std::unexpected(wrong(
+        "it has an unknown field type (to copy a Redis database, use `coterie export --raw`)"));
+  }
   if (field == nullptr) return std::unexpected(wrong("it has an unknown field " + full_name));
   if (!value.is_string()) return std::unexpected(wrong(full_name + " is not a string"));
   const auto& text = value.get_ref<const std::string&>();
@@ -77,12 +81,13 @@ Json of_record(const client::Key& key, const client::Found& now) {
 
 }  // namespace
 
-std::string to_json_line(const FileRecord& record) {
+std::string to_json_line(const FileRecord& record, std::string_view redis_type) {
   Json out;
   set_bytes(out, "key", record.key);
   if (!record.sort_key.empty()) set_bytes(out, "sort_key", record.sort_key);
   set_bytes(out, "value", record.value);
   if (record.expires_ms != 0) out["expires_ms"] = record.expires_ms;
+  if (!redis_type.empty()) out["type"] = redis_type;
   return out.dump();
 }
 

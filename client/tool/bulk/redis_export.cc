@@ -1,0 +1,84 @@
+#include "client/tool/bulk/redis_export.h"
+
+#include <array>
+#include <charconv>
+#include <string>
+#include <vector>
+
+namespace coterie::tool {
+namespace {
+
+/// The name of a member or field follows a cursor of this length.
+constexpr std::size_t member_cursor_bytes = 8;
+
+std::string score_text(double score) {
+  std::array<char, 32> text{};
+  return {text.data(), std::to_chars(text.data(), text.data() + text.size(), score).ptr};
+}
+
+}  // namespace
+
+void RedisDecoder::extract(const client::Range& range, client::ScanPage& page) {
+  // A page of a partition has either all records of a register or none.
+  Registers of_page;
+  Registers& registers = range.partition_key.empty() ? of_page : unfinished_;
+  std::vector<client::ScanRecord> others;
+  for (client::ScanRecord& record : page.records) {
+    const bool is_left_out = decode(record, registers) || only_.has_value();
+    if (!is_left_out) others.push_back(std::move(record));
+  }
+  page.records = std::move(others);
+  if (page.is_last) unfinished_.erase(range.partition_key);
+}
+
+bool RedisDecoder::decode(const client::ScanRecord& record, Registers& registers) {
+  if (record.siblings.size() != 1) return false;
+  const client::Sibling& stored = record.siblings.front();
+  if (const auto head = redis::head_in(record.sort_key, stored.value)) {
+    Collections& collections = registers[record.partition_key];
+    if (only_ && head->key != *only_) return true;
+    ++keys_;
+    if (head->type == redis::Type::string) {
+      take_({.key = Bytes(head->key),
+             .sort_key = {},
+             .value = Bytes(head->text),
+             .expires_ms = stored.expires_ms},
+            head->type);
+    } else {
+      collections[head->object] = {
+          .key = Bytes(head->key), .type = head->type, .expires_ms = stored.expires_ms};
+    }
+    return true;
+  }
+  const auto known = registers.find(record.partition_key);
+  const auto element = redis::element_in(record.sort_key);
+  if (known == registers.end() || !element) return false;
+  // A collection is unknown if a client has made it after the scan had passed the heads.
+  const auto collection = known->second.find(element->object);
+  if (collection != known->second.end()) {
+    take_element(collection->second, element->key, stored.value);
+  }
+  return true;
+}
+
+void RedisDecoder::take_element(Collection& collection, BytesView element_key, const Bytes& value) {
+  FileRecord out{
+      .key = collection.key, .sort_key = {}, .value = value, .expires_ms = collection.expires_ms};
+  if (element_key.size() < member_cursor_bytes) return;
+  const BytesView name = element_key.substr(member_cursor_bytes);
+  if (collection.type == redis::Type::list) {
+    out.sort_key = std::to_string(collection.next_index++);
+  } else if (collection.type == redis::Type::set) {
+    out.value = name;
+  } else {
+    out.sort_key = name;
+  }
+  if (collection.type == redis::Type::sorted_set) {
+    // Each member has a second record without a value, which orders it by its score.
+    if (value.empty()) return;
+    out.value = score_text(redis::decode_score(value));
+  }
+  take_(out, collection.type);
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "client/requests.h"
+#include "client/results.h"
+#include "client/tool/files/file_record.h"
+#include "ring/redis/records.h"
+
+namespace coterie::tool {
+
+/// Turns the records that hold Redis data into Redis keys and their values.
+///
+/// | type | sort key | value |
+/// |---|---|---|
+/// | string | | the text |
+/// | list | the index | the element |
+/// | set | | the member |
+/// | hash | the field | its value |
+/// | sorted set | the member | its score |
+class RedisDecoder {
+ public:
+  using Take = std::function<void(const FileRecord&, redis::Type)>;
+
+  explicit RedisDecoder(Take take) : take_(std::move(take)) {}
+
+  /// Leaves out all other keys from now on.
+  void only(Bytes key) { only_ = std::move(key); }
+  /// Passes the Redis data of a page to `take`, and removes it from the page. The pages of one
+  /// range must come in order.
+  void extract(const client::Range& range, client::ScanPage& page);
+  [[nodiscard]] std::uint64_t keys() const { return keys_; }
+
+ private:
+  struct Collection {
+    Bytes key;
+    redis::Type type{};
+    std::uint64_t expires_ms = 0;
+    std::uint64_t next_index = 0;
+  };
+  /// The collections of one register, by their ids.
+  using Collections = std::map<std::uint64_t, Collection>;
+  /// Only registers in which a Redis key was seen have an entry.
+  using Registers = std::map<Bytes, Collections>;
+
+  /// Returns false if the record is no Redis data.
+  bool decode(const client::ScanRecord& record, Registers& registers);
+  void take_element(Collection& collection, BytesView element_key, const Bytes& value);
+
+  Take take_;
+  std::optional<Bytes> only_;
+  Registers unfinished_;  // registers that are being read by scans of their own
+  std::uint64_t keys_ = 0;
+};
+
+}  // namespace coterie::tool

@@ -1,0 +1,165 @@
+"""Where Redis keys lie: files that differ, restores, and what explain and export show."""
+
+import json
+import pathlib
+import unittest
+
+import redis
+
+from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
+from redis_cluster import ATOMIC, PLAIN, SETTINGS, RedisCluster
+
+LONG_KEY = "long" * 200
+
+
+class WithCluster(unittest.TestCase):
+    def start(self, peers, **options):
+        self.cluster = self.enterContext(RedisCluster(peers, partitions=16, **options))
+        self.cluster.start()
+
+    def client(self, database=PLAIN, peer=0):
+        client = redis.Redis("127.0.0.1", self.cluster.redis_ports[peer], database,
+                             socket_timeout=PATIENCE, decode_responses=True)
+        self.addCleanup(client.connection_pool.disconnect)
+        return client
+
+    def try_admin(self, *words):
+        return run([ADMIN, "--node", self.cluster.peers[0].address("admin"), *words])
+
+    def admin(self, *words):
+        code, out, errors = self.try_admin(*words)
+        self.assertEqual(code, 0, out + errors)
+        return out
+
+    def tool(self, *words):
+        code, out, errors = run([COTERIE, *words, *self.cluster.seeds()])
+        self.assertEqual(code, 0, errors)
+        return out
+
+    def stored(self, name):
+        """Returns the database number and the layout that the epoch has for a bucket."""
+        buckets = json.loads(self.admin("bucket", "list", "--json"))["buckets"]
+        return next((each["redis_database"], each["redis_layout"])
+                    for each in buckets if each["name"] == name)
+
+    def edit(self, peer, old, new):
+        path = pathlib.Path(self.cluster.peers[peer].config)
+        self.assertIn(old, path.read_text())
+        path.write_text(path.read_text().replace(old, new))
+
+    def restart(self, peer):
+        self.cluster.peers[peer].terminate()
+        self.cluster.peers[peer].start()
+        self.cluster.wait_ready()
+
+    def wait_for_status(self, *texts):
+        wait_until(lambda: all(text in self.try_admin("status")[1] for text in texts),
+                   f"{texts} in the status")
+
+
+class Files(WithCluster):
+    def test_a_file_that_contradicts_the_epoch_is_ignored_and_named(self):
+        self.start(3)
+        self.assertTrue(self.client(peer=1).set("lock", "B", nx=True))
+        wait_until(lambda: self.stored("redis") == (0, "tags"), "the layout in the epoch")
+        self.edit(2, SETTINGS, 'databases = ["redis-atomic", "redis"]\natomic = ["redis"]\n'
+                  "[limits]\nvalue_bytes = 5000\n")
+        self.restart(2)
+        self.assertIsNone(self.client(peer=2).set("lock", "A", nx=True))
+        self.assertTrue(self.client(ATOMIC, peer=2).msetnx({"a": 1, "b": 2}))
+        self.wait_for_status('redis.atomic = ["redis"] at node', "database 0 is the bucket redis",
+                             "limits.value_bytes is 1048576 at nodes")
+
+    def test_files_that_differ_from_the_start_are_refused_until_an_operator_chooses(self):
+        self.cluster = self.enterContext(RedisCluster(partitions=16))
+        self.edit(1, 'atomic = ["redis-atomic"]', "")
+        self.cluster.start()
+        for peer in range(3):
+            self.assertTrue(self.client(peer=peer).set("key", "value"))
+            with self.assertRaisesRegex(redis.ResponseError, "--redis-layout"):
+                self.client(ATOMIC, peer).set("lock", "A", nx=True)
+        self.wait_for_status('redis.atomic is ["redis-atomic"] at nodes')
+        self.admin("bucket", "set", "redis-atomic", "--redis-layout", "atomic")
+        wait_until(lambda: self.stored("redis-atomic") == (ATOMIC, "atomic"), "the choice")
+        code, _, errors = self.try_admin("bucket", "set", "redis-atomic", "--redis-layout", "tags")
+        self.assertEqual(code, 1)
+        self.assertIn("create a new bucket", errors)
+
+    def test_stored_keys_decide_the_layout_of_a_bucket_that_has_none(self):
+        self.start(1)
+        for database, source in ((PLAIN, "redis"), (ATOMIC, "redis-atomic")):
+            self.client(database).set("lock", source)
+            records = pathlib.Path(self.cluster.path("records.jsonl"))
+            records.write_text(self.tool("export", "--raw", "--json", "--bucket", source))
+            self.admin("bucket", "create", "old-" + source, "--kind", "linearizable")
+            self.tool("import", "--bucket", "old-" + source, str(records))
+        # The file is wrong about both buckets.
+        self.edit(0, '"redis-eventual"]\natomic = [',
+                  '"redis-eventual", "old-redis", "old-redis-atomic"]\natomic = ["old-redis", ')
+        self.restart(0)
+        self.assertEqual(self.client(3).get("lock"), "redis")
+        self.assertEqual(self.client(4).get("lock"), "redis-atomic")
+        wait_until(lambda: [self.stored("old-redis"), self.stored("old-redis-atomic")]
+                   == [(3, "tags"), (4, "atomic")], "the layouts in the epoch")
+
+    def test_a_restore_keeps_the_number_and_layout_that_no_file_has(self):
+        self.start(1, settings="")
+        self.admin("bucket", "create", "jobs", "--kind", "linearizable",
+                   "--redis-database", "5", "--redis-layout", "atomic")
+        self.assertRegex(self.admin("bucket", "list"), r"jobs .* 5 \(atomic\)")
+        wait_until(lambda: self.client().config_get("databases") == {"databases": "6"}, "jobs")
+        self.client(5).msetnx({"a": 1, "b": 2})
+        self.admin("backup", self.cluster.path("backups"))
+        self.client().flushall()
+        self.assertEqual(self.client(5).dbsize(), 0)
+        self.admin("bucket", "delete", "jobs", "--yes")
+        self.admin("restore", self.cluster.path("backups"), "--bucket", "jobs")
+        self.assertEqual(self.stored("jobs"), (5, "atomic"))
+        self.assertEqual(self.client(5).mget("a", "b"), ["1", "2"])
+
+
+class Keys(WithCluster):
+    def explain(self, bucket, key):
+        owner = json.loads(self.admin("explain", "--json", "--bucket", bucket, key))["owners"][0]
+        return owner["state"], owner.get("type"), owner.get("expires") is not None
+
+    def test_explain_and_export_show_keys_as_redis_clients_know_them(self):
+        self.start(1)
+        for database, bucket in ((PLAIN, "redis"), (ATOMIC, "redis-atomic")):
+            client = self.client(database)
+            client.set("greeting", "hello", ex=9000)
+            client.set(LONG_KEY, "long")
+            client.rpush("{ann}:cart", "tea", "jam")
+            client.sadd("{ann}:tags", "new")
+            client.zadd("scores", {"ann": 1.5})
+            large = {f"field{i}": "v" * 100 for i in range(1500)}
+            client.hset("{bob}:large", mapping=large)
+            self.tool("put", "--bucket", bucket, "native", "record")
+
+            for key, expected in {"greeting": ("value", "string", True),
+                                  LONG_KEY: ("value", "string", False),
+                                  "{ann}:cart": ("value", "list", False),
+                                  "{bob}:large": ("value", "hash", False),
+                                  "{ann}:none": ("absent", None, False),
+                                  "{bob}:none": ("absent", None, False),
+                                  "native": ("value", None, False)}.items():
+                self.assertEqual(self.explain(bucket, key), expected, key)
+            self.assertIn("the Redis key is a zset, and does not expire",
+                          self.admin("explain", "--bucket", bucket, "scores"))
+
+            cart = ["{ann}:cart\t0\ttea", "{ann}:cart\t1\tjam"]
+            self.assertCountEqual(
+                self.tool("export", "--bucket", bucket).splitlines(),
+                ["greeting\thello", LONG_KEY + "\tlong", *cart, "{ann}:tags\tnew",
+                 "scores\tann\t1.5", "native\trecord",
+                 *(f"{{bob}}:large\t{field}\t{value}" for field, value in large.items())])
+            self.assertEqual(self.tool("export", "-b", bucket, "{ann}:cart").splitlines(), cart)
+            self.assertEqual(self.tool("export", "-b", bucket, LONG_KEY), LONG_KEY + "\tlong\n")
+            self.assertEqual(
+                json.loads(self.tool("export", "--json", "--bucket", bucket, "greeting")),
+                {"key": "greeting", "value": "hello", "type": "string",
+                 "expires_ms": client.execute_command("PEXPIRETIME", "greeting")})
+
+
+if __name__ == "__main__":
+    unittest.main()
