@@ -52,6 +52,28 @@ TEST_CASE("seeds are separated by commas and blanks") {
   CHECK(std::get<Arguments>(given).seeds == Seeds{"a:1", "b:2", "c:3"});
 }
 
+TEST_CASE("the words of a program arrive as they were typed") {
+  const std::vector<std::string> words = {"[",    "[0-9]", "[a,b]", "[]",     "",
+                                          "a,b",  "{}",    "%%",    "++",     "--",
+                                          "--x=", "-h",    "get",   "--json", "\xff"};
+  for (const char* command : {"lock", "elect"}) {
+    std::vector<const char*> line = {"coterie", "-s", "[::1]:7000,[::2]:1", command, "[k]", "--"};
+    for (const auto& word : words) line.push_back(word.c_str());
+    const auto given = parse_arguments(static_cast<int>(line.size()), line.data());
+    REQUIRE(std::holds_alternative<Arguments>(given));
+    CHECK(std::get<Arguments>(given).coordination.program == words);
+    CHECK(std::get<Arguments>(given).coordination.name == "[k]");
+    CHECK(std::get<Arguments>(given).seeds == std::vector<std::string>{"[::1]:7000", "[::2]:1"});
+  }
+  for (const auto& given : {parse({"lock", "job", "ls", "[ab]", "--wait", "1s"}),
+                            parse({"lock", "--", "job", "ls", "[ab]"})}) {
+    REQUIRE(std::holds_alternative<Arguments>(given));
+    CHECK(std::get<Arguments>(given).coordination.program ==
+          std::vector<std::string>{"ls", "[ab]"});
+  }
+  CHECK(std::holds_alternative<int>(parse({"lock", "job", "--"})));
+}
+
 TEST_CASE("options that exclude each other are refused") {
   for (const auto& given : {parse({"put", "--blind", "--context", "AQI=", "k", "v"}),
                             parse({"put", "--blind", "--context", "", "k", "v"}),
