@@ -82,6 +82,9 @@ inline constexpr std::size_t client_bytes = 256U << 20;
 inline constexpr std::size_t client_seeds = 64;
 // One get_many() or write_many() call has at most this many reads or writes in flight.
 inline constexpr std::size_t client_batch_window = 1024;
+// A client that ends says goodbye to at most this many registers, and waits at most this long.
+inline constexpr std::size_t client_goodbyes = 1024;
+inline constexpr auto client_goodbye_time = 250ms;
 
 inline constexpr std::size_t batch_writes = 1000;
 inline constexpr std::size_t batch_bytes = 1U << 20;
@@ -419,6 +422,8 @@ inline constexpr auto register_rest_most = 256ms;
 // The maximum number of clients whose answers a register remembers. These answers keep a retried
 // change from being executed twice.
 inline constexpr std::size_t register_clients = 1024;
+// A register keeps the ids of at most this many clients that have said goodbye.
+inline constexpr std::size_t register_ended_clients = 128;
 // A register remembers at most this many answers for one client, so that it can answer retries.
 inline constexpr std::size_t register_outcomes = 1024;
 inline constexpr auto register_outcome_kept = 5min;

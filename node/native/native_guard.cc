@@ -39,6 +39,7 @@ RecordUse use_of(const wire::Apply& apply) {
   if (apply.function == "redis") return {accounts::Role::write, apply.key.bucket};
   RecordUse use{accounts::Role::read, apply.key.bucket, apply.key.partition_key};
   if (apply.function == "range") return use;
+  if (apply.function == "goodbye") return {accounts::Role::write, use.bucket, use.partition_key};
   if (apply.function != "batch") return {};
   const auto batch = wire::decode_batch(apply.arguments);
   if (!batch || !batch->only_reads()) use.role = accounts::Role::write;

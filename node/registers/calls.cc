@@ -24,22 +24,35 @@ Result<Bytes> run_function(Draft& draft, const Call& call) {
   return result;
 }
 
+/// Returns the error for a call whose answer the register cannot remember. The client knows whether
+/// its earlier attempts are in doubt, so the error speaks only about this attempt.
+Error lack_of_room(const Call& call) {
+  return {.code = call.was_proposed ? ErrorCode::unknown_outcome : ErrorCode::overloaded,
+          .message =
+              "this partition key must remember too many answers of the last minutes: too many "
+              "clients change it at once, or were killed, or are too old to say that they end"};
+}
+
 /// Executes a call. For a retry of a change that was already executed, returns the saved result.
 Answer run_once(Draft& draft, const Call& call) {
   Answer answer{.request = call.request};
   Outcomes& outcomes = draft.outcomes();
+  if (call.function != nullptr && call.function->name == goodbye_function) {
+    outcomes.end(call.id.high);
+    return {call.request, draft.revision(), call.function->run(draft, call.arguments)};
+  }
   if (!call.only_reads) {
     if (auto known = outcomes.find(call.id)) {
       return {call.request, known->revision, std::move(known->result)};
     }
     outcomes.forget(call.id.high, call.answered_through);
-    if (!outcomes.has_room(call.id)) outcomes.forget_silent_clients();
+    outcomes.make_room(call.id);
   }
   if (!call.only_reads && outcomes.is_answered(call.id)) {
     answer.result = fail(ErrorCode::closed, "the client has had an answer to this call");
   } else if (!call.only_reads && !outcomes.has_room(call.id)) {
-    answer.result = fail(call.is_retry ? ErrorCode::unknown_outcome : ErrorCode::overloaded,
-                         "this partition key must remember too many answers of the last minutes");
+    answer.result = std::unexpected(lack_of_room(call));
+    answer.is_refused = true;
   } else if (call.function != nullptr) {
     answer.result = run_function(draft, call);
   }
@@ -83,6 +96,7 @@ bool Calls::run(Draft& draft) {
       break;
     }
     answers_.push_back(run_once(draft, call));
+    if (call.was_sent_again && !call.only_reads) draft.outcomes().pin(call.id.high);
     if (answers_.back().result) answer_bytes += answers_.back().result->size();
   }
   return must_propose || draft.is_changed();
@@ -90,7 +104,10 @@ bool Calls::run(Draft& draft) {
 
 void Calls::on_proposed() {
   for (std::size_t i = 0; i < in_round_; ++i) {
-    if (!calls_[i].only_reads) calls_[i].is_retry = true;
+    Call& call = calls_[i];
+    if (call.only_reads || answers_[i].is_refused) continue;
+    call.is_retry = true;
+    call.was_proposed = true;
   }
 }
 

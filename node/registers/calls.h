@@ -32,12 +32,18 @@ struct Call {
   /// If true, the register's newest contents are sent to all owners even if nothing changes.
   /// `function` may then be null.
   bool repairs = false;
+  /// True if the client or a node has sent the call more than once (Outcomes::pin()).
+  bool was_sent_again = false;
+  /// True if this coordinator has sent the owners a register in which the call is executed.
+  bool was_proposed = false;
 };
 
 struct Answer {
   RequestNumber request = 0;
   std::uint64_t revision = 0;
   Result<Bytes> result;
+  /// True if the call did not run, because the register has no room for its answer.
+  bool is_refused = false;
 };
 
 /// The unanswered calls on one register, in the order of their arrival. A *round* is one attempt to

@@ -172,6 +172,11 @@ Result<Bytes> run_range(Draft& draft, BytesView arguments) {
   return wire::encode(reply);
 }
 
+/// A goodbye changes no record. Calls::run() has the register forget the caller.
+Result<Bytes> run_goodbye(Draft& /*draft*/, BytesView /*arguments*/) {
+  return Bytes();
+}
+
 bool always(BytesView /*arguments*/) {
   return true;
 }
@@ -188,6 +193,7 @@ const Function* find_function(std::string_view name, std::span<const Function> m
       Function{.name = "range", .run = run_range, .only_reads = always},
       Function{.name = "backup", .run = run_backup, .only_reads = always},
       Function{.name = "restore", .run = run_restore, .only_reads = never},
+      Function{.name = goodbye_function, .run = run_goodbye, .only_reads = never},
   };
   for (const auto table : {std::span<const Function>(functions), more}) {
     for (const auto& function : table) {

@@ -22,6 +22,9 @@ struct Function {
   bool (*only_reads)(BytesView arguments);
 };
 
+/// The name of the function with which a client says that it has ended (Outcomes::end()).
+inline constexpr std::string_view goodbye_function = "goodbye";
+
 /// Looks up a function by name in the list in functions.cc, and then in `more`. Returns null if it
 /// is not found.
 [[nodiscard]] const Function* find_function(std::string_view name,

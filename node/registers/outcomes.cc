@@ -2,11 +2,25 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
 #include <utility>
 
 #include "base/limits.h"
 
 namespace coterie::registers {
+namespace {
+
+/// The `answered_through` of a client that has ended. No change of this client is executed again.
+constexpr auto all_changes = std::numeric_limits<std::uint64_t>::max();
+
+/// A pinned client has an outcome with this number, which no change has.
+constexpr auto pin_number = all_changes;
+
+bool has_ended(const RegisterClient& client) {
+  return client.answered_through == all_changes;
+}
+
+}  // namespace
 
 Outcomes::Outcomes(std::vector<RegisterClient>& clients, std::uint64_t now_ms)
     : clients_(clients), now_ms_(now_ms) {
@@ -19,6 +33,35 @@ void Outcomes::forget_silent_clients() {
     return each.time_ms + kept < now_ms_;
   };
   if (std::erase_if(clients_, is_silent) != 0) count_bytes();
+}
+
+void Outcomes::end(std::uint64_t client) {
+  RegisterClient* known = find_client(client);
+  if (known == nullptr || has_ended(*known) || find({.high = client, .low = pin_number})) return;
+  known->time_ms = std::max(known->time_ms, now_ms_);
+  if (std::cmp_greater_equal(std::ranges::count_if(clients_, has_ended),
+                             limits::register_ended_clients)) {
+    forget_oldest_ended();
+  }
+  forget(client, all_changes);
+  has_news_ = true;
+}
+
+void Outcomes::pin(std::uint64_t client) {
+  const RequestId id{.high = client, .low = pin_number};
+  if (find_client(client) != nullptr && !is_answered(id) && !find(id)) remember(id, 0, Bytes());
+}
+
+void Outcomes::make_room(RequestId id) {
+  if (!has_room(id)) forget_silent_clients();
+  if (!has_room(id) && find_client(id.high) == nullptr) forget_oldest_ended();
+}
+
+void Outcomes::forget_oldest_ended() {
+  const auto oldest = std::ranges::min_element(clients_, {}, [](const RegisterClient& each) {
+    return std::pair(!has_ended(each), each.time_ms);
+  });
+  if (oldest != clients_.end() && has_ended(*oldest)) clients_.erase(oldest);
 }
 
 void Outcomes::count_bytes() {
@@ -75,6 +118,7 @@ void Outcomes::remember(RequestId id, std::uint64_t revision, const Result<Bytes
   reply += static_cast<char>(result ? 0 : std::to_underlying(result.error().code));
   reply += result ? *result : result.error().message;
   bytes_ += reply.size();
+  has_news_ = true;
   auto at = std::ranges::lower_bound(clients_, id.high, {}, &RegisterClient::id);
   if (at == clients_.end() || at->id != id.high) at = clients_.insert(at, {.id = id.high});
   at->time_ms = std::max(at->time_ms, now_ms_);

@@ -32,6 +32,14 @@ class Outcomes {
   /// including `answered_through`. The client has already received these answers.
   void forget(std::uint64_t client, std::uint64_t answered_through);
   void forget_silent_clients();
+  /// Notes that `client` has ended, and that no attempt of its changes is under way. Its answers
+  /// are discarded. Its id is kept for a while, but gives way to newer clients.
+  void end(std::uint64_t client);
+  /// Makes end() ignore this client, because another attempt of its change may be under way. The
+  /// client does not know that if a node has repeated the change.
+  void pin(std::uint64_t client);
+  /// Forgets the clients that are no longer needed, until a change with this id has room.
+  void make_room(RequestId id);
   /// Returns true if the client already has the answer to this change. The request is then a
   /// delayed duplicate, and must not be executed.
   [[nodiscard]] bool is_answered(RequestId id) const;
@@ -39,17 +47,19 @@ class Outcomes {
   /// of answers per client and the total size are all limited.
   [[nodiscard]] bool has_room(RequestId id) const;
   void remember(RequestId id, std::uint64_t revision, const Result<Bytes>& result);
-  /// Returns true if a new answer has been stored through this object.
-  [[nodiscard]] bool has_news() const { return !replies_.empty(); }
+  /// Returns true if a new answer or the end of a client has been stored through this object.
+  [[nodiscard]] bool has_news() const { return has_news_; }
 
  private:
   void count_bytes();
+  void forget_oldest_ended();
   [[nodiscard]] RegisterClient* find_client(std::uint64_t id) const;
 
   std::vector<RegisterClient>& clients_;
   std::uint64_t now_ms_;
   std::size_t bytes_ = 0;  // the size of all remembered replies
   std::forward_list<Bytes> replies_;
+  bool has_news_ = false;
 };
 
 }  // namespace coterie::registers

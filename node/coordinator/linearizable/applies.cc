@@ -92,7 +92,8 @@ void Applies::start(const Start& start, const Now& now) {
        .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
        .revision_base = start.bucket.revision_base,
        .only_reads = only_reads,
-       .is_retry = start.apply.age_ms != 0},
+       .is_retry = start.apply.age_ms != 0,
+       .was_sent_again = start.apply.age_ms != 0},
       now);
 }
 

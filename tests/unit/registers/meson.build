@@ -1,3 +1,3 @@
-test('unit registers', executable('unit_registers', 'functions_test.cc', 'pages_test.cc',
+test('unit registers', executable('unit_registers', 'calls_test.cc', 'functions_test.cc', 'pages_test.cc',
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, base, wire, storage, registers]))

@@ -1,0 +1,106 @@
+#include "node/registers/calls.h"
+
+#include <doctest/doctest.h>
+
+#include <cstdint>
+
+#include "base/limits.h"
+#include "base/wire/batch.h"
+
+namespace coterie::registers::calls_test {
+namespace {
+
+Call addition(std::uint64_t client) {
+  wire::Batch batch;
+  batch.steps.push_back({.action = wire::Action::add, .amount = 1});
+  return {.request = client,
+          .function = find_function("batch"),
+          .arguments = wire::encode(batch),
+          .id = {.high = client, .low = 1}};
+}
+
+Call goodbye(std::uint64_t client) {
+  return {.function = find_function(goodbye_function), .id = {.high = client, .low = 2}};
+}
+
+/// Runs one call in a round of its own.
+Answer run(Draft& draft, Call call) {
+  Calls calls;
+  calls.add(std::move(call));
+  calls.begin_round();
+  (void)calls.run(draft);
+  return calls.end_round().at(0);
+}
+
+Register full_register() {
+  Register full;
+  for (std::uint64_t id = 1; id <= limits::register_clients; ++id) {
+    full.clients.push_back({.id = id});
+  }
+  return full;
+}
+
+constexpr std::uint64_t newcomer = 5000;
+
+}  // namespace
+
+TEST_CASE("a client that has ended makes room in a full register") {
+  Draft draft(full_register(), {});
+  CHECK(run(draft, addition(newcomer)).result.error().code == ErrorCode::overloaded);
+  CHECK(run(draft, goodbye(newcomer)).result);
+  CHECK_FALSE(draft.is_changed());
+  CHECK(run(draft, goodbye(7)).result);
+  CHECK(draft.is_changed());
+  CHECK(draft.revision() == 0);
+  CHECK(run(draft, addition(7)).result.error().code == ErrorCode::closed);
+  CHECK(run(draft, addition(newcomer)).result);
+  CHECK_FALSE(run(draft, addition(newcomer + 1)).result);
+}
+
+TEST_CASE("a client is not forgotten if a node has sent its change twice") {
+  for (const bool has_first_run : {false, true}) {
+    Draft draft({}, {});
+    if (has_first_run) REQUIRE(run(draft, addition(newcomer)).result);
+    Call again = addition(newcomer);
+    again.was_sent_again = true;
+    const Answer answer = run(draft, again);
+    REQUIRE(run(draft, goodbye(newcomer)).result);
+    const Answer late = run(draft, addition(newcomer));
+    REQUIRE(late.result);
+    CHECK(*late.result == *answer.result);
+    CHECK(decode_register("key", encode_register("key", draft.close({.counter = 1}))));
+  }
+}
+
+TEST_CASE("a register keeps only a few clients that have ended") {
+  Draft draft({}, {});
+  for (std::uint64_t client = 1; client <= 2 * limits::register_ended_clients; ++client) {
+    REQUIRE(run(draft, addition(client)).result);
+    REQUIRE(run(draft, goodbye(client)).result);
+  }
+  const Bytes stored = encode_register("key", draft.close({.counter = 1}));
+  CHECK(decode_register("key", stored)->clients.size() == limits::register_ended_clients);
+}
+
+TEST_CASE("a full register calls an outcome unknown only if it has proposed the change") {
+  Draft full(full_register(), {});
+  Call retry = addition(newcomer);
+  retry.is_retry = true;
+  CHECK(run(full, retry).result.error().code == ErrorCode::overloaded);
+
+  // The first round is proposed and lost. The second one finds the register full.
+  for (const bool had_room : {false, true}) {
+    Calls calls;
+    calls.add(addition(newcomer));
+    Draft first(had_room ? Register{} : full_register(), {});
+    calls.begin_round();
+    (void)calls.run(first);
+    calls.on_proposed();
+    calls.begin_round();
+    (void)calls.run(full);
+    CHECK(calls.end_round().at(0).result.error().code ==
+          (had_room ? ErrorCode::unknown_outcome : ErrorCode::overloaded));
+  }
+}
+
+}  // namespace coterie::registers::calls_test
