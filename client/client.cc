@@ -83,6 +83,9 @@ class Client::Impl {
   ~Impl() { close(); }
 
   void close() {
+    (void)wait<bool>([](ClientCore& core, Callback<bool> done) {
+      core.say_goodbye([done = std::move(done)]() mutable { done(true); });
+    });
     if (thread_.joinable()) {
       loop_.stop();
       thread_.join();

@@ -40,6 +40,9 @@ class Client final {
   Client& operator=(Client&& other) noexcept;
   /// Fails all calls in progress with `closed`, then closes the connections. The callbacks run
   /// before the destructor returns. If a callback starts another call, that call fails at once.
+  ///
+  /// A client that has changed keys of linearizable buckets first tells their owners that they may
+  /// forget it. It waits at most limits::client_goodbye_time for that.
   ~Client();
 
   // Blocking calls. docs/guides/sdk.md lists their errors. After a failed write, in_doubt() tells

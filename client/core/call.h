@@ -35,6 +35,8 @@ struct ApplyCall {
   Batch batch;
   ApplyOptions options;
   Callback<Applied> done;
+  /// If true, the batch has no steps. The call tells the register that this client has ended.
+  bool is_goodbye = false;
 };
 
 /// A request for one page of a scan. All records of a page are in one partition.
@@ -99,12 +101,14 @@ struct Call {
   /// owner.
   std::uint64_t change = 0;
   Instant first_sent;  // when the first attempt was sent; set only for a change of a register
+  /// The last attempt of such a change that was not marked as a retry (ChangeName::age_ms).
+  TryId first_try;
 
   [[nodiscard]] bool is_write() const {
     if (const auto* backup = std::get_if<BackupCall>(&request)) return backup->request.is_restore;
     const auto* apply = std::get_if<ApplyCall>(&request);
     return std::holds_alternative<WriteCall>(request) ||
-           (apply != nullptr && !only_reads(apply->batch));
+           (apply != nullptr && (apply->is_goodbye || !only_reads(apply->batch)));
   }
   /// Returns true if retries of this call may have to go to one particular node. This holds for
   /// writes without a change number, as in buckets that are not linearizable. Once a node may have

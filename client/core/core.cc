@@ -31,6 +31,9 @@ constexpr std::chrono::milliseconds answer_margin_most = 100ms;
 /// latency. The client waits at least RetryOptions::read_attempt before it concludes that.
 constexpr int slow_answers = 4;
 
+/// A refused log-in is tried at other nodes, because one node may not know a new password yet.
+constexpr std::uint32_t log_in_tries = 3;
+
 std::uint32_t wire_deadline_ms(Duration left) {
   const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left);
   const auto margin = std::min(left_ms / 10, answer_margin_most);
@@ -69,21 +72,41 @@ void ClientCore::attach(Transport& transport) {
   source_.attach(transport);
 }
 
+void ClientCore::say_goodbye(std::move_only_function<void()> done) {
+  if (is_ending_) return done();
+  fail_all();
+  for (ApplyCall& goodbye : goodbyes_.take()) start(std::move(goodbye), std::nullopt);
+  if (calls_.empty()) return done();
+  goodbye_timer_ = env_.timers.start(limits::client_goodbye_time, [this] { call_idle(); });
+  when_idle(std::move(done));
+}
+
 void ClientCore::close() {
   if (std::exchange(is_closed_, true)) return;
   env_.timers.cancel(wake_);
+  env_.timers.cancel(goodbye_timer_);
   source_.stop();
   links_.stop();
+  fail_all();
+  auto ready = std::exchange(ready_, {});
+  for (auto& done : ready) done(std::unexpected(closed_error()));
+  call_idle();
+}
+
+void ClientCore::fail_all() {
+  is_ending_ = true;
   std::vector<CallId> ids = calls_.ids();
   std::ranges::sort(ids);
   for (const auto id : ids) {
     Call& call = *calls_.find(id);
     ++counters_.failed;
     if (call.is_write()) ++counters_.in_doubt;
+    if (call.state == Call::State::sent) call.is_in_doubt = true;
     fail_with(take_out(call), closed_error());
   }
-  auto ready = std::exchange(ready_, {});
-  for (auto& done : ready) done(std::unexpected(closed_error()));
+}
+
+void ClientCore::call_idle() {
   auto idle = std::exchange(idle_, {});
   for (auto& done : idle) done();
 }
@@ -166,7 +189,7 @@ void ClientCore::when_idle(std::move_only_function<void()> done) {
 void ClientCore::start(Call::Request request, std::optional<std::chrono::milliseconds> deadline,
                        const Result<void>& checked) {
   ++counters_.calls;
-  if (is_closed_) {
+  if (is_ending_ && !is_goodbye(request)) {
     ++counters_.failed;
     return fail_with(std::move(request), closed_error());
   }
@@ -245,9 +268,7 @@ void ClientCore::settle() {
     start_queued();
     links_.pump();
   } while (may_start());
-  if (!calls_.empty() || idle_.empty()) return;
-  auto idle = std::exchange(idle_, {});
-  for (auto& done : idle) done();
+  if (calls_.empty() && !idle_.empty()) call_idle();
 }
 
 void ClientCore::on_ring(const Ring& /*before*/) {
@@ -256,7 +277,7 @@ void ClientCore::on_ring(const Ring& /*before*/) {
 }
 
 void ClientCore::on_unreachable(const Error& why) {
-  if (source_.is_known()) return;  // calls can still use the cached ring
+  if (source_.is_known()) return causes_.on_unreachable(why);  // calls still use the cached ring
   const Event event(*this);
   auto ready = std::exchange(ready_, {});
   for (auto& done : ready) done(std::unexpected(why));
@@ -299,6 +320,10 @@ void ClientCore::on_timer(CallId id) {
 }
 
 void ClientCore::shed(Call& call) {
+  // The call has waited because of load only if its node answers.
+  if (auto why = links_.obstacle(call.target, patience(call.target), env_.clock.now())) {
+    return finish(call, *std::move(why));
+  }
   ++counters_.shed;
   finish(call,
          {.code = ErrorCode::overloaded,
@@ -320,7 +345,6 @@ void ClientCore::expire(Call& call) {
   } else if (call.last_error) {
     message += "; before that: " + reason(call).message;
   }
-  if (call.change != 0 && !call.asked.empty()) call.is_in_doubt = true;
   const bool was_unreachable = call.asked.empty() && call.last_error;
   finish(call, {.code = was_unreachable ? ErrorCode::unavailable : ErrorCode::expired,
                 .message = std::move(message)});
@@ -328,10 +352,13 @@ void ClientCore::expire(Call& call) {
 
 void ClientCore::finish(Call& call, Error error) {
   ++counters_.failed;
+  error = causes_.explain(call, std::move(error));
   // If an owner refuses a register change with a final error, we know that no earlier attempt was
   // executed either. Had one been executed, even by another owner, this owner would have recognised
-  // the request as a retry.
-  const bool is_decided = call.change != 0 && error.code != ErrorCode::expired &&
+  // the request as a retry. A refusal of the user comes before that check.
+  const bool is_denied =
+      error.code == ErrorCode::unauthenticated || error.code == ErrorCode::forbidden;
+  const bool is_decided = call.change != 0 && error.code != ErrorCode::expired && !is_denied &&
                           executed(error.code) == Executed::no && !retryable(error.code);
   if (call.is_in_doubt && !is_decided) {
     ++counters_.in_doubt;
@@ -352,7 +379,10 @@ Call::Request ClientCore::take_out(Call& call) {
   if (call.state == Call::State::waiting) links_.withdraw(call.target, call.id);
   bytes_ -= call.bytes;
   if (call.is_started) --started_;
-  if (call.change != 0) changes_.end(call.change);
+  if (call.change != 0) {
+    changes_.end(call.change);
+    goodbyes_.on_change_ended(call);
+  }
   Call::Request request = std::move(call.request);
   calls_.erase(call.id);
   return request;
@@ -360,6 +390,7 @@ Call::Request ClientCore::take_out(Call& call) {
 
 void ClientCore::on_open(ConnectionId connection, const wire::Hello& theirs) {
   const Event event(*this);
+  causes_.on_open();
   if (source_.on_open(connection) || !links_.owns(connection)) return;
   links_.on_open(connection, theirs);
 }
@@ -383,7 +414,10 @@ void ClientCore::on_frame(ConnectionId connection, const wire::FrameHeader& head
 
 void ClientCore::on_closed(ConnectionId connection, const Error& why) {
   const Event event(*this);
-  if (!source_.on_closed(connection, why)) links_.on_closed(connection, why);
+  causes_.on_closed(why);
+  if (source_.on_closed(connection, why)) return;
+  links_.on_closed(connection, why);
+  source_.reconnect();
 }
 
 void ClientCore::route(Call& call) {
@@ -528,13 +562,13 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
     call.change = changes_.begin();
     call.first_sent = now;
   }
+  if (!call.is_in_doubt) call.first_try = try_id;
   const auto age = std::chrono::ceil<std::chrono::milliseconds>(now - call.first_sent).count();
-  const bool is_first = call.asked.size() == 1;
   return encode_apply(
       call.request, bucket.id,
       {.id = changes_.id(call.change),
        .answered_through = changes_.answered_through(),
-       .age_ms = is_first ? 0 : static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1)),
+       .age_ms = call.is_in_doubt ? static_cast<std::uint32_t>(std::max<std::int64_t>(age, 1)) : 0,
        .follows_silence = follows_silence},
       envelope);
 }
@@ -586,7 +620,12 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
       call != nullptr && call->state == Call::State::sent && call->current == sent.id;
   // The reply may belong to an earlier attempt of the call. Such a late reply is still used if it
   // reports success, and ignored if it is an error.
-  if (call == nullptr || (is_error && !is_current)) {
+  //
+  // The first attempt of a change is an exception. If it wrote nothing, the register does not
+  // remember it, and a retry that is under way may still take effect.
+  const bool is_overtaken =
+      call != nullptr && sent.id == call->first_try && sent.id != call->current;
+  if (call == nullptr || (is_error && !is_current) || is_overtaken) {
     ++counters_.replies_late;
     return;
   }
@@ -626,6 +665,7 @@ void ClientCore::on_failure(Call& call, Error error, bool was_sent) {
   // Do not repeat a write at a fallback. The fallback may forward it to an owner that does not know
   // the request id, and that owner would store the write a second time.
   if (next == NextTry::same_node && !is_owner(call)) next = NextTry::none;
+  if (error.code == ErrorCode::unauthenticated && call.tries >= log_in_tries) next = NextTry::none;
   if (call.is_write() && leaves_in_doubt(failure)) call.is_in_doubt = true;
   if (error.code == ErrorCode::not_owner || error.code == ErrorCode::stale_configuration ||
       error.code == ErrorCode::unknown_bucket) {
@@ -673,11 +713,13 @@ void ClientCore::try_after(Call& call, Duration pause) {
   arm(call, call.next_step, now);
 }
 
+Duration ClientCore::patience(const Target& target) const {
+  return std::max<Duration>(options_.retry.read_attempt, slow_answers * links_.latency(target));
+}
+
 /// Returns true if the link has been waiting for an answer much longer than it usually does.
 bool ClientCore::is_silent(const Target& target, Instant now) const {
-  const Duration patience =
-      std::max<Duration>(options_.retry.read_attempt, slow_answers * links_.latency(target));
-  return links_.is_silent(target, patience, now);
+  return links_.is_silent(target, patience(target), now);
 }
 
 /// Handles a call that has been queued on its link for too long. If the link is unresponsive, moves

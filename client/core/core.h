@@ -16,8 +16,10 @@
 #include "client/callback.h"
 #include "client/core/call.h"
 #include "client/core/call_table.h"
+#include "client/core/causes.h"
 #include "client/core/change_numbers.h"
 #include "client/core/exchange.h"
+#include "client/core/goodbyes.h"
 #include "client/core/links.h"
 #include "client/core/node_health.h"
 #include "client/core/retry_budget.h"
@@ -49,6 +51,9 @@ class ClientCore final : public TransportHandler, private LinkUser {
   /// Starts fetching the ring from the seed nodes. Must be called once, before any other function.
   /// The transport must stay alive until close().
   void attach(Transport& transport);
+  /// Fails all calls with `closed`, and tells the registers that this client has changed that they
+  /// may forget it. Calls `done` once, within limits::client_goodbye_time. Call close() afterwards.
+  void say_goodbye(std::move_only_function<void()> done);
   /// Fails all calls with `closed` and closes the connections. Later calls fail at once.
   void close();
 
@@ -102,6 +107,8 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void note_silence(const Call& call, Instant now);
   void note_late_error(const Call& call, ErrorCode code, Instant now);
   [[nodiscard]] bool comes_too_late(const Call& call, Instant now) const;
+  void fail_all();
+  void call_idle();
   void wake();
   void settle();
   [[nodiscard]] bool may_start() const;
@@ -134,6 +141,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void on_failure(Call& call, Error error, bool was_sent);
   void on_silence(Call& call);
   void look_for_other(Call& call, Instant now);
+  [[nodiscard]] Duration patience(const Target& target) const;
   [[nodiscard]] bool is_silent(const Target& target, Instant now) const;
   void try_again(Call& call, NextTry where, bool was_sent);
   void try_after(Call& call, Duration pause);
@@ -149,6 +157,10 @@ class ClientCore final : public TransportHandler, private LinkUser {
   Links links_;
   NodeHealth health_;
   ChangeNumbers changes_;
+  Causes causes_{links_, source_};
+  Goodbyes goodbyes_;
+  TimerId goodbye_timer_;
+  bool is_ending_ = false;  // true once say_goodbye() or close() is called
   bool is_closed_ = false;
   int events_ = 0;  // how many nested event handlers are running; see Event
   bool is_waking_ = false;

@@ -147,6 +147,7 @@ Result<Reply> read_applied(const Call::Request& request, BytesView body) {
   if (!reply) return std::unexpected(reply.error());
   if (const auto* scan = std::get_if<ScanCall>(&request)) return read_range(*scan, reply->result);
   if (std::holds_alternative<BackupCall>(request)) return Bytes(reply->result);
+  if (is_goodbye(request)) return Applied{};
   const auto batch = wire::decode_batch_reply(reply->result);
   if (!batch) return std::unexpected(batch.error());
   if (batch->results.empty()) return fail(ErrorCode::corrupt, "the answer names no record");
@@ -254,6 +255,11 @@ Result<Reply> read_backup_page(BytesView body) {
 
 }  // namespace
 
+bool is_goodbye(const Call::Request& request) {
+  const auto* apply = std::get_if<ApplyCall>(&request);
+  return apply != nullptr && apply->is_goodbye;
+}
+
 const std::string& bucket_of(const Call::Request& request) {
   return std::visit(
       Visitor{[](const GetCall& get) -> const std::string& { return get.key.bucket; },
@@ -304,6 +310,7 @@ std::size_t bytes_of(const Call::Request& request) {
 }
 
 Result<void> validate(const Call::Request& request) {
+  if (is_goodbye(request)) return {};
   const auto quorum =
       std::visit(Visitor{[](const WriteCall& write) { return validate(write.options.w); },
                          [](const ApplyCall&) { return Result<void>(); },
@@ -388,6 +395,10 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
   } else {
     const Batch& wanted = std::get<ApplyCall>(request).batch;
     apply.key.partition_key = wanted.partition_key;
+    if (is_goodbye(request)) {
+      apply.function = "goodbye";
+      return wire::encode(apply, envelope);
+    }
     if (wanted.after_revision) apply.until_revision = *wanted.after_revision + 1;
     for (const Change& step : wanted.steps) batch.steps.push_back(wire_step(step));
   }

@@ -12,6 +12,7 @@
 
 namespace coterie::client {
 
+[[nodiscard]] bool is_goodbye(const Call::Request& request);
 /// Returns the name of the bucket that a request is for.
 [[nodiscard]] const std::string& bucket_of(const Call::Request& request);
 /// Returns the partition that a request is for.
@@ -31,7 +32,8 @@ struct ChangeName {
   /// All of this client's changes up to and including this sequence number have finished. The
   /// client will not retry them.
   std::uint64_t answered_through = 0;
-  std::uint32_t age_ms = 0;  ///< the time since the request's first attempt; 0 on that attempt
+  /// The time since the request's first attempt; 0 if no earlier attempt can have been executed.
+  std::uint32_t age_ms = 0;
   /// True if the previous attempt went to a node that did not answer. The owner that receives this
   /// retry must then coordinate the request itself, instead of forwarding it to the silent node.
   bool follows_silence = false;

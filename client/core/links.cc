@@ -234,28 +234,45 @@ void Links::on_closed(ConnectionId connection, const Error& why) {
     ++env_.counters.dials_failed;
   }
   ++link.losses;
-  const bool was_reached = link.was_open || why.code == ErrorCode::refused ||
-                           why.code == ErrorCode::unauthenticated ||
-                           why.code == ErrorCode::overloaded;
-  lose(link, was_reached ? why : unreached(link, why.message),
+  link.was_reached = link.was_open || why.code == ErrorCode::refused ||
+                     why.code == ErrorCode::unauthenticated || why.code == ErrorCode::overloaded;
+  lose(link, link.was_reached ? why : unreached(link, why.message),
        dial_backoff.pause(link.losses, random_));
 }
 
 Error Links::unreached(const Link& link, const std::string& why) const {
   const auto* node = ring_.node(link.target.node);
   const auto address = node != nullptr && node->address ? node->address->text() : "no address";
-  return {
-      .code = ErrorCode::unavailable,
-      .message = ring_.told_by + " says that node " + short_name(link.target.node) + " is at " +
-                 address + ", which does not answer" + (why.empty() ? "" : " (" + why + ")") +
-                 ". If clients must use another address, set advertise.client in the configuration "
-                 "of that node"};
+  return {.code = ErrorCode::unavailable,
+          .message = ring_.told_by + " says that node " + short_name(link.target.node) + " is at " +
+                     address + ", which does not answer" + (why.empty() ? "" : " (" + why + ")")};
 }
 
 std::optional<Error> Links::unreached(const Target& target) const {
   const Link* link = find(target);
-  if (link == nullptr || link->was_open) return std::nullopt;
+  if (link == nullptr || link->was_open || link->was_reached) return std::nullopt;
   return unreached(*link, "");
+}
+
+std::optional<Error> Links::obstacle(const Target& target, Duration time, Instant now) const {
+  const Link* link = find(target);
+  if (link == nullptr || (link->is_open && !is_silent(target, time, now))) return std::nullopt;
+  return Error{.code = ErrorCode::unavailable,
+               .message = "node " + short_name(target.node) + " at " + link->dialled.text() +
+                          (link->is_open ? " has stopped answering" : " cannot be reached")};
+}
+
+bool Links::has_open() const {
+  return std::ranges::any_of(links_, [](const auto& each) { return each.second->is_open; });
+}
+
+bool Links::doubts_address(const Target& target) const {
+  const auto has_worked = [](const auto& each) {
+    return each.second->was_open || each.second->was_reached;
+  };
+  const auto* node = ring_.node(target.node);
+  return find(target) != nullptr && node != nullptr && node->liveness == wire::Liveness::alive &&
+         std::ranges::none_of(links_, has_worked);
 }
 
 /// Closes the connection to a node that has died or changed its address.

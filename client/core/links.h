@@ -90,6 +90,13 @@ class Links {
   /// If no connection to the target has ever been open, returns an error that names its address and
   /// the node that reported this address. Otherwise returns nullopt.
   [[nodiscard]] std::optional<Error> unreached(const Target& target) const;
+  /// Returns an error if the target has no open connection, or has been silent for `time`.
+  [[nodiscard]] std::optional<Error> obstacle(const Target& target, Duration time,
+                                              Instant now) const;
+  [[nodiscard]] bool has_open() const;
+  /// Returns true if the ring calls the target's node alive, but neither this node nor any other
+  /// has ever answered at the address that the ring gives.
+  [[nodiscard]] bool doubts_address(const Target& target) const;
   /// Returns true if requests are in flight and no answer has arrived for `time`.
   [[nodiscard]] bool is_silent(const Target& target, Duration time, Instant now) const;
 
@@ -125,7 +132,8 @@ class Links {
     bool is_leaving = false;  // the node is stopping, so it gets no new requests
     // True if this link is queued in touched_, to be checked for requests that it can send.
     bool is_touched = false;
-    bool was_open = false;  // true if a connection to the node's current address was ever open
+    bool was_open = false;     // true if a connection to the node's current address was ever open
+    bool was_reached = false;  // true if a node has answered, even with a refusal
     RunId run;
     std::uint32_t losses = 0;
     Instant retry_at;

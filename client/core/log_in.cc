@@ -37,6 +37,7 @@ void LogIns::on_frame(ConnectionId connection, const wire::FrameHeader& header, 
   if (header.kind == wire::Kind::log_in_reply) {
     const auto ended = waiting_.extract(connection);
     timers_.cancel(ended.mapped().timer);
+    was_accepted_ = true;
     return handler_.on_open(connection, ended.mapped().theirs.view());
   }
   if (header.kind != wire::Kind::error) {
@@ -44,6 +45,12 @@ void LogIns::on_frame(ConnectionId connection, const wire::FrameHeader& header, 
   }
   const auto refusal = wire::decode<wire::ErrorReply>(body);
   if (!refusal) return give_up(connection, refusal.error());
+  if (was_accepted_ && refusal->code == ErrorCode::unauthenticated) {
+    return give_up(connection,
+                   {.code = refusal->code,
+                    .message = "the cluster no longer accepts the user \"" + account_.user +
+                               "\": the user was deleted or disabled, or has another password"});
+  }
   give_up(connection, {.code = refusal->code,
                        .message = Bytes(refusal->message),
                        .retry_after_ms = refusal->retry_after_ms});

@@ -39,6 +39,7 @@ class LogIns final : public TransportHandler {
   Timers& timers_;
   TransportHandler& handler_;
   Transport* transport_ = nullptr;
+  bool was_accepted_ = false;  // true if a log-in has ever succeeded
   std::map<ConnectionId, Waiting> waiting_;
 };
 

@@ -186,10 +186,11 @@ void RingSource::end_round() {
   if (denial_) return events_.on_unreachable(Error(*denial_));
   std::string all;
   for (const auto& failure : failures_) all += (all.empty() ? "" : "; ") + failure;
-  events_.on_unreachable({.code = ErrorCode::unavailable,
-                          .message = "cannot reach any node of the cluster (" + all +
-                                     "). Check that the nodes are running, and that each seed is "
-                                     "the client address (listen.client) of a node"});
+  std::string message =
+      "cannot reach any node of the cluster (" + all + "). Check that the nodes are running";
+  if (!is_known())
+    message += ", and that each seed is the client address (listen.client) of a node";
+  events_.on_unreachable({.code = ErrorCode::unavailable, .message = std::move(message)});
 }
 
 void RingSource::on_silence() {

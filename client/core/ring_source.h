@@ -43,7 +43,12 @@ class RingSource {
   void stop();
   /// Requests the ring now, unless a request is already in flight.
   void refresh();
+  /// Looks for another node now if the connection is lost. That shows whether any node still runs.
+  void reconnect() {
+    if (!is_open_ && rounds_failed_ == 0) refresh();
+  }
 
+  [[nodiscard]] bool is_connected() const { return is_open_; }
   [[nodiscard]] bool is_known() const { return ring_.epoch != nullptr; }
   [[nodiscard]] const Ring& ring() const { return ring_; }
 

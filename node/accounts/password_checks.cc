@@ -127,7 +127,8 @@ bool PasswordChecks::check_next() {
   }
   lock.lock();
   if (hash->empty()) {
-    hash = fail(ErrorCode::unauthenticated, "the user's name or the password is wrong");
+    hash = fail(ErrorCode::unauthenticated,
+                "the user's name or the password is wrong, or the user is deleted or disabled");
   } else {
     if (proven_.size() >= 2 * limits::users * limits::passwords_a_user) proven_.clear();
     proven_[*hash] = fingerprint(password, secret_);

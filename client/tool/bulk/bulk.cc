@@ -93,7 +93,8 @@ void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run&
   const Tally& tally = flow.tally();
   const std::uint64_t done = flow.settled_records();
   if (!flow.is_stopped() || done == records_left(file)) return;
-  const std::string why = run.signal != 0 ? "interrupted" : "the cluster stays unavailable";
+  std::string why = run.outcome ? "the cluster stays unavailable" : "stopped by an error";
+  if (run.signal != 0) why = "interrupted";
   const std::uint64_t skip = file.skipped() + done;
   // Without --skip-lines, --skip would count lines in such a file.
   const bool has_flaws = file.title_lines() > 0 || file.problems().count > 0;

@@ -31,7 +31,7 @@ Result<void> RecordFlow::step() {
       perform(due);
     }
   }
-  if (no_bucket_) return std::unexpected(*no_bucket_);
+  if (fatal_) return std::unexpected(*fatal_);
   while (!is_at_end_ && jobs_.size() < options_.in_flight) {
     auto record = parts_.source();
     if (!record || !*record) is_at_end_ = true;
@@ -100,10 +100,15 @@ void RecordFlow::failed(Job& job, const Error& error) {
   // The client has already refreshed the ring and still cannot find the bucket, so a retry would
   // not help.
   if (error.code == ErrorCode::unknown_bucket) {
-    no_bucket_ = error;
+    fatal_ = error;
     is_at_end_ = true;
     ++tally_.failed;
     return end(job);
+  }
+  if (error.code == ErrorCode::unauthenticated) {
+    fatal_ = error;
+    stop();
+    return give_up(job);
   }
   // `expired` means only that this request took too long, so another try may succeed.
   const bool may_pass = retryable(error.code) || error.code == ErrorCode::expired;

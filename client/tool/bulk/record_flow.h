@@ -90,7 +90,7 @@ class RecordFlow {
   RecordFlow(const Options& options, Parts parts) : options_(options), parts_(std::move(parts)) {}
 
   /// Starts work on new records, and retries failed records whose retry delay has passed. Returns
-  /// an error if the input cannot be read, or if the bucket does not exist (`unknown_bucket`).
+  /// an error if the input cannot be read, the bucket does not exist, or the user is refused.
   /// After an error, records in progress are finished but no new ones are started.
   [[nodiscard]] Result<void> step();
   [[nodiscard]] bool is_done() const { return is_at_end_ && jobs_.empty(); }
@@ -130,7 +130,7 @@ class RecordFlow {
   Parts parts_;
   Tally tally_;
   bool is_at_end_ = false;
-  std::optional<Error> no_bucket_;
+  std::optional<Error> fatal_;  // an error that every further record would get, too
   std::uint64_t last_id_ = 0;
   std::unordered_map<std::uint64_t, Job> jobs_;
   std::multimap<Instant, std::uint64_t> later_;

@@ -342,6 +342,20 @@ TEST_CASE("a bucket that is not there ends the import at once") {
   CHECK(import.flow().tally().complaints.empty());
 }
 
+TEST_CASE("an import stops when its user is refused, and can be continued") {
+  Fixture fixture;
+  fixture.add(1000);
+  Import import({.flow = {.in_flight = 32}}, fixture.store, fixture.source(), fixture.time);
+  fixture.store.fates.assign(1000, {ErrorCode::unauthenticated});
+  REQUIRE(import.flow().step());
+  fixture.store.answer_all();
+  const auto stepped = import.flow().step();
+  REQUIRE_FALSE(stepped);
+  CHECK(stepped.error().code == ErrorCode::unauthenticated);
+  CHECK(import.flow().is_done());
+  CHECK(import.flow().settled_records() == 0);
+}
+
 TEST_CASE("compare tells equal, different, missing and unreadable apart") {
   Fixture fixture;
   fixture.add(6);

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <optional>
+
+#include "base/error.h"
+#include "client/core/call.h"
+#include "client/core/links.h"
+#include "client/core/ring_source.h"
+
+namespace coterie::client {
+
+/// Names the cause of a failed call. The last error of a call is often only a symptom: a closed
+/// connection, or a deadline that has passed. All connections of the client together show more.
+class Causes {
+ public:
+  Causes(const Links& links, const RingSource& source) : links_(links), source_(source) {}
+
+  void on_open() { common_.reset(); }
+  void on_closed(const Error& why);
+  /// Call this when no node has given the ring.
+  void on_unreachable(const Error& why) { common_ = why; }
+
+  /// Returns the error to report for a call that has failed with `error`.
+  [[nodiscard]] Error explain(const Call& call, Error error) const;
+
+ private:
+  const Links& links_;
+  const RingSource& source_;
+  /// The reason why no connection opens: the log-in is refused, or no node can be reached.
+  std::optional<Error> common_;
+};
+
+}  // namespace coterie::client
