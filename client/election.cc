@@ -15,11 +15,13 @@ using namespace std::chrono_literals;
 Batch reading(const LockOptions& options, std::optional<std::uint64_t> after_revision = {}) {
   return {.bucket = options.bucket,
           .partition_key = options.name,
-          .steps = {Change::read({})},
+          .steps = {Change::read({}), Change::read(Bytes(lease_sort_key))},
           .after_revision = after_revision};
 }
 
-std::optional<Leader> leader_of(const Found& lock) {
+Result<std::optional<Leader>> leader_of(const Applied& found) {
+  const Found& lock = found.records[0];
+  if (holds_other_data(lock, found.records[1])) return not_a_lock();
   if (!lock.is_present) return std::nullopt;
   return Leader{.value = lock.value, .token = lock.revision};
 }
@@ -35,7 +37,7 @@ Result<Lock> Election::campaign(Bytes value) const {
 Result<std::optional<Leader>> Election::leader(Client& client) const {
   const auto found = client.apply(reading(options_));
   if (!found) return std::unexpected(found.error());
-  return leader_of(found->records[0]);
+  return leader_of(*found);
 }
 
 Result<std::optional<Leader>> Election::next_leader(Client& client, std::uint64_t known,
@@ -60,8 +62,8 @@ Result<std::optional<Leader>> Election::next_leader(Client& client, std::uint64_
       std::this_thread::sleep_for(100ms);
       continue;
     }
-    auto leader = leader_of(found->records[0]);
-    if (leader && leader->token != known) return leader;
+    auto leader = leader_of(*found);
+    if (!leader || (*leader && (*leader)->token != known)) return leader;
     if (clock.now() - began >= at_most) return std::nullopt;
     revision = found->revision;
   }

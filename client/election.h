@@ -32,7 +32,7 @@ class Election final {
   /// true. Call Lock::release() to resign. Errors: those of Lock::acquire().
   [[nodiscard]] Result<Lock> campaign(Bytes value) const;
   /// Returns the leader, or nullopt if there is none. A leader that has died is still returned
-  /// until the next one is elected.
+  /// until the next one is elected. Fails with `invalid_argument` if the key holds other data.
   [[nodiscard]] Result<std::optional<Leader>> leader(Client& client) const;
   /// Waits for a leader whose fencing token differs from `known`, and returns that leader. Returns
   /// nullopt if the timeout `at_most` expires first. To follow leadership changes, pass 0 in the

@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <condition_variable>
-#include <ctime>
 #include <limits>
 #include <mutex>
 #include <thread>
@@ -11,6 +10,7 @@
 
 #include "base/env/posix/system.h"
 #include "client/client.h"
+#include "client/core/boot_clock.h"
 #include "client/core/lock_rules.h"
 
 namespace coterie::client {
@@ -24,14 +24,6 @@ constexpr milliseconds longest_watch = 10s;
 constexpr milliseconds shortest_watch = 200ms;
 /// The delay before retrying a failed request.
 constexpr milliseconds pause_after_error = 100ms;
-
-/// Returns the time since the machine booted. Unlike CLOCK_MONOTONIC, this clock keeps counting
-/// while the machine is suspended.
-Instant time_since_boot() {
-  timespec time{};
-  clock_gettime(CLOCK_BOOTTIME, &time);
-  return Instant(std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec));
-}
 
 Result<void> check_lock(const LockOptions& options) {
   if (options.name.empty()) return fail(ErrorCode::invalid_argument, "a lock needs a name");
@@ -105,6 +97,7 @@ class Acquisition {
         // taken it over. Start again: if the lock is still ours, it is reacquired immediately.
         waiter_ = Waiter(lease_);
       } else {
+        if (holds_other_data(found->records[0], found->records[1])) return not_a_lock();
         revision_ = found->revision;
         waiter_.on_seen(found->records[0], found->records[1], after);
         if (is_over(after) && waiter_.takes_at() > after) {
@@ -182,31 +175,33 @@ class Lock::Holder {
     return {.code = ErrorCode::condition_failed, .message = "somebody else has taken the lock"};
   }
 
+  static Error paused() {
+    return {
+        .code = ErrorCode::expired,
+        .message = "the lock was not renewed in time, because this process was stopped or slow"};
+  }
+
   [[nodiscard]] Batch batch(std::vector<Change> steps) const {
     return {.bucket = options_.bucket, .partition_key = options_.name, .steps = std::move(steps)};
   }
 
   void run() {
     name_thread("lock");
-    // The error to report if the lock is lost without any renewal having failed, which happens if
-    // the process was paused for too long.
-    Error trouble{.code = ErrorCode::expired, .message = "the lock was not renewed in time"};
+    std::optional<Error> trouble;  // the reason why the lock is not renewed
     Instant next = tenure_.renews_at();
     while (!waits_for_release(next)) {
       const Instant now = time_since_boot();
-      if (now >= tenure_.warns_at()) return give_up(trouble);
+      if (now >= tenure_.warns_at()) return give_up(trouble.value_or(paused()));
       auto renewed = renew(now);
       if (renewed) {
+        trouble.reset();
         next = tenure_.renews_at();
         continue;
       }
-      trouble = std::move(renewed.error());
-      if (trouble.code == ErrorCode::unknown_outcome) {
-        trouble.message = "too few nodes have answered its renewals";
-      }
-      if (trouble.code == ErrorCode::condition_failed) {
+      trouble = cause_of_loss(trouble, std::move(renewed.error()));
+      if (trouble->code == ErrorCode::condition_failed) {
         ends_at_ = Instant::min();
-        return give_up(trouble);
+        return give_up(*trouble);
       }
       next = time_since_boot() + pause_after_error;
     }
@@ -235,6 +230,7 @@ class Lock::Holder {
     if (!written->is_applied) return std::unexpected(lost());
     tenure_.on_renewed(now);
     ends_at_ = tenure_.ends_at();
+    if (options_.on_held) options_.on_held(tenure_.ends_at().time_since_epoch());
     return {};
   }
 
@@ -273,6 +269,7 @@ Result<Lock> Lock::acquire(LockOptions options) {
   Acquisition acquisition(*client, options);
   const auto taken = acquisition.run();
   if (!taken) return std::unexpected(taken.error());
+  if (options.on_held) options.on_held(taken->tenure.ends_at().time_since_epoch());
   return Lock(std::make_unique<Holder>(std::move(*client), std::move(options), acquisition.lease(),
                                        *taken));
 }

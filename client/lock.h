@@ -38,6 +38,10 @@ struct LockOptions {
   ///
   /// The function must not release or destroy the lock.
   std::function<void(const Error& why)> on_losing{};
+  /// Called when the lock is acquired, and after each renewal. Nobody else can take the lock before
+  /// `until`, which is a time of CLOCK_BOOTTIME. Another process can use it to stop the work even
+  /// if this process hangs. The function must not block, and must not release or destroy the lock.
+  std::function<void(std::chrono::nanoseconds until)> on_held{};
 };
 
 /// A lock that this process holds. It is renewed in the background until release(), or until
@@ -45,8 +49,8 @@ struct LockOptions {
 class Lock final {
  public:
   /// Waits until the lock is free, and takes it. Errors: `condition_failed` if somebody else still
-  /// holds the lock when LockOptions::wait has passed; `invalid_argument`; `unknown_bucket`; all
-  /// errors of Client::connect().
+  /// holds the lock when LockOptions::wait has passed; `invalid_argument`, also if the key holds
+  /// data that is not a lock; `unknown_bucket`; all errors of Client::connect().
   [[nodiscard]] static Result<Lock> acquire(LockOptions options);
   Lock(Lock&& other) noexcept;
   Lock& operator=(Lock&& other) noexcept;

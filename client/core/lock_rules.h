@@ -42,6 +42,15 @@ struct Lease {
 [[nodiscard]] Bytes encode(const Lease& lease);
 [[nodiscard]] std::optional<Lease> decode_lease(BytesView text);
 
+/// Returns true if the two records of a lock hold something else, which a holder would destroy. A
+/// holder writes its lease together with the lock's record, and again later.
+[[nodiscard]] bool holds_other_data(const Found& lock, const Found& lease);
+[[nodiscard]] std::unexpected<Error> not_a_lock();
+
+/// Returns the error to give as the reason for a lost lock. `latest` is the error of the last
+/// renewal, and `earlier` is this function's result for the renewals that failed before it.
+[[nodiscard]] Error cause_of_loss(const std::optional<Error>& earlier, Error latest);
+
 /// Computes how long a client can safely assume that it still holds its lock. The holder counts the
 /// time to live from when it sends a renewal. Waiters start counting later, when they see the
 /// renewed lease. So the holder stops before any waiter takes the lock.

@@ -7,6 +7,7 @@ import signal
 import socket
 import ssl
 import struct
+import subprocess
 import unittest
 import urllib.error
 import urllib.request
@@ -151,6 +152,26 @@ class OneNode(Checks):
         self.fails(coterie("app", "put", "other", "x"), "lacks the role")
         self.fails(coterie("eye", "get", "app:1"), "lacks the role read")
         self.fails(coterie("app", "get", "app:1", "--bucket", "redis"), "whole bucket")
+
+    def test_commands_that_run_say_that_their_user_is_gone(self):
+        cluster = self.cluster
+        self.works(cluster.admin("bucket", "create", "locks", "--kind", "linearizable"))
+        cluster.change("create", "leaver", role="write", all_buckets=True)
+        self.works(cluster.coterie("leaver", "put", "--bucket=locks", "watched", "runs"))
+        commands = [
+            self.enterContext(subprocess.Popen(
+                [COTERIE, *cluster.seeds(), "--bucket=locks", *words], env=account("leaver"),
+                text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+            for words in (["watch", "watched"],
+                          ["lock", "--time-to-live=3s", "job", "--",
+                           "sh", "-c", "echo runs; sleep 60"])]
+        for command in commands:
+            self.addCleanup(command.kill)
+            self.assertEqual(command.stdout.readline(), "runs\n")
+        cluster.change("delete", "leaver")
+        for command in commands:
+            self.assertIn('no longer accepts the user "leaver"', command.communicate(timeout=50)[1])
+        self.fails(cluster.coterie("leaver", "get", "a"), "deleted or disabled")
 
     def test_a_large_frame_before_the_log_in_closes_the_connection(self):
         golden = os.path.join(os.path.dirname(__file__), "../unit/wire/golden/hello_client.hex")

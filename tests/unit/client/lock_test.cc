@@ -77,6 +77,25 @@ TEST_CASE("a lock without a readable lease is held for the waiter's own time to 
   CHECK(waiter.takes_at() == start + 10s);
 }
 
+TEST_CASE("records that no holder has written are other data") {
+  CHECK_FALSE(holds_other_data({}, {}));
+  CHECK_FALSE(holds_other_data(lock_at(5), lease_at(5, theirs)));
+  CHECK_FALSE(holds_other_data(lock_at(5), lease_at(9, theirs)));
+  // Somebody has taken the lock away, and then has put a value in its place.
+  CHECK_FALSE(holds_other_data({}, lease_at(9, theirs)));
+  CHECK(holds_other_data(lock_at(11), lease_at(9, theirs)));
+  CHECK(holds_other_data(lock_at(5), {}));
+  CHECK(holds_other_data({}, {.is_present = true, .revision = 5, .value = "until May"}));
+}
+
+TEST_CASE("the last short renewal does not hide why a lock is lost") {
+  const Error stopped{.code = ErrorCode::unavailable, .message = "stopped"};
+  const Error refused{.code = ErrorCode::unauthenticated, .message = "refused"};
+  CHECK(cause_of_loss(stopped, {.code = ErrorCode::expired}).message == "stopped");
+  CHECK(cause_of_loss(stopped, {.code = ErrorCode::overloaded}).message == "stopped");
+  CHECK(cause_of_loss(stopped, refused).message == "refused");
+}
+
 TEST_CASE("a holder is warned, and stops to count on the lock, before any waiter takes it") {
   // The request is sent at `start`, and a waiter sees its result at the earliest moment.
   Waiter waiter(ours);
