@@ -1,59 +1,79 @@
 #include "client/tool/guarded_program.h"
 
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstdio>
-#include <cstring>
+#include <thread>
+#include <utility>
+
+#include "client/tool/process_tree.h"
 
 namespace coterie::tool {
-namespace {
-
-[[noreturn]] void become(const std::vector<char*>& words, pid_t parent, bool has_terminal) {
-  if (!has_terminal) setpgid(0, 0);
-  std::signal(SIGPIPE, SIG_DFL);
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(1);  // the parent died before the prctl() call
-  execvp(words[0], words.data());
-  const int error = errno;
-  dprintf(STDERR_FILENO, "coterie: cannot run %s: %s\n", words[0], std::strerror(error));
-  _exit(error == ENOENT ? 127 : 126);
-}
-
-}  // namespace
 
 GuardedProgram::GuardedProgram(const std::vector<std::string>& words)
-    : has_terminal_(isatty(STDIN_FILENO) != 0) {
-  std::vector<char*> pointers;
-  pointers.reserve(words.size() + 1);
-  for (const auto& word : words) pointers.push_back(const_cast<char*>(word.c_str()));
-  pointers.push_back(nullptr);
-  const pid_t self = getpid();
-  process_ = fork();
-  if (process_ == 0) become(pointers, self, has_terminal_);
-  if (process_ < 0) {
-    std::fprintf(stderr, "coterie: cannot start a process: %s\n", std::strerror(errno));
-    exit_code_ = 126;
-    return;
+    : strangers_(children_of(getpid())) {
+  std::array<int, 2> ends{};
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) return;
+  // If the caller has left SIGCHLD ignored, the kernel discards exit codes.
+  std::signal(SIGCHLD, SIG_DFL);
+  // If the guard is killed, its children become children of this process.
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  sigset_t all;
+  sigset_t before;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, &before);
+  guard_ = fork();
+  if (guard_ == 0) {
+    close(ends[0]);
+    become_guard(ends[1], words, before);
   }
-  // The child process calls setpgid(), too, in become(). So the process group exists no matter
-  // whether the parent or the child runs first.
-  if (!has_terminal_) setpgid(process_, process_);
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  close(ends[1]);
+  link_ = ends[0];
 }
 
-std::optional<int> GuardedProgram::exit_code() {
-  int status = 0;
-  if (!exit_code_ && waitpid(process_, &status, WNOHANG) == process_) {
-    exit_code_ = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-  }
-  return exit_code_;
+GuardedProgram::~GuardedProgram() {
+  if (link_ >= 0) close(link_);
+  if (has_guard()) waitpid(guard_, nullptr, 0);
 }
 
-void GuardedProgram::send(int signal) const {
-  if (process_ > 0) ::kill(has_terminal_ ? process_ : -process_, signal);
+void GuardedProgram::tell(const GuardOrder& order) const {
+  const int error = errno;
+  send(link_, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
+  errno = error;
+}
+
+GuardReport GuardedProgram::wait() {
+  GuardReport report;
+  ssize_t size = 0;
+  // ECONNRESET only says that the guard has left orders unread. Its report may still follow.
+  do {
+    size = recv(link_, &report, sizeof report, 0);
+  } while (size < 0 && (errno == EINTR || errno == ECONNRESET));
+  waitpid(std::exchange(guard_, -1), nullptr, 0);
+  if (size > 0) return report;
+  kill_orphans();
+  std::fprintf(stderr, "coterie: the program is ended, because its lock-guard was killed\n");
+  return {.exit_code = 128 + SIGKILL};
+}
+
+void GuardedProgram::kill_orphans() const {
+  while (sees_children()) {
+    auto orphans = children_of(getpid());
+    std::erase_if(orphans, [this](pid_t each) { return std::ranges::count(strangers_, each) > 0; });
+    if (orphans.empty()) return;
+    signal_trees(orphans, SIGKILL);
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+    for (const pid_t orphan : orphans) waitpid(orphan, nullptr, WNOHANG);
+  }
 }
 
 }  // namespace coterie::tool

@@ -2,35 +2,39 @@
 
 #include <sys/types.h>
 
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "client/tool/guard_process.h"
+
 namespace coterie::tool {
 
-/// A child process that runs, for example, while this process holds a lock. If this process dies,
-/// the kernel kills the child.
+/// A program that runs under a lock, as the command sees it. guard_process.h explains the parts.
 class GuardedProgram {
  public:
-  /// Starts the program. On failure, prints the reason, and exit_code() follows the shell
-  /// convention: 127 if the program was not found, 126 for other errors.
+  /// Starts the guard, but not yet the program. Create this object before the lock, so that the
+  /// guard inherits none of the lock's connections.
   explicit GuardedProgram(const std::vector<std::string>& words);
+  GuardedProgram(const GuardedProgram&) = delete;
+  GuardedProgram& operator=(const GuardedProgram&) = delete;
+  ~GuardedProgram();
 
-  /// Returns nullopt while the program runs, and its exit code afterwards. If a signal ended the
-  /// program, the code is 128 plus the number of the signal.
-  [[nodiscard]] std::optional<int> exit_code();
-  void send(int signal) const;
-  /// Returns true if the program uses the same terminal as this process. The terminal then sends
-  /// Ctrl-C to both.
-  [[nodiscard]] bool has_terminal() const { return has_terminal_; }
+  /// Returns false if the system has refused to start the guard.
+  [[nodiscard]] bool has_guard() const { return guard_ > 0; }
+  /// Sends an order to the guard. Any thread and any signal handler may call this.
+  void tell(const GuardOrder& order) const;
+  /// Waits until the program and all processes that it has started have ended. The exit code
+  /// follows the shell: 128 plus the number of a signal, 127 if the program was not found, and 126
+  /// if it cannot be run.
+  [[nodiscard]] GuardReport wait();
 
  private:
-  /// On a terminal, the child stays in this process's process group, so that it can read from the
-  /// terminal and Ctrl-Z works. Otherwise it gets its own process group, so that signals also reach
-  /// its descendants.
-  bool has_terminal_;
-  pid_t process_ = -1;
-  std::optional<int> exit_code_;
+  void kill_orphans() const;
+
+  int link_ = -1;
+  pid_t guard_ = -1;
+  /// The children that this process had before, for example from a shell's `> >(tee log)`.
+  std::vector<pid_t> strangers_;
 };
 
 }  // namespace coterie::tool

@@ -131,6 +131,21 @@ class Coordination(unittest.TestCase):
                               env=self.env, check=False, timeout=20, stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode, 7)
 
+    def test_a_lock_does_not_replace_other_data(self):
+        for command, key, where in (("lock", "settings", ""), ("elect", "contract", "lease")):
+            self.ends(DONE, "put", key, "precious", "--sort-key", where)
+            self.assertIn("not a lock", self.ends(USAGE, command, key, "--", "true")[1])
+            self.assertEqual(self.ends(DONE, "get", key, "--sort-key", where)[0], "precious")
+
+    def test_a_command_that_has_changed_a_key_says_goodbye(self):
+        def calls():
+            return sum(peer.metric("coterie_applies_total")
+                       for peer in self.cluster.peers)
+
+        before = calls()
+        self.ends(DONE, "add", "greeted", "1")
+        wait_until(lambda: calls() >= before + 2, "the addition and the goodbye")
+
     def test_only_one_holds_a_lock(self):
         first = self.hold("one")
         token = self.token_of(first)
@@ -187,10 +202,13 @@ class Coordination(unittest.TestCase):
 
     def test_no_write_with_an_old_token_follows_one_with_a_newer(self):
         watch = self.start("watch", "fence")
-        first = self.hold("fenced", WRITER)
+        holder = self.hold("fenced")
+        # This writer has the holder's token, but runs elsewhere. It goes on without the lock.
+        first = Running(["sh", "-c", WRITER], self.cluster.path("writer"),
+                        {**self.env, "COTERIE_TOKEN": str(self.token_of(holder))})
+        self.addCleanup(first.end)
         wait_until(lambda: "wrote" in first.text(), "a write of the first holder")
-        # Only the process that renews the lock stops. Its program does not know that, and goes on.
-        first.send_signal(signal.SIGSTOP)
+        holder.send_signal(signal.SIGSTOP)
         second = self.hold("fenced", WRITER)
         wait_until(lambda: "wrote" in second.text(), "a write of the second holder")
         wait_until(lambda: "refused" in first.text(), "the end of the first holder's writes")

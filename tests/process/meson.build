@@ -49,8 +49,8 @@ foreach name, suites : {
     'activity': ['process'], 'monitoring': ['process'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],
     'accounts': ['process', 'tsan'],
-    'election_faults': ['process'],
     'certificate_faults': ['process'],
+    'election_faults': ['process'], 'lock_guard': ['process'],
     'certificates': ['process'], 'gossip_keys': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}
   test('process ' + name, find_program('/usr/bin/python3', 'python3'),
