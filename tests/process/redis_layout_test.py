@@ -10,6 +10,7 @@ from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
 from redis_cluster import ATOMIC, PLAIN, SETTINGS, RedisCluster
 
 LONG_KEY = "long" * 200
+END = "# Redis keys; import can read only the output of export --raw"
 
 
 class WithCluster(unittest.TestCase):
@@ -151,14 +152,29 @@ class Keys(WithCluster):
             self.assertCountEqual(
                 self.tool("export", "--bucket", bucket).splitlines(),
                 ["greeting\thello", LONG_KEY + "\tlong", *cart, "{ann}:tags\tnew",
-                 "scores\tann\t1.5", "native\trecord",
+                 "scores\tann\t1.5", "native\trecord", END,
                  *(f"{{bob}}:large\t{field}\t{value}" for field, value in large.items())])
-            self.assertEqual(self.tool("export", "-b", bucket, "{ann}:cart").splitlines(), cart)
-            self.assertEqual(self.tool("export", "-b", bucket, LONG_KEY), LONG_KEY + "\tlong\n")
+            self.assertEqual(self.tool("export", "-b", bucket, "{ann}:cart").splitlines(),
+                             [*cart, END])
+            self.assertEqual(self.tool("export", "-b", bucket, LONG_KEY).splitlines(),
+                             [LONG_KEY + "\tlong", END])
             self.assertEqual(
                 json.loads(self.tool("export", "--json", "--bucket", bucket, "greeting")),
                 {"key": "greeting", "value": "hello", "type": "string",
                  "expires_ms": client.execute_command("PEXPIRETIME", "greeting")})
+
+    def test_import_refuses_redis_keys_instead_of_storing_them_as_plain_records(self):
+        self.start(1)
+        self.client().sadd("set", "a", "b")
+        self.admin("bucket", "create", "copy", "--kind", "linearizable")
+        lines = pathlib.Path(self.cluster.path("lines"))
+        for options in ([], ["--json"]):
+            lines.write_text(self.tool("export", "--bucket", "redis", *options))
+            code, _, errors = run([COTERIE, "import", "--bucket", "copy", str(lines),
+                                   *self.cluster.seeds()])
+            self.assertEqual(code, 2, errors)
+            self.assertIn("export --raw", errors)
+        self.assertEqual(self.tool("export", "--bucket", "copy"), "")
 
 
 if __name__ == "__main__":

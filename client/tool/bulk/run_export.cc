@@ -42,6 +42,10 @@ class Printer {
     ++records_;
     print_line(record, redis::name_of(type));
   }
+  /// JSON needs no such line, because `import` refuses the field "type".
+  void end_redis_keys() {
+    if (format_ == Format::tsv) write(std::string(redis_export_end) + '\n');
+  }
 
   [[nodiscard]] std::uint64_t records() const { return records_; }
   [[nodiscard]] std::uint64_t with_siblings() const { return with_siblings_; }
@@ -59,6 +63,9 @@ class Printer {
     // empty line first, so that `import` does not misdetect the file type. `import` ignores empty
     // lines.
     if (std::exchange(is_at_begin_, false) && may_be_mistaken(line)) line.insert(0, 1, '\n');
+    write(line);
+  }
+  void write(std::string_view line) {
     is_good_ = is_good_ && std::fwrite(line.data(), 1, line.size(), stdout) == line.size();
   }
 
@@ -160,6 +167,7 @@ Exit run_export(const Arguments& arguments, client::Client& client) {
       }
     }
   }
+  if (decoder.keys() > 0) printer.end_redis_keys();
   progress.finish(state(), clock.now());
   if (!printer.is_good() && is_reader_gone()) return Exit::success;
   if (failure) return complain(arguments, *failure);

@@ -11,6 +11,7 @@
 
 #include "client/tool/files/excerpt.h"
 #include "client/tool/files/json_record.h"
+#include "client/tool/files/tsv.h"
 
 namespace coterie::tool {
 namespace {
@@ -166,6 +167,11 @@ Result<std::size_t> Columns::index_of(const std::string& column) const {
 Result<FileRecord> Columns::record(Row& row) const {
   auto& fields = row.fields;
   if (is_exported_) {
+    if (fields.size() == 1 && fields.front() == redis_export_end) {
+      return wrong_columns(
+          "the lines above it are Redis keys, which `import` cannot make; to copy a Redis "
+          "database, use `coterie export --raw --json`");
+    }
     if (fields.size() < 2 || fields.size() > 3) {
       return wrong_columns(
           "it has " + fields_of(fields.size()) +
