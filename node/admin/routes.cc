@@ -269,6 +269,19 @@ std::optional<Error> bad_parameter(const HttpRequest& request) {
   return std::nullopt;
 }
 
+/// Lets only a role without a prefix see the keys of a bucket that the epoch marks for Redis,
+/// because one register holds Redis keys with any prefix.
+HttpRequest guarding_redis_keys(HttpRequest request, const NodeStatus& status) {
+  request.may_read = [may_read = std::move(request.may_read), view = status.view](
+                         std::string_view name, BytesView key) {
+    const Bucket* bucket = view == nullptr ? nullptr : view->epoch->bucket(name);
+    const bool is_redis =
+        bucket != nullptr && bucket->is_linearizable() && bucket->has_redis_settings();
+    return may_read(name, is_redis ? "" : key);
+  };
+  return request;
+}
+
 HttpAnswer respond(const Source& source, const HttpRequest& request) {
   for (const auto& route : all_routes) {
     if (route.path != request.path) continue;
@@ -277,7 +290,8 @@ HttpAnswer respond(const Source& source, const HttpRequest& request) {
     if (const auto wrong = bad_parameter(request)) return refusal(*wrong);
     const auto known = source.status();
     if (!known) return refusal(known.error());
-    return (request.is_post ? route.act : route.answer)(*known, request, source);
+    const auto serve = request.is_post ? route.act : route.answer;
+    return serve(*known, guarding_redis_keys(request, *known), source);
   }
   if (auto file = console_file(request)) return *std::move(file);
   return not_found(request.path);

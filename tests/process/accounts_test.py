@@ -206,6 +206,13 @@ class OneNode(Checks):
         self.assertNotIn("system accounts", http("/v1/ring")[1] + http("/v1/config")[1])
         self.assertNotIn("argon2", http("/v1/users")[1])
 
+    def test_a_prefix_opens_no_register_of_a_redis_bucket_that_no_file_names(self):
+        self.works(self.cluster.admin("bucket", "create", "jobs", "--kind", "linearizable",
+                                      "--redis-layout", "atomic"))
+        path = "/v1/explain?key=app:1&bucket=jobs"
+        self.assertEqual([self.cluster.http(path, None, user)[0] for user in ("app", "root")],
+                         [403, 200])
+
     def test_the_administrator_of_a_bucket_manages_only_that_one(self):
         self.cluster.change("create", "team", role="admin", bucket="ours")
         admin = self.cluster.admin
