@@ -89,7 +89,8 @@ template <void (*Run)(Invocation&)>
 void if_whole_database(Invocation& call) {
   if (call.is_whole_database) return Run(call);
   call.reply.error(
-      "ERR in a script or transaction, this command needs an atomic database (redis.atomic)");
+      "ERR in a script or transaction, this command needs an atomic database "
+      "(a new bucket with --redis-layout atomic, or in redis.atomic)");
 }
 
 void tell_time(Invocation& call) {

@@ -128,6 +128,7 @@ inline constexpr BytesView wrong_user =
     "WRONGPASS invalid username-password pair or user is disabled.";
 inline constexpr BytesView cross_slot =
     "CROSSSLOT Keys in request don't hash to the same slot. Give the keys one hash tag, as in "
-    "{user1}:cart and {user1}:name, or use a bucket with the layout atomic (redis.atomic)";
+    "{user1}:cart and {user1}:name, or use a new bucket with the layout atomic "
+    "(--redis-layout or redis.atomic)";
 
 }  // namespace coterie::redis
