@@ -1,9 +1,12 @@
 // The commands `lock` and `elect`.
 
+#include <fcntl.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <array>
 #include <atomic>
+#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -11,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/env/posix/file_descriptor.h"
 #include "base/env/posix/system.h"
 #include "client/core/lock_rules.h"
 #include "client/lock.h"
@@ -59,6 +63,39 @@ class PassedSignals {
  private:
   static constexpr std::array signals{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
   std::array<struct sigaction, signals.size()> before_{};
+};
+
+/// The state of the terminal before the program starts. A program that is killed cannot restore
+/// it. The shell does not either, because it sees this command end normally.
+class SavedTerminal {
+ public:
+  SavedTerminal() : was_ours_(is_ours() && tcgetattr(file_.get(), &modes_) == 0) {}
+
+  void restore(const GuardReport& report) const {
+    if (!was_ours_) return;
+    take_from_ended_group();
+    // A pager in the same pipeline has its own modes, and its end causes SIGPIPE. Leave it alone.
+    const bool was_killed = report.exit_code > 128 && report.exit_code != 128 + SIGPIPE;
+    if ((was_killed || report.is_losing) && (modes_.c_lflag & ICANON) != 0 && is_ours()) {
+      tcsetattr(file_.get(), TCSANOW, &modes_);
+    }
+  }
+
+ private:
+  [[nodiscard]] bool is_ours() const { return tcgetpgrp(file_.get()) == getpgrp(); }
+
+  /// A program with job control, such as a shell, gives the terminal to groups of its own.
+  void take_from_ended_group() const {
+    const pid_t group = tcgetpgrp(file_.get());
+    if (group <= 1 || kill(-group, 0) == 0 || errno != ESRCH) return;
+    const auto before = std::signal(SIGTTOU, SIG_IGN);
+    tcsetpgrp(file_.get(), getpgrp());
+    std::signal(SIGTTOU, before);
+  }
+
+  FileDescriptor file_{open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+  termios modes_{};
+  bool was_ours_;
 };
 
 std::string host_and_process() {
@@ -143,8 +180,10 @@ Exit run_with_lock(const Arguments& arguments) {
     auto lock = has_led ? campaign_again(options) : client::Lock::acquire(options);
     if (!lock) return complain(arguments, lock.error());
     const PassedSignals signals(program);
+    const SavedTerminal terminal;
     program.tell({.kind = GuardOrder::Kind::start, .token = lock->token()});
     const GuardReport report = program.wait();
+    terminal.restore(report);
     if (report.is_losing) explain_loss(is_explained);
     const auto released = lock->release();
     if (!released && !is_explained) {

@@ -45,7 +45,7 @@ class Guard(unittest.TestCase):
         cls.cluster.start()
         cls.tool = [COTERIE, *cls.cluster.seeds(), "--bucket=locks"]
 
-    def hold(self, script, at_terminal, time_to_live="2s"):
+    def hold(self, script, at_terminal, time_to_live="2s", command="lock"):
         """Runs a script under a new lock, in a new session. Its $1 is the file `holder.file`."""
         name = f"job{time.monotonic_ns()}"
         keyboard, terminal = os.openpty()
@@ -58,7 +58,7 @@ class Guard(unittest.TestCase):
                 fcntl.ioctl(terminal, termios.TIOCSCTTY, 0)
 
         holder = subprocess.Popen(
-            [*self.tool, "lock", "--time-to-live", time_to_live, name, "--", "sh", "-c", script,
+            [*self.tool, command, "--time-to-live", time_to_live, name, "--", "sh", "-c", script,
              "sh", self.cluster.path(name)],
             stdin=subprocess.DEVNULL, stdout=terminal, stderr=terminal, preexec_fn=enter_session)
         os.close(terminal)
@@ -130,6 +130,27 @@ class Guard(unittest.TestCase):
             end(holder.keyboard)
             self.assertEqual(holder.wait(timeout=50), 128 + number)
             self.assertEqual(run([*self.tool, "get", holder.name])[0], 3)
+
+    def test_the_terminal_is_usable_after_a_program_was_killed(self):
+        holder = self.hold('stty -echo < /dev/tty; echo $$ > "$1"; exec sleep 60',
+                           at_terminal=True, time_to_live="20s")
+        wait_until(lambda: lines(holder.file), "the prompt")
+        self.assertFalse(termios.tcgetattr(holder.keyboard)[3] & termios.ECHO)
+        os.kill(int(lines(holder.file)[0]), signal.SIGKILL)
+        self.assertEqual(holder.wait(timeout=50), 128 + signal.SIGKILL)
+        self.assertTrue(termios.tcgetattr(holder.keyboard)[3] & termios.ECHO)
+
+    def test_the_next_program_of_a_leader_can_prompt_although_the_last_took_the_terminal(self):
+        holder = self.hold(
+            'if [ -e "$1" ]; then read word < /dev/tty; echo $word > "$1"; exit; fi;'
+            'set -m; sh -c \'echo first > "$0"; exec sleep 60\' "$1"; exit',
+            at_terminal=True, time_to_live="4s", command="elect")
+        wait_until(lambda: lines(holder.file), "the first program")
+        self.assertNotEqual(os.tcgetpgrp(holder.keyboard.fileno()), holder.pid)
+        self.assertEqual(run([*self.tool, "delete", holder.name])[0], 0)
+        holder.keyboard.write(b"second\n")
+        self.assertEqual(holder.wait(timeout=50), 0)
+        self.assertEqual(lines(holder.file), ["second"])
 
     def test_the_guard_has_another_name_than_the_command(self):
         holder = self.hold_family(at_terminal=False)
