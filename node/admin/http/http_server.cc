@@ -103,6 +103,13 @@ class BoundedServer final : public httplib::Server {
  public:
   explicit BoundedServer(std::shared_ptr<Tls> tls) : tls_(std::move(tls)) {}
 
+  /// Accepts connections until the server stops. httplib listens with a backlog of 5. With that, a
+  /// burst of connections would lose some, and their clients would try again only after a second.
+  void accept_all() {
+    (void)::listen(svr_sock_, SOMAXCONN);
+    listen_after_bind();
+  }
+
   /// Answers one request, and closes the socket.
   void serve(int descriptor, const Address& from) {
     BlockingSocket socket(descriptor, limits::admin_patience);
@@ -316,7 +323,7 @@ struct HttpServer::Server {
   void serve(const Address& bound) {
     bool is_bound = true;
     while (!is_stopping) {
-      if (is_bound) http.listen_after_bind();
+      if (is_bound) http.accept_all();
       if (is_stopping) break;
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
       is_bound = http.bind_to_port(bound.host, bound.port);
