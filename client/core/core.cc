@@ -697,6 +697,12 @@ bool ClientCore::is_owner(const Call& call) const {
 
 void ClientCore::try_again(Call& call, NextTry where, bool was_sent) {
   const auto pause = next_pause(call, was_sent);
+  if (!pause && was_sent && call.is_watch() && call.last_error->code == ErrorCode::unknown_bucket) {
+    // This client's ring still has the bucket. Only a newer ring tells whether a restore has put
+    // another one in its place, so the caller should go on waiting.
+    return finish(call, {.code = ErrorCode::unavailable,
+                         .message = "the bucket has just been deleted, or replaced by a restore"});
+  }
   if (!pause) return finish(call, reason(call));
   if (was_sent) ++counters_.retries;
   // Count the attempt here only if it must go to the same node. Other attempts are counted when

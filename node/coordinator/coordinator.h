@@ -92,6 +92,8 @@ class Coordinator {
   /// was outdated are retried under the new one. A put keeps its dot and resends its record,
   /// because acknowledgements under the old configuration no longer count.
   void on_ring(const Now& now);
+  /// Runs the requests that wait for a change again, so that those of a deleted bucket end at once.
+  void on_bucket_deleted() { applies_.on_bucket_deleted(); }
 
   /// Returns when on_time() should next be called to handle timeouts, or nullopt if there is no
   /// need. The time may be up to a millisecond late.

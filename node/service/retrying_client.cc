@@ -22,6 +22,17 @@ bool may_pass_soon(ErrorCode code) {
   return retryable(code) || code == ErrorCode::expired;
 }
 
+BucketId bucket_asked_by(const AnyRequest& request) {
+  const auto bucket = [](const auto& typed) {
+    if constexpr (requires { typed.key.bucket; }) {
+      return typed.key.bucket;
+    } else {
+      return typed.bucket;
+    }
+  };
+  return std::visit(bucket, request);
+}
+
 Error no_room_for(const Bytes& what) {
   return {.code = ErrorCode::overloaded, .message = "this node has too many " + what};
 }
@@ -170,7 +181,12 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
   const Duration pause =
       std::chrono::milliseconds(std::max(error.retry_after_ms, 1U << std::min(pending.tries, 7U)));
   const Duration age = parts_.clock.now() - pending.began;
-  if (may_pass_soon(error.code) && age + pause < limits::local_retry_time) {
+  // A node that does not know a bucket may learn of it soon, but a deleted bucket never returns.
+  const BucketId bucket =
+      pending.plain ? bucket_asked_by(pending.plain->request()) : pending.call.bucket;
+  if (error.code == ErrorCode::unknown_bucket && parts_.service.was_deleted(bucket)) {
+    error.message = "the bucket was deleted, or replaced by a restore";
+  } else if (may_pass_soon(error.code) && age + pause < limits::local_retry_time) {
     pending.pause = parts_.timers.start(pause, [this, id] { try_once(id); });
     return;
   }

@@ -92,6 +92,9 @@ class Service {
     meter_.set_epoch(view->epoch);
     view_ = std::move(view);
   }
+  [[nodiscard]] bool was_deleted(BucketId bucket) const {
+    return view_->epoch->was_deleted(bucket);
+  }
 
   void serve(const Call& call, const wire::Get& get);
   void serve(const Call& call, const wire::Put& put);

@@ -159,6 +159,11 @@ void Shard::attach(Transport& transport) {
 
 void Shard::set_view(std::shared_ptr<const RingView> view) {
   const bool has_new_epoch = view_ == nullptr || view_->epoch != view->epoch;
+  const auto is_deleted = [&view](const Bucket& old) { return view->epoch->was_deleted(old.id); };
+  if (view_ != nullptr && has_new_epoch &&
+      std::ranges::any_of(view_->epoch->buckets(), is_deleted)) {
+    coordinator_.on_bucket_deleted();
+  }
   view_ = std::move(view);
   clock_.set_bounds(view_->clock);
   links_.set_view(view_);

@@ -51,6 +51,7 @@ class Applies {
   /// this node's copy of the register has changed. It is safe to call from inside a LocalReplica
   /// method.
   void on_changed(BytesView key) { watches_.on_changed(key); }
+  void on_bucket_deleted() { watches_.wake_all(); }
   /// Returns the next time at which a request that waits for a change of its register must run
   /// again. Call look_at_watches() then.
   [[nodiscard]] Instant next_watch() const { return watches_.next(); }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -46,6 +47,10 @@ class Watches {
   /// this node's copy of the key has changed.
   void on_changed(BytesView key) {
     if (size_ != 0 && by_key_.contains(Bytes(key))) due_.insert({Instant::min(), Bytes(key)});
+  }
+  /// Wakes all waiting requests.
+  void wake_all() {
+    for (const auto& entry : std::exchange(due_, {})) due_.insert({Instant::min(), entry.second});
   }
   [[nodiscard]] Instant next() const { return due_.empty() ? Instant::max() : due_.begin()->first; }
 

@@ -6,6 +6,7 @@
 
 #include "base/redis_limits.h"
 #include "node/redis/formats/numbers.h"
+#include "node/redis/formats/request.h"
 #include "node/redis/server/eventual.h"
 #include "node/redis/server/reader.h"
 
@@ -15,6 +16,7 @@ void Blocked::start(const Command& command, Words words, Done done) {
   command_ = &command;
   done_ = std::move(done);
   if (const auto planned = plan(words); !planned) return finish(error_reply(planned.error()));
+  append_command(words_, words);
   // An invalid timeout is rejected later, when the command runs. A timeout of more than about 30
   // years is treated as infinite.
   const double seconds =
@@ -73,6 +75,7 @@ void Blocked::attempt(std::size_t index) {
 }
 
 void Blocked::on_answer(std::size_t index, const Result<wire::ApplyReply>& reply) {
+  if (!reply && reply.error().code == ErrorCode::unknown_bucket && move_to_new_bucket()) return;
   const auto answer = answer_in(reply);
   if (!answer) return finish(error_reply(answer.error()));
   if (!answer->must_wait) {
@@ -83,6 +86,23 @@ void Blocked::on_answer(std::size_t index, const Result<wire::ApplyReply>& reply
   if (end_ == End::interrupted || end_ == End::abandoned) return finish({});
   if (index + 1 < attempts_.size()) return attempt(index + 1);
   end_ == End::timed_out ? finish(timeout_reply_) : wait();
+}
+
+/// Begins anew in the bucket that now holds the database. Returns false if there is no other one.
+bool Blocked::move_to_new_bucket() {
+  auto next = context_.database(database_number_);
+  if (!next || next->bucket == database_.bucket) return false;
+  next->permits = database_.permits;
+  database_ = *std::move(next);
+  attempts_.clear();
+  bytes_ = 0;
+  ByteReader reader(words_);
+  if (const auto planned = plan(read_command(reader))) {
+    attempt(0);
+  } else {
+    finish(error_reply(planned.error()));
+  }
+  return true;
 }
 
 void Blocked::wait() {

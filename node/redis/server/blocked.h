@@ -10,14 +10,16 @@ namespace coterie::redis {
 
 /// Runs one blocking command, such as BLPOP. It tries the command's keys in order. If none has
 /// data, it waits until one of their registers changes, and then retries. The wait itself is
-/// read-only, so no element is lost if the client disconnects during it.
+/// read-only, so no element is lost if the client disconnects during it. If a restore replaces the
+/// bucket, the command goes on in the new one.
 class Blocked : public std::enable_shared_from_this<Blocked> {
  public:
-  Blocked(Context& context, Waits& waits, const Database& database, Version version)
+  Blocked(Context& context, Waits& waits, const Database& database, const Caller& caller)
       : context_(context),
         waits_(waits),
         database_(database),
-        version_(version),
+        database_number_(caller.database),
+        version_(caller.version),
         ticket_(waits.next_ticket()) {}
 
   /// Starts the command. `done` is called exactly once, possibly before start() returns.
@@ -28,7 +30,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   /// Stops waiting because the client has disconnected. A request that is still in flight may pop
   /// an element from a list. Nobody would receive that element, so it is pushed back.
   void abandon();
-  [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t held_bytes() const { return bytes_ + words_.size(); }
 
  private:
   /// The part of the blocking command that covers the keys in one register.
@@ -44,6 +46,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   void add_attempt(BytesView key, Words words);
   void attempt(std::size_t index);
   void on_answer(std::size_t index, const Result<wire::ApplyReply>& reply);
+  [[nodiscard]] bool move_to_new_bucket();
   void wait();
   void stop_waiting();
   void end(End why);
@@ -53,9 +56,11 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   Context& context_;
   Waits& waits_;
   Database database_;
+  std::size_t database_number_;
   Version version_;
   std::uint64_t ticket_;
   const Command* command_ = nullptr;
+  Bytes words_;  // the whole command, as append_command() encodes it
   Done done_;
   std::vector<Attempt> attempts_;
   std::size_t bytes_ = 0;

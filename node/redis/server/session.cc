@@ -211,7 +211,7 @@ void Session::block(const Command& command, Words words) {
   if (has_input_ended_) return stop();
   const auto database = selected_database();
   if (!database) return answer(error_reply(database.error()));
-  blocked_ = std::make_shared<Blocked>(parts_.context, parts_.waits, *database, caller_.version);
+  blocked_ = std::make_shared<Blocked>(parts_.context, parts_.waits, *database, caller_);
   blocked_->start(command, words, await());
 }
 

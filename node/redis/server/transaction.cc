@@ -98,7 +98,15 @@ Bytes Transaction::refuse(BytesView error) {
 
 void Transaction::execute(const Database& database, Version version, Done done) {
   phase_ = Phase::executing;
-  if (!join(database, {})) failure_ = error_reply("ERR WATCH and EXEC must use the same database");
+  if (first_key_ && context_.view().epoch->was_deleted(first_key_->first)) {
+    // A restore has replaced the bucket, and so it has changed all watched keys.
+    Reply aborted(version);
+    aborted.null_array();
+    failure_ = watched_.empty() ? error_reply("EXECABORT a restore has replaced the database")
+                                : aborted.take();
+  } else if (!join(database, {})) {
+    failure_ = error_reply("ERR WATCH and EXEC must use the same database");
+  }
   const bool uses_data = !watched_.empty() || std::ranges::any_of(queued_, &Queued::is_on_data);
   if (!failure_.empty() || !uses_data) return done({});
   Request request{.version = version, .is_transaction = true, .only_reads = only_reads_};

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/local_client_limits.h"
+#include "base/wire/batch.h"
 #include "tests/unit/node/shard/shard_world.h"
 
 using namespace coterie;
@@ -64,6 +65,35 @@ TEST_CASE("a local client writes, reads and scans, and is answered by a later ev
                       world.outcome = Bytes(entry.partition_key) + Bytes(entry.siblings[0].value);
                     });
   CHECK(world.finish() == "avalue");
+}
+
+TEST_CASE("a request that waits for a change ends at once when its bucket is deleted") {
+  LocalWorld world(1);
+  const auto adopt = [&world](EpochContents contents) {
+    ++contents.number.number;
+    world.epoch = std::make_shared<const Epoch>(Epoch::make(std::move(contents)).value());
+    world.shard.set_view(world.view());
+  };
+  EpochContents next = world.epoch->contents();
+  next.buckets.push_back(
+      {.id = BucketId{3}, .name = "locks", .kind = BucketKind::linearizable, .r = 1, .w = 1});
+  adopt(next);
+  world.local->apply({.bucket = BucketId{3},
+                      .partition_key = "k",
+                      .function = "batch",
+                      .arguments = wire::encode(wire::Batch{.steps = {wire::Step{}}}),
+                      .only_reads = true,
+                      .until_revision = 1},
+                     [&world](const Result<wire::ApplyReply>& reply) {
+                       world.outcome = reply ? "answered" : reply.error().message;
+                     });
+  CHECK(world.finish().empty());
+  next = world.epoch->contents();
+  next.buckets.pop_back();
+  next.highest_deleted_bucket = BucketId{3};
+  adopt(next);
+  world.timers.advance(10ms);
+  CHECK(world.finish() == "the bucket was deleted, or replaced by a restore");
 }
 
 TEST_CASE("a local request that waits keeps its bytes when the caller changes its own") {

@@ -119,6 +119,22 @@ class Rig final : private ByteStreams {
     return out;
   }
 
+  /// Deletes the bucket of database 0, and fails the requests that wait. If `is_restored`, an empty
+  /// bucket with a new id takes its name.
+  void delete_plain(bool is_restored) {
+    EpochContents next = view_.epoch->contents();
+    Bucket bucket = *view_.epoch->bucket("plain");
+    std::erase(next.buckets, bucket);
+    next.highest_deleted_bucket = bucket.id;
+    bucket.id = BucketId{9};
+    if (is_restored) next.buckets.push_back(bucket);
+    view_.epoch = std::make_shared<const Epoch>(Epoch::make(std::move(next)).value());
+    while (!requests->waiting.empty() &&
+           view_.epoch->was_deleted(requests->waiting[0].first.bucket)) {
+      requests->fail_one(ErrorCode::unknown_bucket);
+    }
+  }
+
   HandClock clock;
   HandTimers timers{clock};
   std::map<std::uint64_t, Client> clients;

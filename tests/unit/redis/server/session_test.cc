@@ -110,6 +110,35 @@ TEST_CASE("a blocking command takes its first key with data, or ends at its time
   CHECK(rig("") == "*-1 ");
 }
 
+TEST_CASE("a blocked client follows its database through a restore, and ends with it") {
+  Rig rig;
+  CHECK(rig("BLPOP a b 9\n", 2).empty());
+  rig.timers.advance(5s);
+  SUBCASE("it gets what is pushed later") {
+    rig.delete_plain(true);
+    CHECK(rig("", 2).empty());
+    CHECK(rig("RPUSH b x\n") == ":1 ");
+    CHECK(rig("", 2) == "*2 $1 b $1 x ");
+  }
+  SUBCASE("its timeout stays") {
+    rig.delete_plain(true);
+    CHECK(rig("", 2).empty());
+    rig.timers.advance(4s);
+    CHECK(rig("", 2) == "*-1 ");
+  }
+  SUBCASE("it gets an error if the bucket is deleted") {
+    rig.delete_plain(false);
+    CHECK(rig("", 2).starts_with("-ERR "));
+  }
+}
+
+TEST_CASE("a restore changes all watched keys") {
+  Rig rig;
+  CHECK(rig("WATCH a\n") == "+OK ");
+  rig.delete_plain(true);
+  CHECK(rig("MULTI\nSET a 1\nEXEC\nGET a\n") == "+OK +QUEUED *-1 $-1 ");
+}
+
 TEST_CASE("an element that is being popped is not lost") {
   Rig rig;
   CHECK(rig("RPUSH a x y\n") == ":2 ");
