@@ -19,6 +19,8 @@
 #include "node/process/node.h"
 #include "node/process/node_accounts.h"
 #include "node/process/node_tls.h"
+#include "node/process/recover_command.h"
+#include "node/process/service_user.h"
 #include "node/process/signals.h"
 #include "node/redis/redis_port.h"
 
@@ -58,7 +60,37 @@ int complain(const coterie::Error& error) {
   return 1;
 }
 
-int run_node(Config config, const std::string& config_path, const coterie::BeginAnew& anew) {
+/// Does what --recover-as asks for, before the node starts. Returns 0, or the exit code.
+int recover(const Config& config, const std::string& config_path,
+            const coterie::RecoverOrder& order) {
+  const auto user = coterie::become_service_user(config.node.data_directory, config_path);
+  if (!user) return complain(user.error());
+  const auto log = coterie::make_log(config.log.level, config.log.file, config.log.format);
+  if (!log) return complain(log.error());
+  if (!user->empty()) (*log)->info("node", "this process runs as the user " + *user + ", not root");
+  const auto prepared = coterie::prepare_recovery(config, order, **log);
+  if (prepared) return 0;
+  (*log)->error("node", prepared.error().message);
+  if (!config.log.file.empty()) complain(prepared.error());
+  const auto code = prepared.error().code;
+  const bool is_misnamed =
+      code == coterie::ErrorCode::not_found || code == coterie::ErrorCode::invalid_argument;
+  return is_misnamed ? exit_usage : 1;
+}
+
+/// Returns what is wrong with the options for a recovery, or an empty string.
+std::string recovery_mistake(const CLI::App& app, const coterie::RecoverOrder& order) {
+  for (const char* option : {"--discard-data", "--prepare-only"}) {
+    if (order.node.empty() && app.count(option) > 0) {
+      return std::string(option) + " needs --recover-as NODE";
+    }
+  }
+  if (order.node.empty() || coterie::is_node_name(order.node)) return "";
+  return "--recover-as: " + order.node +
+         " is neither the name nor the id of a node; see: cluster-admin members";
+}
+
+int run_node(Config config, const std::string& config_path) {
   auto log = coterie::make_log(config.log.level, config.log.file, config.log.format);
   if (!log) return complain(log.error());
   coterie::warn_of_permissions(config, config_path, **log);
@@ -79,7 +111,7 @@ int run_node(Config config, const std::string& config_path, const coterie::Begin
   if (config.redis.listen) {
     ports.push_back(coterie::redis::make_port(config, users.accounts(), propose));
   }
-  auto node = coterie::Node::open(std::move(config), std::move(ports), **log, anew);
+  auto node = coterie::Node::open(std::move(config), std::move(ports), **log);
   if (!node) {
     (*log)->error("node", node.error().message);
     return 1;
@@ -124,13 +156,16 @@ int main(int argc, char** argv) {
   app.add_option("-c,--config", config_path, "the configuration file (TOML)");
   app.add_flag("--check-config", check_only, "check the configuration file and exit");
   app.add_flag("--print-settings", print, "print every setting, its default and meaning, and exit");
-  std::string recover_as;
-  coterie::BeginAnew anew;
-  app.add_option("--recover-as", recover_as,
-                 "begin anew as this node, whose data directory is lost or an old copy: 32 "
-                 "hexadecimal digits, as `cluster-admin members --json` shows them");
-  app.add_flag("--discard-data", anew.discards_data,
+  coterie::RecoverOrder recovery;
+  bool only_prepares = false;
+  app.add_option("--recover-as", recovery.node,
+                 "begin anew as this node, whose data directory is lost or an old copy: its name "
+                 "or its id, as `cluster-admin members` shows them");
+  app.add_flag("--discard-data", recovery.discards_data,
                "with --recover-as: delete what the data directory holds first");
+  app.add_flag("--prepare-only", only_prepares,
+               "with --recover-as: prepare the data directory and exit; the next start, for "
+               "example of the service, refills the node");
   app.set_version_flag("--version", std::string("coterie-node ") + COTERIE_VERSION);
   try {
     app.parse(argc, argv);
@@ -141,25 +176,15 @@ int main(int argc, char** argv) {
     std::fputs(coterie::settings_table().c_str(), stdout);
     return 0;
   }
-  if (!recover_as.empty()) {
-    const auto id = coterie::hex_to_128(recover_as);
-    if (!id) {
-      std::fprintf(stderr,
-                   "coterie-node: --recover-as: %s is not a complete node id. An id has 32 "
-                   "hexadecimal digits; see: cluster-admin members --json\n",
-                   recover_as.c_str());
-      return exit_usage;
-    }
-    anew.as = coterie::NodeId{.high = id->first, .low = id->second};
-  } else if (anew.discards_data) {
-    std::fprintf(stderr, "coterie-node: --discard-data needs --recover-as NODE\n");
+  if (const auto mistake = recovery_mistake(app, recovery); !mistake.empty()) {
+    std::fprintf(stderr, "coterie-node: %s\n", mistake.c_str());
     return exit_usage;
   }
   if (config_path.empty()) {
     std::fprintf(stderr, "coterie-node: name a configuration file: --config FILE\n");
     return exit_usage;
   }
-  auto config = coterie::load_config(config_path, anew.as.has_value());
+  auto config = coterie::load_config(config_path, !recovery.node.empty());
   if (!config) {
     complain(config.error());
     return exit_usage;
@@ -179,5 +204,10 @@ int main(int argc, char** argv) {
     std::printf("%s: good\n", config_path.c_str());
     return 0;
   }
-  return run_node(*std::move(config), config_path, anew);
+  if (!recovery.node.empty()) {
+    if (const int code = recover(*config, config_path, recovery); code != 0) return code;
+  }
+  if (!only_prepares) return run_node(*std::move(config), config_path);
+  std::printf("the data directory is prepared; start the node: systemctl start coterie\n");
+  return 0;
 }

@@ -23,10 +23,13 @@ inline constexpr std::uint64_t accounts_feature = 256;
 /// which of its settings must agree with theirs.
 inline constexpr std::uint64_t redis_layout_feature = 1024;
 
+/// The node's gossip has its name.
+inline constexpr std::uint64_t node_name_feature = 16384;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features = accounts_feature | bucket_deletion_feature |
                                               resize_feature | linearizable_buckets_feature |
-                                              redis_layout_feature;
+                                              redis_layout_feature | node_name_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

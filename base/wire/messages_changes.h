@@ -74,6 +74,8 @@ struct NodeFacts {
   bool with_partitions = false;
   // Asks for the node's activity report instead of the sizes of its data.
   bool with_activity = false;
+  // Asks for the names of all nodes instead of the sizes of the data.
+  bool with_names = false;
 };
 
 /// The relation of a node to a cluster.
@@ -105,6 +107,8 @@ struct NodeFactsReply {
   BytesView activity =
       {};  // the activity report as JSON (docs/reference/metrics.md); empty from older nodes
   BytesView settings = {};  // see node/common/shared_settings.h; empty from older nodes
+  // The node's name, or all names that it knows, as in the file `names`. Empty from older nodes.
+  BytesView names = {};
 };
 
 }  // namespace coterie::wire

@@ -1,9 +1,5 @@
 #include "node/admin/admin.h"
 
-#include <unistd.h>
-
-#include <array>
-#include <string>
 #include <utility>
 
 #include "node/admin/access.h"
@@ -11,15 +7,6 @@
 #include "node/admin/routes.h"
 
 namespace coterie::admin {
-namespace {
-
-std::string machine_name() {
-  std::array<char, 256> name{};
-  // Keep the buffer's last byte out of the call, so that the name is always null-terminated.
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
-}
-
-}  // namespace
 
 Result<std::unique_ptr<Admin>> Admin::open(Node& node, accounts::NodeAccounts& users) {
   std::unique_ptr<Admin> admin(new Admin(node));

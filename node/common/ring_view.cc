@@ -41,6 +41,7 @@ Bytes encode_meta(const MemberMeta& meta) {
   if (meta.redis.port != 0 || meta.features != 0) write_address(writer, meta.redis);
   if (meta.features != 0) writer.varint(meta.features);
   if ((meta.features & wire::redis_layout_feature) != 0) writer.u64(meta.settings_hash);
+  if ((meta.features & wire::node_name_feature) != 0) writer.sized(meta.name);
   return out;
 }
 
@@ -65,6 +66,7 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
   if (reader.left() > 0) meta.redis = read_address(reader);
   if (reader.left() > 0) meta.features = reader.varint();
   if ((meta.features & wire::redis_layout_feature) != 0) meta.settings_hash = reader.u64();
+  if ((meta.features & wire::node_name_feature) != 0) meta.name = reader.sized();
   // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
     return fail(ErrorCode::corrupt, "the gossip about a member is malformed");

@@ -38,6 +38,8 @@ struct MemberMeta {
   /// The hash of the member's encoded SharedSettings. 0 for builds without
   /// wire::redis_layout_feature.
   std::uint64_t settings_hash = 0;
+  /// The name by which operators know the member. Empty without wire::node_name_feature.
+  std::string name = {};
 
   bool operator==(const MemberMeta&) const = default;
 };

@@ -27,6 +27,7 @@ struct Config {
     std::uint32_t shards = 0;
     std::string zone = "default";
     std::uint32_t weight = 1;
+    std::string name;  // empty means the host name
   } node;
   struct Doors {
     Address client{.host = "127.0.0.1", .port = 7400};

@@ -8,6 +8,7 @@
 #include "base/ids.h"
 #include "base/limits.h"
 #include "ring/epoch_check.h"
+#include "ring/node_names.h"
 
 namespace coterie::values {
 namespace {
@@ -80,6 +81,13 @@ Result<std::string> zone(const SettingValue& value) {
                      " ASCII characters in quotes, without a space at the beginning or end");
   }
   return *text;
+}
+
+Result<std::string> node_name(const SettingValue& value) {
+  const auto* text = std::get_if<std::string>(&value);
+  if (text != nullptr && (text->empty() || is_node_name(*text))) return *text;
+  return should_be("a name in quotes of at most " + std::to_string(node_name_bytes) +
+                   " letters, digits, dots, hyphens and underscores, with a letter or digit first");
 }
 
 Result<Address> address(const SettingValue& value) {

@@ -22,6 +22,8 @@ namespace coterie::values {
 [[nodiscard]] Result<std::string> word(const SettingValue& value, std::size_t most_bytes);
 /// Parses a zone name: printable ASCII characters, with no leading or trailing spaces.
 [[nodiscard]] Result<std::string> zone(const SettingValue& value);
+/// Parses the name of a node (is_node_name()). The text may be empty.
+[[nodiscard]] Result<std::string> node_name(const SettingValue& value);
 [[nodiscard]] Result<std::string> path(const SettingValue& value);
 
 [[nodiscard]] Result<Address> address(const SettingValue& value);

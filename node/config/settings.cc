@@ -59,6 +59,13 @@ void add_node(std::vector<Setting>& out) {
        set_with(
            whole(0, limits::shards_most), [](Config & c) -> auto& { return c.node.shards; }),
        [](const Config& c) { return std::to_string(c.node.shards); }});
+  out.push_back(
+      {"node", "name", "name",
+       "The name of this node, which `cluster-admin` shows and takes. If it is empty, the "
+       "node has the host name of its machine. You may change it.",
+       set_with(
+           node_name, [](Config & c) -> auto& { return c.node.name; }),
+       [](const Config& c) { return quoted(c.node.name); }});
   out.push_back({"node", "zone", "name",
                  "The zone of this node. Give the same zone to nodes that may fail together, such "
                  "as those in one rack. The cluster spreads the copies of a record over zones.",

@@ -18,6 +18,20 @@ std::optional<TlsMode> tls_mode_of(const Config& config) {
   return config.tls.mode;
 }
 
+const std::string& own_name(const Control::Options& options) {
+  return options.config.node.name.empty() ? options.host_name : options.config.node.name;
+}
+
+/// Adds the name to a node's gossip metadata, unless long addresses leave no room for it. The marks
+/// of unsure copies must always fit.
+MemberMeta with_name(const MemberMeta& meta, const std::string& name) {
+  MemberMeta named = meta;
+  named.name = name;
+  constexpr std::size_t room_for_marks = 32;
+  const bool fits = encode_meta(named).size() + room_for_marks <= limits::gossip_meta_bytes;
+  return fits ? named : meta;
+}
+
 gossip::Gossip::Options gossip_options(const Control::Options& options) {
   const auto& config = options.config;
   const Announced own = announced(config);
@@ -36,7 +50,7 @@ gossip::Gossip::Options gossip_options(const Control::Options& options) {
   out.id = options.identity.node;
   out.address = own.gossip;
   out.incarnation = options.identity.incarnation;
-  out.meta = encode_meta(meta);
+  out.meta = encode_meta(with_name(meta, own_name(options)));
   out.cluster.name_hash = hash64(config.cluster.name);
   out.settings = options.gossip;
   if (tls_mode_of(config)) out.settings.packet_bytes -= gossip::encryption_bytes;
@@ -88,10 +102,15 @@ Control::Control(Environment environment, Options options, Random random, OnView
                .timers = env_.timers,
                .calls = calls_,
                .keys = keys_,
-               .on_event = [this](const auto& event) { news_.take(event); },
+               .on_event =
+                   [this](const auto& event) {
+                     names_.heard(event.member);
+                     news_.take(event);
+                   },
                .on_step = [this](bool has_events) { views_.on_step(has_events); }},
               gossip_options(options_), seal_of(options_.config), random.fork()),
       members_(options_.identity.node, epochs_, gossip_.gossip()),
+      names_({env_.files, env_.log, calls_, gossip_.gossip(), env_.worker}, own_name(options_)),
       unheard_nodes_({env_.clock, env_.timers, env_.log, calls_, epochs_, members_, gossip_,
                       [this](std::string why) { restore_.end(std::move(why)); }},
                      {.cluster_name = options_.config.cluster.name,
@@ -118,7 +137,7 @@ Control::Control(Environment environment, Options options, Random random, OnView
                 }}),
       changes_({env_.clock, env_.timers, env_.log, calls_, members_, decisions_},
                options_.identity.shards),
-      survey_({calls_, env_.files, epochs_, unheard_nodes_.questions(),
+      survey_({calls_, env_.files, epochs_, unheard_nodes_.questions(), names_,
                [this] { return status_.get(); }, env_.sizes},
               facts_of(options_)),
       orders_(orders_seams(),
@@ -175,6 +194,7 @@ Orders::Seams Control::orders_seams() {
 
 Result<void> Control::open() {
   keys_.open();
+  names_.open();
   if (auto opened = epochs_.open(); !opened) return opened;
   if (auto opened = voting_.open(); !opened) return opened;
   if (auto opened = orders_.open(); !opened) return opened;
@@ -233,6 +253,15 @@ void Control::on_interval() {
   settings_.look();
   restore_.tell_members();
   witness_.on_interval();
+  names_.ask_for_missing();
+}
+
+OpenOrders Control::open_orders() const {
+  // Several nodes may each have made a first key. That is no rotation.
+  const auto& keys = keys_.set().all();
+  return {.staged_changes = orders_.staged().size(),
+          .is_rotating_keys = keys.size() > 1 && keys.back().number > 1 &&
+                              keys.back().stage != gossip::KeyStage::sole};
 }
 
 void Control::order(topology::Order order, Answered done) {
@@ -257,6 +286,11 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
   witness_.forget_others(members);
   restore_.on_epoch();
   orders_.on_epoch();
+  std::vector<NodeId> staged;
+  for (const auto& change : orders_.staged()) {
+    for (const NodeId node : plan::nodes_of(change)) staged.push_back(node);
+  }
+  names_.on_epoch(epochs_.newest(), staged);
   env_.log.info("epochs", "this node uses epoch " + std::to_string(newest.number().lineage) + "." +
                               std::to_string(newest.number().number) + " of cluster " +
                               to_hex(newest.cluster()));
@@ -276,6 +310,7 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
 void Control::learn(const std::shared_ptr<const Epoch>& epoch) {
   const auto& known = epochs_.newest();
   if (known == nullptr && epoch->member(options_.identity.node) == nullptr) {
+    names_.on_foreign_epoch(epoch);
     return status_.note_foreign(epoch);
   }
   if (known != nullptr && epoch->number() == known->number() && epoch->hash() == known->hash()) {

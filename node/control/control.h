@@ -34,6 +34,7 @@
 #include "node/control/members/calls.h"
 #include "node/control/members/gossip_driver.h"
 #include "node/control/members/gossip_news.h"
+#include "node/control/members/known_names.h"
 #include "node/control/members/membership.h"
 #include "node/control/members/membership_status.h"
 #include "node/control/members/unheard_nodes.h"
@@ -47,6 +48,12 @@
 #include "node/control/recovery/witness.h"
 
 namespace coterie {
+
+/// What operators have begun at this node and not finished.
+struct OpenOrders {
+  std::size_t staged_changes = 0;
+  bool is_rotating_keys = false;
+};
 
 /// Does the work of the control loop: it gossips, forms a new cluster and stores the epochs. It
 /// creates and connects the components for these tasks, and publishes their state as RingViews. All
@@ -90,6 +97,8 @@ class Control final : public TransportHandler, public DatagramHandler {
     std::size_t witnesses = limits::witnesses;
     /// Returns unpredictable bits for keys and nonces. Only simulations replace this function.
     std::function<std::uint64_t()> secret_bits = random_bits;
+    /// The node's name if the configuration sets none.
+    std::string host_name = {};
   };
   /// Called on the control loop whenever the ring or the state of a member changes, starting when
   /// this node gets its first epoch.
@@ -195,6 +204,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   [[nodiscard]] std::vector<std::string> blockers() const { return status_.blockers(); }
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_.gossip(); }
   [[nodiscard]] gossip::Counters gossip_counters() const { return gossip_.counters(); }
+  [[nodiscard]] NodeNames names() const { return names_.all(); }
+  [[nodiscard]] OpenOrders open_orders() const;
   [[nodiscard]] NodeSurvey& survey() { return survey_; }
   [[nodiscard]] ClockStatus clock_status() const { return views_.clock().status(); }
   /// Returns true once this node's clock has been compared with the clocks of other nodes, or if no
@@ -224,6 +235,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   GossipKeys keys_;
   GossipDriver gossip_;
   Membership members_;
+  KnownNames names_;
   UnheardNodes unheard_nodes_;
   ViewPublisher views_;
   Witness witness_;

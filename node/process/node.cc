@@ -1,6 +1,9 @@
 #include "node/process/node.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -10,12 +13,14 @@
 #include "base/limits.h"
 #include "base/tls_limits.h"
 #include "node/common/cluster_name.h"
-#include "node/control/recovery/recovery.h"
 #include "node/process/node_tls.h"
-#include "node/process/recover_as.h"
 
 namespace coterie {
 namespace {
+
+constexpr auto status_patience = std::chrono::seconds(2);
+
+}  // namespace
 
 std::uint16_t shards_wanted(const Config& config, bool is_new) {
   if (config.node.shards != 0) return static_cast<std::uint16_t>(config.node.shards);
@@ -25,53 +30,22 @@ std::uint16_t shards_wanted(const Config& config, bool is_new) {
   return static_cast<std::uint16_t>(std::min(usable_cores(), limits::shards_default_most));
 }
 
-Result<void> discard(const std::string& path, Log& log) {
-  log.warn("node", "--discard-data: this node deletes " + path);
-  std::error_code error;
-  std::filesystem::remove_all(path, error);
-  if (!error) return {};
-  return fail(ErrorCode::io, "cannot delete " + path + ": " + error.message());
+std::string machine_name() {
+  std::array<char, 256> name{};
+  // Keep the buffer's last byte out of the call, so that the name is always null-terminated.
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
-/// Deletes the node's data files. Also completes a deletion that was interrupted during an earlier
-/// startup.
-Result<void> discard_data(const std::filesystem::path& directory,
-                          const std::vector<std::string>& names, Log& log) {
-  for (const std::string& name : node_data(names)) {
-    if (auto done = discard(directory / name, log); !done) return done;
+Result<std::unique_ptr<PosixFileSystem>> open_data_directory(const Config& config) {
+  auto files = PosixFileSystem::open(config.node.data_directory);
+  if (!files) {
+    return fail(files.error().code, "node.data_directory: " + files.error().message +
+                                        "; choose a directory that this user can create and write");
   }
-  return {};
+  return files;
 }
 
-Result<void> begin_anew_in(FileSystem& files, const Config& config, const BeginAnew& anew,
-                           Log& log) {
-  if (!anew.as) return {};
-  const auto known = load_recovery(files);
-  const auto names = files.list("");
-  if (!names) return std::unexpected(names.error());
-  const bool is_old_copy = std::ranges::find(*names, restored_path) != names->end();
-  const bool is_begun = known && *known && !is_old_copy;
-  if (anew.discards_data && !is_begun) {
-    if (auto done = discard_data(config.node.data_directory, *names, log); !done) return done;
-  }
-  const auto begun = begin_anew(files, {.node = *anew.as, .shards = shards_wanted(config, true)});
-  if (!begun) return std::unexpected(begun.error());
-  log.warn(
-      "node",
-      *begun
-          ? "this node starts without data as node " + to_hex(*anew.as) +
-                " and will copy its data from the others"
-          : "this node continues as node " + to_hex(*anew.as) +
-                " and has done what --recover-as asks for; leave the option out at the next start");
-  return {};
-}
-
-constexpr auto status_patience = std::chrono::seconds(2);
-
-}  // namespace
-
-Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
-                                         const BeginAnew& anew) {
+Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, Purpose purpose) {
   std::error_code unknown;
   const auto where = std::filesystem::absolute(config.node.data_directory, unknown);
   log.info("node", "the data directory is " + where.lexically_normal().string());
@@ -83,23 +57,21 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
   }
   auto tls = load_node_tls(config, &log);
   if (!tls) return std::unexpected(tls.error());
-  auto files = PosixFileSystem::open(config.node.data_directory);
-  if (!files) {
-    return fail(files.error().code, "node.data_directory: " + files.error().message +
-                                        "; choose a directory that this user can create and write");
-  }
+  auto files = open_data_directory(config);
+  if (!files) return std::unexpected(files.error());
   auto lock = DirectoryLock::take(config.node.data_directory);
   if (!lock) return std::unexpected(lock.error());
   // Delete the file that reserves disk space, because the shards may need that space to start.
   give_up_ballast(**files);
-  if (auto begun = begin_anew_in(**files, config, anew, log); !begun) {
-    return std::unexpected(begun.error());
-  }
   const auto names = (*files)->list("");
   if (!names) return std::unexpected(names.error());
   const bool is_new = std::ranges::find(*names, "identity") == names->end();
-  const bool has_data = std::ranges::any_of(
-      *names, [](const std::string& name) { return name.starts_with(shard_prefix); });
+  // A node with data takes no part in founding a cluster, and cannot be joined to one.
+  const bool has_data =
+      purpose == Purpose::ask || std::ranges::any_of(*names, [](const std::string& name) {
+        return name.starts_with(shard_prefix);
+      });
+  const std::string host = machine_name();
   Random random(random_bits());
   auto identity = open_identity(**files, shards_wanted(config, is_new), random);
   if (!identity) return std::unexpected(identity.error());
@@ -108,7 +80,8 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log,
                                        .run = RunId{random_bits()},
                                        .build = COTERIE_VERSION,
                                        .gossip = {},
-                                       .has_data = has_data},
+                                       .has_data = has_data,
+                                       .host_name = is_node_name(host) ? host : ""},
                                       std::move(ports), log, *std::move(files), *std::move(lock),
                                       *std::move(tls)));
   Control& control = node->lifecycle_.control();
@@ -257,6 +230,8 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->double_trouble = control.double_trouble();
   status->shards_total = options.identity.shards;
   status->changes = control.changes();
+  status->names = control.names();
+  status->open_orders = control.open_orders();
   status->gossip = control.gossip_counters();
   status->clock = control.clock_status();
   status->local_health = control.gossip().local_health_multiplier();

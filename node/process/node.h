@@ -46,6 +46,8 @@ struct NodeStatus {
   std::size_t shards_total = 0;
   /// The changes of owners that are in progress, as far as this node knows.
   std::vector<ChangeProgress> changes;
+  NodeNames names = {};
+  OpenOrders open_orders = {};
   gossip::Counters gossip;
   ClockStatus clock;
   std::uint32_t local_health = 1;
@@ -59,21 +61,22 @@ struct NodeStatus {
   TlsStatus tls = {};
 };
 
-/// Options for a node that starts without data under an existing node id. They are used when that
-/// node's data directory is lost or was restored from an old state.
-struct BeginAnew {
-  std::optional<NodeId> as;
-  /// Whether to erase the contents of the data directory before the node starts.
-  bool discards_data = false;
-};
+/// Returns the number of shards for open_identity(). `is_new` is true for an empty data directory.
+[[nodiscard]] std::uint16_t shards_wanted(const Config& config, bool is_new);
+/// Returns the host name of this machine.
+[[nodiscard]] std::string machine_name();
+/// Opens the data directory, and makes it if it is missing. An error says what to do.
+[[nodiscard]] Result<std::unique_ptr<PosixFileSystem>> open_data_directory(const Config& config);
 
 /// One node. Its control loop runs on the thread that calls run(). Each shard has a thread of its
 /// own.
 class Node {
  public:
+  /// A node that only asks learns who the members are, but never becomes one.
+  enum class Purpose : std::uint8_t { serve, ask };
   /// Locks the data directory and opens the doors. An error says what is wrong and what to do.
   [[nodiscard]] static Result<std::unique_ptr<Node>> open(Config config, Ports ports, Log& log,
-                                                          const BeginAnew& anew = {});
+                                                          Purpose purpose = Purpose::serve);
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;

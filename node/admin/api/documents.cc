@@ -48,6 +48,11 @@ Json address_of(const Address& address) {
   return address.port == 0 ? Json() : Json(address.text());
 }
 
+Json node_name_of(const NodeStatus& status, NodeId node) {
+  const std::string known = status.names.name_of(to_hex(node));
+  return known.empty() ? Json() : Json(known);
+}
+
 Json latency_of(const Histogram& histogram) {
   return {{"count", histogram.count()},
           {"p50_ms", milliseconds(histogram.at(0.5))},
@@ -189,6 +194,7 @@ Json node_of(const NodeStatus& status, const PeerView& peer, const Owned& owned)
   const bool is_heard = peer.meta.shards > 0;
   Json out = {{"id", to_hex(peer.node)},
               {"name", short_name(peer.node)},
+              {"node_name", node_name_of(status, peer.node)},
               {"self", is_self},
               {"member", member != nullptr},
               {"voter", std::ranges::binary_search(epoch.voters(), peer.node)},
@@ -220,6 +226,7 @@ Json lone_node(const NodeStatus& status) {
   const Announced doors = announced(status.config);
   return {{"id", to_hex(status.node)},
           {"name", short_name(status.node)},
+          {"node_name", node_name_of(status, status.node)},
           {"self", true},
           {"member", false},
           {"voter", false},
@@ -311,9 +318,9 @@ std::string status_document(const NodeStatus& status, const Verdict& verdict, Wa
     problems.push_back({{"level", name(problem.level)},
                         {"code", problem.code},
                         {"node", problem.node.is_zero() ? Json() : Json(to_hex(problem.node))},
-                        {"text", problem.text}});
+                        {"text", status.names.added_to(problem.text)}});
   }
-  out["verdict"] = {{"level", name(verdict.level)}, {"text", verdict.text}};
+  out["verdict"] = {{"level", name(verdict.level)}, {"text", status.names.added_to(verdict.text)}};
   out["problems"] = std::move(problems);
   out["cluster"] = cluster_of(status);
   if (status.view != nullptr) {
@@ -340,6 +347,10 @@ std::string members_document(const NodeStatus& status) {
   Json out = document();
   out["cluster"] = cluster_of(status);
   out["nodes"] = nodes_of(status);
+  out["node_names"] = Json::object();
+  for (const auto& [id, node] : status.names.all()) {
+    if (!node.name.empty()) out["node_names"][id] = node.name;
+  }
   return text_of(out);
 }
 
@@ -353,6 +364,7 @@ std::string ring_document(const NodeStatus& status, std::optional<PartitionId> p
   for (const auto& member : epoch.members()) {
     members.push_back({{"id", to_hex(member.id)},
                        {"name", short_name(member.id)},
+                       {"node_name", node_name_of(status, member.id)},
                        {"zone", member.zone},
                        {"weight", member.weight},
                        {"voter", std::ranges::binary_search(epoch.voters(), member.id)},

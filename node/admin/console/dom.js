@@ -61,9 +61,12 @@ export const bar = (share, label, tone) =>
 export const sentence = text =>
   capitalized(text).split("`").map((part, i) => (i % 2 ? el("code", {}, part) : part));
 
-/** Shows the short name of a node with its color. */
+/** Returns the name of a node, or its short id if it has no name of its own. */
+export const labelOf = (nodes, id) => nodes.get(id)?.label ?? id.slice(0, 8);
+
+/** Shows the label of a node with its color. */
 export const nodeName = (view, id) =>
-  el("span", {class: `node ${view.nodes.get(id)?.color ?? ""}`}, id.slice(0, 8));
+  el("span", {class: `node ${view.nodes.get(id)?.color ?? ""}`}, labelOf(view.nodes, id));
 
 /**
  * Makes a table. `columns` maps each heading to the class of its cells. In a row with too few

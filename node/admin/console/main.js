@@ -3,7 +3,7 @@
 import {Refusal, get, hasAccount} from "./api.js";
 import {showCharts} from "./charts.js";
 import {logIn} from "./dialogs.js";
-import {byId, el, fill, sentence} from "./dom.js";
+import {byId, el, fill, labelOf, sentence} from "./dom.js";
 import {showBuckets} from "./explain.js";
 import {timeOfDay} from "./format.js";
 import {History} from "./history.js";
@@ -34,11 +34,14 @@ function colorOf(node) {
 /** Returns the nodes by their ids. Each gets its color, its part of /v1/activity and its rates. */
 function nodesOf(status, activity) {
   const activityByNode = new Map(activity.nodes.map(node => [node.id, node]));
+  const namesakes = status.nodes.reduce((counts, {node_name}) =>
+    counts.set(node_name, (counts.get(node_name) ?? 0) + 1), new Map());
   return new Map(status.nodes
     .filter(node => node.member || node.state === "alive")
     .sort((a, b) => a.zone.localeCompare(b.zone) || a.id.localeCompare(b.id))
     .map(node => [node.id, {
       ...node,
+      label: node.node_name && namesakes.get(node.node_name) === 1 ? node.node_name : node.name,
       color: colorOf(node),
       activity: activityByNode.get(node.id),
       rates: history.ratesOf(node.id),
@@ -68,10 +71,10 @@ async function fetchView(previous) {
   };
 }
 
-function showHeader({status, self, account, timeMs}) {
+function showHeader({status, nodes, self, account, timeMs}) {
   fill(byId("cluster-name"), status.cluster.name);
   fill(byId("source"), isFrozen ? "Frozen" : "Live",
-    ` · node ${self.name} · ${timeOfDay(timeMs)}`, account.user && ` · ${account.user}`);
+    ` · node ${labelOf(nodes, self.id)} · ${timeOfDay(timeMs)}`, account.user && ` · ${account.user}`);
   byId("freeze").hidden = false;
   byId("account").hidden = account.mode === "off";
   fill(byId("account"), hasAccount() ? "Log out" : "Log in");

@@ -1,6 +1,6 @@
 // The picture of the ring. Each copy of the partitions is one lane, in the colors of its owners.
 
-import {byId, empty, fill, nodeName, small, svg, table} from "./dom.js";
+import {byId, empty, fill, labelOf, nodeName, small, svg, table} from "./dom.js";
 import {count} from "./format.js";
 
 const OWNERS_OUTER_RADIUS = 91;
@@ -56,7 +56,8 @@ function picture({ring, nodes}) {
     svg("pattern", {id: "away", width: 3, height: 3, patternUnits: "userSpaceOnUse",
       patternTransform: "rotate(45)"}, svg("rect", {width: 1, height: 3})),
     [...paths].map(([id, d]) =>
-      svg("path", {d, class: nodes.get(id)?.color}, svg("title", {}, `Node ${id.slice(0, 8)}`))),
+      svg("path", {d, class: nodes.get(id)?.color},
+        svg("title", {}, `Node ${labelOf(nodes, id)}`))),
     svg("text", {class: "total", y: -2}, count(partitions.length)),
     svg("text", {y: 11}, "partitions"),
     svg("text", {y: 23}, `epoch ${epoch.lineage}.${epoch.number}`));

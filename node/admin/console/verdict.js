@@ -1,6 +1,6 @@
 // The panel that says whether all is well, and what to do if it is not.
 
-import {byId, el, fill, sentence} from "./dom.js";
+import {byId, el, fill, labelOf, sentence} from "./dom.js";
 import {count, counted} from "./format.js";
 
 const LEVELS = {
@@ -18,7 +18,7 @@ export function problemsOf({status, reports, nodes, self}) {
     .flatMap(report => (report.documents.status?.problems ?? [])
       .filter(problem => problem.node === report.id)
       .map(({level, text}) =>
-        ({level, text: text.replaceAll("this node", `node ${report.name}`)})));
+        ({level, text: text.replaceAll("this node", `node ${labelOf(nodes, report.id)}`)})));
   return [...status.problems, ...ofOthers]
     .sort((a, b) => LEVELS[b.level].rank - LEVELS[a.level].rank);
 }

@@ -1,7 +1,7 @@
 // The progress of changes of owners and of background work, with the orders that steer them.
 
 import {orderButton} from "./dialogs.js";
-import {bar, byId, el, fill, nodeName, nothing, pill, sentence, small} from "./dom.js";
+import {bar, byId, el, fill, labelOf, nodeName, nothing, pill, sentence, small} from "./dom.js";
 import {byteRate, bytes, capitalized, count, counted, duration, percent} from "./format.js";
 import {sum} from "./history.js";
 
@@ -53,7 +53,8 @@ function repairJobs(view, {id, time_ms, documents: {repair}}) {
       command.partitions_failed && `${count(command.partitions_failed)} failed`,
       command.last_failure));
   } else if (running) {
-    jobs.push(job(title("comparison"), shareDone(running), `With ${running.other.slice(0, 8)}`));
+    jobs.push(job(title("comparison"), shareDone(running),
+      `With ${labelOf(view.nodes, running.other)}`));
   }
   return jobs;
 }
@@ -81,7 +82,7 @@ function hintJobs(view) {
 
 function ownOrders(view) {
   const {repair, scrub} = view.nodes.get(view.self.id).activity?.documents ?? {};
-  const node = `node ${view.self.name}`;
+  const node = `node ${labelOf(view.nodes, view.self.id)}`;
   const button = (action, isRunning, effect) => (isRunning
     ? orderButton(view, `Cancel ${action}`, {
       title: `Cancel the ${action} on ${node}?`, effect: "Everything that it has repaired stays.",

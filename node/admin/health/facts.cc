@@ -63,6 +63,7 @@ Facts facts_of(const NodeStatus& status) {
   if (status.view == nullptr) return out;
   out.lagging = lagging_of(status);
   out.view = status.view;
+  out.unfinished = unfinished_of(status);
   out.epoch = status.view->epoch;
   out.unsure = status.view->unsure_copies();
   for (const auto& member : out.epoch->members()) {

@@ -365,6 +365,7 @@ Verdict judge(const Facts& facts) {
   judge_epochs(facts, out.problems);
   judge_settings(facts, out.problems);
   judge_lagging(facts, out.problems);
+  judge_unfinished(facts, out.problems);
   std::ranges::stable_sort(out.problems, std::ranges::greater{}, &Problem::level);
   say_once(consequence(out.availability), out.problems);
   if (out.problems.empty()) {

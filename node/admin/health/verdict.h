@@ -11,6 +11,7 @@
 #include "base/instant.h"
 #include "node/admin/health/availability.h"
 #include "node/admin/health/lagging.h"
+#include "node/admin/health/unfinished.h"
 #include "node/common/ring_view.h"
 #include "node/control/members/silence.h"
 #include "ring/epoch.h"
@@ -76,6 +77,7 @@ struct Facts {
   std::size_t shards_expected = 0;
   ClockFacts clock;
   Lagging lagging;
+  Unfinished unfinished = {};
   // Advice for the operator if the node is short of file descriptors; otherwise empty.
   std::string descriptor_shortage;
   TlsStatus tls = {};

@@ -44,9 +44,14 @@ void NodeSurvey::answer(BytesView body, const wire::Envelope& envelope,
       send(wire::encode(reply, envelope));
     });
   }
-  own_facts(question->with_partitions, [envelope, send = std::move(send)](const NodeFacts& facts) {
-    send(wire::encode(reply_of(facts), envelope));
-  });
+  auto send_facts = [envelope, names = seams_.names.told(question->with_names),
+                     send = std::move(send)](const NodeFacts& facts) {
+    wire::NodeFactsReply reply = reply_of(facts);
+    reply.names = names;
+    send(wire::encode(reply, envelope));
+  };
+  if (question->with_names) return send_facts(self_);
+  own_facts(question->with_partitions, std::move(send_facts));
 }
 
 void NodeSurvey::ask(const std::vector<Address>& whom, bool with_partitions,
@@ -74,10 +79,11 @@ void NodeSurvey::ask(const std::vector<Address>& whom, bool with_partitions,
       --all->awaited;
       continue;
     }
-    seams_.calls.call(address, make, limits::facts_patience, [all, address](auto reply) {
+    seams_.calls.call(address, make, limits::facts_patience, [this, all, address](auto reply) {
       auto answer = reply ? wire::decode<wire::NodeFactsReply>(reply->body)
                           : Result<wire::NodeFactsReply>(std::unexpected(reply.error()));
       if (answer) {
+        seams_.names.take(answer->node, answer->names);
         all->settle(address.text(), facts_of(*std::move(answer), reply->features));
       } else {
         all->settle(address.text(), std::unexpected(std::move(answer.error())));

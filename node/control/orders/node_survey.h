@@ -13,6 +13,7 @@
 #include "base/wire/codec.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/calls.h"
+#include "node/control/members/known_names.h"
 #include "node/control/members/tcp_probes.h"
 #include "node/control/orders/node_facts.h"
 
@@ -31,6 +32,7 @@ class NodeSurvey {
     FileSystem& files;
     const EpochLog& epochs;
     const TcpProbes& questions;
+    KnownNames& names;
     std::function<wire::NodeStanding()> standing;
     /// Measures how much data this node holds. See Control::Environment::sizes.
     std::function<void(bool with_partitions, std::function<void(NodeSizes)>)> sizes;

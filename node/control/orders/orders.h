@@ -61,6 +61,7 @@ class Orders {
   /// Executes an order. The node must already have an epoch. See Control::order() for `done` and
   /// the errors.
   void take(topology::Order order, Answered done);
+  [[nodiscard]] const std::vector<plan::StagedChange>& staged() const { return staging_.staged(); }
 
  private:
   void carry_out(const topology::Look& order, Answered done);

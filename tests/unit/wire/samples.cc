@@ -350,6 +350,9 @@ void add_changes(std::vector<SampleFrame>& out) {
                         envelope)});
   out.push_back({"node_facts", encode(NodeFacts{.with_partitions = true}, envelope)});
   out.push_back({"node_facts_activity", encode(NodeFacts{.with_activity = true}, envelope)});
+  out.push_back({"node_facts_names", encode(NodeFacts{.with_names = true}, envelope)});
+  out.push_back({"node_facts_reply_names",
+                 encode(NodeFactsReply{.node = node_b, .names = "0123456789abcdef\1a"}, envelope)});
   out.push_back({"node_facts_reply_activity",
                  encode(NodeFactsReply{.node = node_b, .activity = "{}"}, envelope)});
   out.push_back({"node_facts_reply_settings",

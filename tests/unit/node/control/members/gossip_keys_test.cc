@@ -78,6 +78,7 @@ TEST_CASE_FIXTURE(KeysWorld, "gossip keys: a rotation loses no packet, whatever 
 
 TEST_CASE_FIXTURE(KeysWorld, "gossip keys: an interrupted rotation survives the crash of all") {
   encrypt_all();
+  CHECK_FALSE(at(1).control().open_orders().is_rotating_keys);
   const auto key = tell(at(1), Action::add).value().key;
   // Node 3 stays alive, but refuses keys.
   at(3).run->transport->pretend_tls(false);
@@ -86,7 +87,9 @@ TEST_CASE_FIXTURE(KeysWorld, "gossip keys: an interrupted rotation survives the 
   for (const auto& node : nodes) node->crash();
   for (const auto& node : nodes) node->start();
   run_for(3s);
+  CHECK(at(1).control().open_orders().is_rotating_keys);
   REQUIRE(tell(at(3), Action::retire, key));
+  CHECK_FALSE(at(1).control().open_orders().is_rotating_keys);
   check_all_have(key);
 }
 

@@ -1,0 +1,98 @@
+#include "node/admin/health/unfinished.h"
+
+#include <set>
+
+#include "node/admin/api/handoff_admin.h"
+#include "node/admin/api/repair_admin.h"
+#include "node/admin/health/facts.h"
+
+namespace coterie::admin {
+namespace {
+
+/// A node cannot tell whether the command that restores still runs, so the text covers both cases.
+void judge_restore(const Epoch& epoch, std::vector<Problem>& out) {
+  std::vector<std::string> staging;
+  for (const Bucket& bucket : epoch.buckets()) {
+    if (bucket.is_staging()) staging.push_back(bucket.name);
+  }
+  if (staging.empty()) return;
+  std::string text =
+      "a restore has not finished, so clients do not see its data; unless `cluster-admin restore` "
+      "still runs, it was interrupted: run it again, or give it up with `cluster-admin bucket "
+      "delete \"" +
+      staging.front() + "\"`";
+  if (staging.size() > 1) text += " (one of " + std::to_string(staging.size()) + " such buckets)";
+  out.push_back({Level::degraded, "restore_unfinished", text, {}});
+}
+
+void judge_ring_changes(const Epoch& epoch, std::vector<Problem>& out) {
+  for (const Change& change : epoch.changes()) {
+    if (!change.is_paused) continue;
+    const std::string id = std::to_string(change.id);
+    std::string text = "change " + id + " of the ring is paused; continue it with ";
+    text += "`cluster-admin resume " + id + "`, ";
+    text += "or give it up with `cluster-admin abort " + id + "`";
+    out.push_back({Level::ok, "change_paused", text, {}});
+  }
+  if (!epoch.changes().empty() || epoch.members().size() > epoch.partitions()) return;
+  const std::set<NodeId> owners(epoch.contents().owners.begin(), epoch.contents().owners.end());
+  for (const Member& member : epoch.members()) {
+    if (owners.contains(member.id)) continue;
+    out.push_back({Level::ok,
+                   "member_without_data",
+                   "node " + short_name(member.id) +
+                       " is a member but owns no partition, as after an aborted join; give it its "
+                       "share with `cluster-admin plan` and `commit`, or take it out with "
+                       "`cluster-admin leave " +
+                       short_name(member.id) + "`",
+                   {}});
+  }
+}
+
+}  // namespace
+
+Unfinished unfinished_of(const NodeStatus& status) {
+  return {.staged_changes = status.open_orders.staged_changes,
+          .is_rotating_keys = status.open_orders.is_rotating_keys,
+          .is_handoff_paused = handoff_of(status.shards).is_paused,
+          .is_repair_paused = anti_entropy_of(status.shards).is_paused,
+          .admin_address = announced(status.config).admin.text()};
+}
+
+void judge_unfinished(const Facts& facts, std::vector<Problem>& out) {
+  judge_restore(*facts.epoch, out);
+  judge_ring_changes(*facts.epoch, out);
+  const Unfinished& work = facts.unfinished;
+  const std::string who = "node " + short_name(facts.self);
+  if (work.is_rotating_keys) {
+    out.push_back({Level::degraded,
+                   "key_rotation_unfinished",
+                   "a rotation of the gossip keys has not finished, so the old key is still "
+                   "accepted; run `cluster-admin keys rotate`",
+                   {}});
+  }
+  if (work.staged_changes > 0) {
+    const std::string there = " --node " + work.admin_address + "`";
+    out.push_back({Level::ok, "changes_staged",
+                   who + " has " + std::to_string(work.staged_changes) + " staged change" +
+                       (work.staged_changes == 1 ? "" : "s") +
+                       " that nobody has committed; go on with `cluster-admin plan" + there +
+                       ", or give up with `cluster-admin clear" + there,
+                   facts.self});
+  }
+  if (work.is_handoff_paused) {
+    out.push_back({Level::ok, "handoff_paused",
+                   who + " does not send the writes that others missed, because handoff is "
+                         "paused; run `cluster-admin handoff resume`",
+                   facts.self});
+  }
+  if (work.is_repair_paused) {
+    out.push_back({Level::ok, "repair_paused",
+                   who +
+                       R"( compares no copies, because anti-entropy is paused; POST {"action": )" +
+                       R"("resume"} to /v1/repair at )" + work.admin_address,
+                   facts.self});
+  }
+}
+
+}  // namespace coterie::admin

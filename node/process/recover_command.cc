@@ -1,0 +1,187 @@
+#include "node/process/recover_command.h"
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <filesystem>
+#include <future>
+#include <memory>
+#include <optional>
+#include <system_error>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/env/posix/posix_file.h"
+#include "node/common/identity.h"
+#include "node/control/members/known_names.h"
+#include "node/control/recovery/recovery.h"
+#include "node/process/node.h"
+#include "node/process/recover_as.h"
+
+namespace coterie {
+namespace recovering {
+namespace {
+
+using namespace std::chrono_literals;
+using Steady = std::chrono::steady_clock;
+
+/// A service that fails and is started again holds the lock for a moment each time.
+constexpr auto lock_patience = 2s;
+/// Members call a missing member less and less often (gossip::Settings::join_retry_most).
+constexpr auto cluster_patience = 60s;
+/// How long to wait for the missing names once the members are known. Older nodes have no name.
+constexpr auto names_patience = 3s;
+constexpr auto look_again = 50ms;
+/// The folder in the data directory that holds the files of the node that asks the cluster.
+constexpr const char* inquiry_folder = "inquiry";
+
+Result<DirectoryLock> lock(const std::string& directory) {
+  const auto until = Steady::now() + lock_patience;
+  while (true) {
+    auto taken = DirectoryLock::take(directory);
+    if (taken || taken.error().code != ErrorCode::refused) return taken;
+    if (Steady::now() >= until) {
+      taken.error().message += ". If it is the service, run `systemctl stop coterie` first";
+      return taken;
+    }
+    std::this_thread::sleep_for(look_again);
+  }
+}
+
+Result<void> erase(const std::filesystem::path& path) {
+  std::error_code error;
+  std::filesystem::remove_all(path, error);
+  if (!error) return {};
+  return fail(ErrorCode::io, "cannot delete " + path.string() + ": " + error.message());
+}
+
+/// Returns the members that a running node has heard of.
+std::vector<NamedNode> members_known_to(Node& node) {
+  const auto promise = std::make_shared<std::promise<NodeNames>>();
+  auto names = promise->get_future();
+  (void)node.ask_status([promise](const NodeStatus& status) { promise->set_value(status.names); });
+  std::vector<NamedNode> out;
+  if (names.wait_for(1s) != std::future_status::ready) return out;
+  const NodeNames known = names.get();
+  for (const auto& entry : known.all()) {
+    if (entry.second.is_member) out.push_back(entry.second);
+  }
+  return out;
+}
+
+std::vector<NamedNode> wait_for_members(Node& node) {
+  auto until = Steady::now() + cluster_patience;
+  while (true) {
+    auto members = members_known_to(node);
+    const bool are_named = std::ranges::count(members, std::string(), &NamedNode::name) == 0;
+    if (!members.empty()) until = std::min(until, Steady::now() + names_patience);
+    if ((!members.empty() && are_named) || Steady::now() >= until) return members;
+    std::this_thread::sleep_for(look_again);
+  }
+}
+
+/// Runs an empty node until it knows the members. It finds them through cluster.initial_members, or
+/// they find it, because they keep calling the address of a dead member.
+Result<std::vector<NamedNode>> run_empty_node(Config config) {
+  std::signal(SIGPIPE, SIG_IGN);
+  NoLog quiet;
+  const auto node = Node::open(std::move(config), {}, quiet, Node::Purpose::ask);
+  if (!node) return std::unexpected(node.error());
+  std::vector<NamedNode> members;
+  std::thread asker([&] {
+    members = wait_for_members(**node);
+    (*node)->stop();
+  });
+  const auto ran = (*node)->run();
+  asker.join();
+  if (!ran) return std::unexpected(ran.error());
+  return members;
+}
+
+Result<NodeNames> ask_cluster(Config config) {
+  const auto folder = std::filesystem::path(config.node.data_directory) / inquiry_folder;
+  if (auto erased = erase(folder); !erased) return std::unexpected(erased.error());
+  config.node.data_directory = folder;
+  const auto members = run_empty_node(std::move(config));
+  if (auto erased = erase(folder); !erased) return std::unexpected(erased.error());
+  if (!members) return std::unexpected(members.error());
+  if (!members->empty()) return NodeNames(*members);
+  return fail(ErrorCode::unavailable,
+              "no member of the cluster has answered; write the gossip addresses of members into "
+              "cluster.initial_members, or give the whole id (cluster-admin members --json)");
+}
+
+/// Returns the id of the node that `text` names.
+Result<std::string> id_of(const std::string& text, const Config& config, FileSystem& files,
+                          Log& log) {
+  if (hex_to_128(text)) return text;
+  const auto identity = load_identity(files).value_or(std::nullopt);
+  const std::string own = identity ? to_hex(identity->node) : "";
+  std::vector<NamedNode> stored;
+  for (const auto& [node, name] : load_names(files).value_or(NameById())) {
+    stored.push_back({.id = to_hex(node), .name = name});
+  }
+  if (const auto found = NodeNames(stored).find(text); found && found->id == own) return own;
+  log.info("node", "this node asks the cluster which node \"" + text + "\" is");
+  const auto members = ask_cluster(config);
+  if (!members) return std::unexpected(members.error());
+  const auto found = members->find(text);
+  if (!found) return std::unexpected(found.error());
+  // A name is easily mistyped, so do not take the place of a node that runs, and do not erase the
+  // data of another member.
+  if (found->is_alive && found->address != announced(config).gossip.text()) {
+    return fail(ErrorCode::refused, "this node is alive at " + found->address +
+                                        "; check the name, or stop that process first");
+  }
+  if (found->id != own && members->all().contains(own)) {
+    return fail(ErrorCode::refused, "the data directory belongs to another member, " +
+                                        members->label(own) +
+                                        "; check the name, or move the directory away");
+  }
+  return found->id;
+}
+
+/// Deletes the node's data files, unless a recovery has begun with them. Also completes a deletion
+/// that was interrupted.
+Result<void> discard_data(FileSystem& files, const std::filesystem::path& directory, Log& log) {
+  const auto known = load_recovery(files);
+  const auto names = files.list("");
+  if (!names) return std::unexpected(names.error());
+  const bool is_old_copy = std::ranges::find(*names, restored_path) != names->end();
+  if (known && *known && !is_old_copy) return {};
+  for (const std::string& name : node_data(*names)) {
+    log.warn("node", "--discard-data: this node deletes " + (directory / name).string());
+    if (auto erased = erase(directory / name); !erased) return erased;
+  }
+  return {};
+}
+
+}  // namespace
+}  // namespace recovering
+
+Result<void> prepare_recovery(const Config& config, const RecoverOrder& order, Log& log) {
+  const std::string& directory = config.node.data_directory;
+  const auto files = open_data_directory(config);
+  if (!files) return std::unexpected(files.error());
+  const auto lock = recovering::lock(directory);
+  if (!lock) return std::unexpected(lock.error());
+  give_up_ballast(**files);
+  const auto id = recovering::id_of(order.node, config, **files, log);
+  if (!id) return fail(id.error().code, "--recover-as " + order.node + ": " + id.error().message);
+  if (order.discards_data) {
+    if (auto done = recovering::discard_data(**files, directory, log); !done) return done;
+  }
+  const auto [high, low] = hex_to_128(*id).value();
+  const auto begun = begin_anew(
+      **files, {.node = {.high = high, .low = low}, .shards = shards_wanted(config, true)});
+  if (!begun) return std::unexpected(begun.error());
+  log.warn("node", *begun ? "this node starts without data as node " + *id +
+                                " and will copy its data from the others"
+                          : "this node continues as node " + *id +
+                                " and has done what --recover-as asks for; leave the option out "
+                                "at the next start");
+  return {};
+}
+
+}  // namespace coterie

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <string>
+
+#include "base/error.h"
+#include "base/log.h"
+#include "node/config/config.h"
+
+namespace coterie {
+
+/// The options --recover-as and --discard-data.
+struct RecoverOrder {
+  std::string node;  ///< a name, an id, or the first digits of an id
+  bool discards_data = false;
+};
+
+/// Prepares the data directory, so that the next start recovers the node. The directory is locked
+/// from the first look at it to the last change. Nothing is deleted before the node is known.
+///
+/// The directory may say which node a name or a short id means. Otherwise this function asks the
+/// cluster, and listens at the node's addresses meanwhile.
+///
+/// Errors: not_found and invalid_argument if `order.node` names no node or several; `unavailable`
+/// if the cluster does not answer; `refused` if the directory is in use or holds data; io.
+[[nodiscard]] Result<void> prepare_recovery(const Config& config, const RecoverOrder& order,
+                                            Log& log);
+
+}  // namespace coterie
