@@ -55,6 +55,10 @@ struct About {
   /// True if the command logs in to a cluster, and therefore takes the options for TLS and
   /// accounts.
   bool logs_in = true;
+  /// False if the command knows its nodes, and therefore needs neither --node nor a profile.
+  bool seeks_node = true;
+
+  [[nodiscard]] bool uses_profile() const { return logs_in && seeks_node; }
 };
 
 struct Command {
@@ -65,7 +69,7 @@ struct Command {
 
 /// Help texts for options that several commands share.
 inline constexpr const char* node_help =
-    "the node: its id, the first digits of its id, or one of its addresses";
+    "the node: its name, its id, the first digits of its id, or one of its addresses";
 inline constexpr const char* force_help = "do it even if the cluster refuses it as unsafe";
 
 /// Makes a command that has options of its own. The struct `Own` holds their values.

@@ -10,7 +10,9 @@
 #include "base/env/posix/descriptors.h"
 #include "base/utf8.h"
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/first_node.h"
 #include "client/cli/command_line.h"
+#include "client/cli/profile.h"
 
 namespace {
 
@@ -33,7 +35,7 @@ constexpr const char* exit_codes =
     "Exit codes: 0 done, all is well; 1 something is wrong, copies differ, or the command was "
     "refused; 2 the command line is wrong; 5 the node does not answer.";
 
-void add_command(CLI::App& app, const Command& command, Options& options) {
+void add_command(CLI::App& app, const Command& command, Options& options, std::string& profile) {
   const auto& about = command.about;
   auto* added = app.add_subcommand(
       about.name, about.summary + (about.details.empty() ? "" : "\n\n" + about.details));
@@ -41,9 +43,12 @@ void add_command(CLI::App& app, const Command& command, Options& options) {
   command.declare(list);
   added
       ->add_option("-n,--node", options.node,
-                   "admin address (listen.admin) of any node, HOST:PORT; or set COTERIE_ADMIN")
-      ->capture_default_str();
+                   "the node to ask: its admin address (listen.admin), HOST:PORT, or its name; or "
+                   "set COTERIE_ADMIN")
+      ->default_str(options.usual_node)
+      ->check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; });
   added->add_flag("--json", options.json, "print JSON; docs/reference/http.md describes it");
+  if (about.uses_profile()) coterie::tool::add_profile_option(*added, profile);
   if (about.logs_in) coterie::tool::add_access_options(*added, options.access);
   added->footer((about.examples.empty() ? "" : "Examples:" + about.examples + "\n\n") + exit_codes);
 }
@@ -60,8 +65,11 @@ std::optional<int> refuse_odd_bytes(const Options& options, const std::vector<st
       "\"" + shown + "\" is not UTF-8. Set the terminal and the variable LANG to UTF-8");
 }
 
-int run(const Command& command, const Options& options) {
+int run(const Command& command, Options& options, const std::string& profile) {
   try {
+    if (command.about.uses_profile()) {
+      if (const int code = choose_first_node(options, profile); code != exit_well) return code;
+    }
     return command.run(options);
   } catch (const std::exception& error) {
     return not_understood(options, error.what());
@@ -80,17 +88,15 @@ int main(int argc, char** argv) {
   app.require_subcommand(1);
   app.set_version_flag("--version", std::string("cluster-admin ") + COTERIE_VERSION);
   Options options;
-  // COTERIE_ADMIN is the default for --node. Read it here rather than through CLI11: every
-  // subcommand has its own --node option, and all of them write to options.node. CLI11 would apply
-  // the variable to the unused subcommands too, overwriting what the user typed.
   if (const char* door = std::getenv("COTERIE_ADMIN"); door != nullptr && *door != '\0') {
-    options.node = door;
+    options.usual_node = door;
   }
-  options.usual_node = options.node;
+  options.node.clear();
+  std::string profile;
   const auto commands = all_commands();
   std::string examples = "Examples:";
   for (const auto& command : commands) {
-    add_command(app, command, options);
+    add_command(app, command, options, profile);
     examples += command.about.examples;
   }
   app.footer(examples + "\n\n" + exit_codes);
@@ -104,9 +110,9 @@ int main(int argc, char** argv) {
   if (!command->about.takes_any_bytes) {
     if (const auto code = refuse_odd_bytes(options, words)) return *code;
   }
-  if (command->about.logs_in) {
+  if (command->about.logs_in && !command->about.uses_profile()) {
     const auto ready = coterie::tool::complete_access(options.access);
     if (!ready) return usage_error(options, ready.error().message);
   }
-  return run(*command, options);
+  return run(*command, options, profile);
 }

@@ -11,6 +11,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/admin_tool/views/name_views.h"
 #include "client/admin_tool/views/plan_views.h"
 #include "client/admin_tool/views/status_merge.h"
 #include "client/admin_tool/views/transfer_views.h"
@@ -135,7 +136,8 @@ std::expected<Fetched, int> ask(const Options& options, const std::string& path)
 }
 
 std::string again(const Options& options) {
-  return options.node == options.usual_node ? "" : " --node " + options.node;
+  return options.profile_option +
+         (options.node == options.usual_node ? "" : " --node " + options.node);
 }
 
 std::expected<std::string, int> tell_one(const Options& options, const Address& door,
@@ -158,7 +160,7 @@ std::expected<std::string, int> tell_one(const Options& options, const Address& 
         complain(options, exit_unreachable,
                  "cannot reach the node at " + door.text() + ": " + no_admin_door(*answer)));
   }
-  error->message = with_short_ids(error->message);
+  error->message = ask_names(options).added_to(with_short_ids(error->message));
   return std::unexpected(complain(options, is_usage(*answer) ? exit_usage : exit_degraded, *error));
 }
 
@@ -168,8 +170,22 @@ int show_done(const Options& options, const Done& done, const std::string& words
   return exit_well;
 }
 
+NodeNames ask_names(const Options& options) {
+  const auto door = Address::parse(options.node);
+  if (!door) return {};
+  const auto members = fetch(options.access, *door, "/v1/members");
+  return members ? names_in(members->body) : NodeNames();
+}
+
+std::string for_people(const Options& options, const std::string& document) {
+  const bool has_ids = with_short_ids(document).size() != document.size();
+  if (options.json || !has_ids) return document;
+  const bool has_names = document.contains(R"("node_name":)");
+  return with_names(document, has_names ? names_in(document) : ask_names(options));
+}
+
 int show(const Options& options, const std::string& document, View view) {
-  return show(options, document, view(document, wants_color()));
+  return show(options, document, view(for_people(options, document), wants_color()));
 }
 
 int show(const Options& options, const std::string& document, const Result<Rendered>& rendered) {
@@ -217,31 +233,25 @@ std::expected<std::string, int> member_named(const Options& options, const Membe
 std::expected<std::string, std::string> node_named(const std::string& status,
                                                    const std::string& text) {
   const auto document = Json::parse(status);
-  std::vector<Json> begin_so;
   std::vector<Json> at_address;
   for (const auto& node : document.at("nodes")) {
     const bool is_at = std::ranges::any_of(node.at("addresses"), [&text](const Json& address) {
       return address.is_string() && address.get<std::string>() == text;
     });
     if (is_at) at_address.push_back(node);
-    if (!text.empty() && node.at("id").get<std::string>().starts_with(text))
-      begin_so.push_back(node);
   }
   // Several nodes may be listed with this address, because a new node can reuse the address of one
   // that has left. Prefer members, and then live nodes.
   keep_if_any(at_address, [](const Json& node) { return node.at("member").get<bool>(); });
   keep_if_any(at_address, [](const Json& node) { return node.at("state") == "alive"; });
-  const auto& found = at_address.empty() ? begin_so : at_address;
-  if (found.size() == 1) return found.front().at("id").get<std::string>();
+  if (at_address.size() == 1) return at_address.front().at("id").get<std::string>();
   if (!at_address.empty()) {
     return std::unexpected("several nodes have the address " + text +
                            ". Give the id of one instead: " + names_of(at_address));
   }
-  const auto all = " The nodes are: " + names_of(document.at("nodes"));
-  if (begin_so.empty()) {
-    return std::unexpected("no node has the id or the address \"" + text + "\"." + all);
-  }
-  return std::unexpected("several node ids begin with \"" + text + "\"; give more digits." + all);
+  const auto found = names_in(status).find(text);
+  if (!found) return std::unexpected(found.error().message);
+  return found->id;
 }
 
 std::string answers_of(const Members& members, const std::string& path) {
@@ -273,7 +283,9 @@ Told tell(const Options& options, const Members& members, const std::string& pat
     wrong.message += (wrong.message.empty() ? "" : "\n");
     wrong.message += "node " + id.substr(0, 8) + " did not carry out the command: " + why;
   }
-  if (out.code != exit_well) complain(options, out.code, wrong);
+  if (out.code == exit_well) return out;
+  wrong.message = names_in(members.status).added_to(wrong.message);
+  complain(options, out.code, wrong);
   return out;
 }
 

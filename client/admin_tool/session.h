@@ -7,6 +7,7 @@
 
 #include "client/admin_tool/fetch.h"
 #include "client/admin_tool/views/views.h"
+#include "ring/node_names.h"
 
 /// Functions that all commands of cluster-admin use to ask nodes and to print results.
 namespace coterie::admin_tool {
@@ -21,8 +22,10 @@ inline constexpr int exit_unreachable = 5;
 struct Options {
   std::string command;  ///< the name of the command being run
   std::string node = "127.0.0.1:7403";
-  /// The default for --node. The environment variable COTERIE_ADMIN replaces it, if set.
+  /// The node that a command without --node asks first. Empty if that is unknown.
   std::string usual_node = node;
+  /// " --profile FILE" if the user has typed that option, for suggested commands.
+  std::string profile_option = {};
   bool json = false;
   tool::Access access = {};
 };
@@ -66,6 +69,10 @@ struct Done {
   std::uint64_t count = 0;
 };
 int show_done(const Options& options, const Done& done, const std::string& words);
+/// Asks the node for the names of all nodes. Returns none if it does not tell them.
+[[nodiscard]] NodeNames ask_names(const Options& options);
+/// Returns a document with the names of its nodes, for a view. See with_names().
+[[nodiscard]] std::string for_people(const Options& options, const std::string& document);
 /// Prints a document. `view` formats it for people; with --json, it is printed unchanged. Returns
 /// the exit code.
 int show(const Options& options, const std::string& document, View view);
@@ -96,14 +103,14 @@ struct Told {
 };
 [[nodiscard]] Told tell(const Options& options, const Members& members, const std::string& path,
                         const std::string& order, const std::string& what);
-/// Returns the id of a node. `text` is its address or the beginning of its id. If several nodes
-/// have had this address, members are preferred, and then live nodes. If it is still unclear which
-/// node is meant, prints an error and returns the exit code.
+/// Returns the id of a node. `text` is its name, its address or the beginning of its id. If several
+/// nodes have had this address, members are preferred, and then live nodes. If it is still unclear
+/// which node is meant, prints an error and returns the exit code.
 [[nodiscard]] std::expected<std::string, int> member_named(const Options& options,
                                                            const Members& members,
                                                            const std::string& text);
-/// Returns the id of the node that `text` names by its address or the beginning of its id. `status`
-/// is a /v1/status document. If it is unclear which node is meant, returns a message for the user.
+/// Returns the id of the node that `text` names, like member_named(). `status` is a /v1/status or
+/// /v1/members document. If it is unclear which node is meant, returns a message for the user.
 /// Unlike member_named(), this prints nothing.
 [[nodiscard]] std::expected<std::string, std::string> node_named(const std::string& status,
                                                                  const std::string& text);

@@ -13,6 +13,7 @@
 
 #include "base/base64.h"
 #include "client/cli/command_line.h"
+#include "client/cli/profile.h"
 #include "client/cli/seed_list.h"
 #include "client/tool/exit_codes.h"
 #include "client/tool/file_options.h"
@@ -42,6 +43,8 @@ constexpr const char* formats_help =
 
 /// The options as the user typed them. They are validated once the whole command line is parsed.
 struct Raw {
+  std::vector<std::string> seeds;
+  std::string profile;
   std::string r;
   std::string w;
   std::optional<std::string> context;
@@ -70,17 +73,29 @@ Result<ProgressMode> parse_progress(const std::string& text) {
   return isatty(STDERR_FILENO) != 0 ? ProgressMode::bar : ProgressMode::none;
 }
 
+/// Sets the seeds and the log-in, from the options, the environment and the profile.
+Result<void> interpret_cluster(const Raw& raw, Arguments& out) {
+  std::string list;
+  for (const auto& seed : raw.seeds) list += seed + ",";
+  const auto typed = split_seeds(list);
+  if (typed.empty() && !list.empty()) return fail(ErrorCode::invalid_argument, "--seed is empty");
+  const auto profile = chosen_profile(raw.profile);
+  if (!profile) return std::unexpected(profile.error());
+  const auto seeds = apply_profile(*profile, NodePort::client, typed, out.access);
+  if (!seeds) return std::unexpected(seeds.error());
+  out.has_usual_seeds = seeds->empty();
+  if (!seeds->empty()) out.seeds = *seeds;
+  return complete_access(out.access);
+}
+
 Result<void> interpret(const Raw& raw, Arguments& out) {
   const auto r = parse_quorum(raw.r);
   if (!r) return std::unexpected(r.error());
   const auto w = parse_quorum(raw.w);
   if (!w) return std::unexpected(w.error());
-  if (auto good = complete_access(out.access); !good) return good;
+  if (auto good = interpret_cluster(raw, out); !good) return good;
   out.r = *r;
   out.w = *w;
-  std::string seeds;
-  for (const auto& seed : out.seeds) seeds += seed + ",";
-  out.seeds = split_seeds(seeds);
   if (raw.is_sloppy && raw.is_strict) {
     return fail(ErrorCode::invalid_argument, "give --sloppy or --strict, not both");
   }
@@ -109,25 +124,15 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   return {};
 }
 
-/// Reads the default seeds from COTERIE_SEEDS. We cannot leave this to CLI11, because the --seed
-/// options of all commands share one variable. CLI11 would fill in the options of the unused
-/// commands from the environment, and so overwrite the seeds that the user typed.
-void take_environment(Arguments& out) {
-  const char* text = std::getenv("COTERIE_SEEDS");
-  if (text == nullptr) return;
-  auto seeds = split_seeds(text);
-  if (!seeds.empty()) out.seeds = std::move(seeds);
-}
-
 void add_common(CLI::App& command, Arguments& out, Raw& raw, bool reads, bool writes) {
   command
       .add_option(
-          "-s,--seed", out.seeds,
+          "-s,--seed", raw.seeds,
           "client address (listen.client) of any node, HOST:PORT; may be given several times. "
           "The variable COTERIE_SEEDS sets the default, with commas between addresses")
       ->delimiter(',')
       ->allow_extra_args(false)
-      ->capture_default_str();
+      ->default_str("[127.0.0.1:7400]");
   command.add_option("-b,--bucket", out.bucket, "name of the bucket")->capture_default_str();
   command.add_flag("--json", out.json, "print JSON");
   take_time(
@@ -137,6 +142,7 @@ void add_common(CLI::App& command, Arguments& out, Raw& raw, bool reads, bool wr
                        "is milliseconds")
            ->default_str("5s"),
       {.unit = 1ms, .least = 1ms, .most = 1min});
+  add_profile_option(command, raw.profile);
   add_access_options(command, out.access);
   if (reads)
     command.add_option("--r", raw.r, "number of owners that must answer: 1 to 7, quorum or all");
@@ -384,7 +390,6 @@ std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) 
   app.set_version_flag("--version", std::string("coterie ") + COTERIE_VERSION);
   app.require_subcommand(1);
   Arguments out;
-  take_environment(out);
   Raw raw;
   const Commands all = add_commands(app, out, raw);
   speak_plainly(app);

@@ -34,6 +34,7 @@ enum class Command : std::uint8_t {
 struct Arguments {
   Command command = Command::get;
   std::vector<std::string> seeds = {"127.0.0.1:7400"};
+  bool has_usual_seeds = true;  // true if no option, variable or profile names seeds
   Access access;
   std::string bucket = "default";
   bool json = false;

@@ -2,6 +2,7 @@
 #include <variant>
 
 #include "base/env/posix/descriptors.h"
+#include "client/cli/profile.h"
 #include "client/client.h"
 #include "client/tool/arguments.h"
 #include "client/tool/commands.h"
@@ -10,7 +11,8 @@
 namespace coterie::tool {
 namespace {
 
-Exit run(const Arguments& arguments) {
+Exit run(Arguments arguments) {
+  if (arguments.has_usual_seeds) arguments.seeds = usual_addresses(NodePort::client);
   if (arguments.is_dry_run) return run_dry_import(arguments);
   if (arguments.command == Command::lock || arguments.command == Command::elect) {
     return run_with_lock(arguments);

@@ -4,9 +4,9 @@ zlib = dependency('zlib', include_type: 'system')
 csv_library = cpp.find_library('csv', has_headers: 'csv.h')
 # The part of the command line that `coterie` and `cluster-admin` share.
 command_line_lib = static_library('coterie_command_line', '../cli/command_line.cc', '../cli/error_json.cc',
-  '../cli/time_text.cc', '../cli/access.cc',
+  '../cli/time_text.cc', '../cli/access.cc', '../cli/profile.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
-  dependencies: [client, cli11, json_library])
+  dependencies: [client, cli11, json_library, dependency('tomlplusplus', include_type: 'system')])
 command_line = declare_dependency(link_with: command_line_lib, include_directories: root)
 tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'coordination.cc', 'file_options.cc',
   cpp_args: ['-DCOTERIE_VERSION="' + meson.project_version() + '"'],

@@ -220,6 +220,13 @@ class OneNode(Checks):
         self.fails(admin("bucket", "create", "theirs", user="team"), "lacks the role admin")
         self.fails(admin("user", "grant", "team", "admin", user="team"), "lacks the role admin")
 
+    def test_a_grant_on_a_missing_bucket_warns(self):
+        for bucket, warns in (("defualt", True), ("default", False)):
+            words = ["typist", "read", "--bucket", bucket]
+            code, _, errors = self.cluster.admin("user", "create", *words, "--no-password")
+            self.assertEqual((code, f'no bucket "{bucket}"' in errors), (0, warns), errors)
+            self.works(self.cluster.admin("user", "delete", "typist"))
+
     def test_mistakes_change_nothing(self):
         admin, http = self.cluster.admin, self.cluster.http
         before = http("/v1/users")

@@ -66,6 +66,15 @@ class FirstSession(unittest.TestCase):
         self.assertEqual(self.shell(LOCAL + "delete")[0], 0)
         self.assertNotIn("coterie-local", os.listdir(self.directory))
 
+    def test_the_tools_work_without_options_while_node_1_is_down(self):
+        code, shown = self.shell(f"""set -e; {LOCAL}start; build/coterie put greeting hello
+            {LOCAL}kill 1; tools=$PWD/build; cd /
+            $tools/coterie get greeting; $tools/cluster-admin members""")
+        self.assertEqual(code, 0, shown)
+        self.assertIn("\nhello", shown)
+        self.assertIn("*  node2 ", shown)
+        self.assertNotIn("--profile", shown)
+
     def test_a_local_cluster_names_the_ports_that_are_taken(self):
         with socket.create_server(("127.0.0.1", 7411)):
             code, shown = self.shell(LOCAL + "start")

@@ -43,6 +43,7 @@ foreach name, suites : {
     'redis_port': ['process'],
     'redis_layout': ['process'],
     'growth': ['process'],
+    'daily': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'backup': ['process'],
     'redis_server': ['process', 'tsan'],

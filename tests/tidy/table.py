@@ -106,7 +106,7 @@ ARROWS = {
     "client/admin_tool/commands": (*ADMIN_TOOL, "client/admin_tool/certificates", "client/backup"),
     "client/admin_tool/doctor": (*ADMIN_TOOL, "client/admin_tool/commands"),
     "client/admin_tool/local": ADMIN_TOOL,
-    "client/admin_tool/views": (*BASE, "client/admin_tool"),
+    "client/admin_tool/views": (*BASE, "ring", "client/admin_tool"),
 
     "bench": BASE,
     "bench/cli": (*BENCH, "bench/*"),

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/commands.h"
+#include "client/admin_tool/views/name_views.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -49,7 +50,7 @@ int run_drain(const Options& options, const DrainOptions& own) {
   if (!members) return members.error();
   const auto id = member_named(options, *members, own.node);
   if (!id) return id.error();
-  const std::string name = id->substr(0, 8);
+  const std::string name = names_in(members->status).label(*id);
   const auto at = std::ranges::find(members->ids, *id);
   if (at == members->ids.end()) {
     return complain(options, exit_degraded,

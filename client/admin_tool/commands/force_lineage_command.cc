@@ -53,7 +53,7 @@ Command force_lineage_command() {
                   "replace or remove each lost node."},
       [](OptionList& list, ForceLineageOptions& own) {
         list.add("NODE", own.lost,
-                 "each node that is lost for good: its id, or the first digits of its id",
+                 "each node that is lost for good: its name, its id, or the first digits of its id",
                  {.is_required = true});
         list.add_flag("--yes", own.is_sure,
                       "do it; without this option, only show what may be lost");

@@ -73,8 +73,8 @@ int rotate_keys(const Options& options) {
     return exit_well;
   }
   for (const auto& node : retired->at("away")) {
-    std::printf("node %.8s is away, and gets the new key when it returns\n",
-                node.get<std::string>().c_str());
+    std::printf("node %s is away, and gets the new key when it returns\n",
+                ask_names(options).label(node.get<std::string>()).c_str());
   }
   return exit_well;
 }

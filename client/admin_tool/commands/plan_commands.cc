@@ -19,7 +19,7 @@ int run_plan(const Options& options, const PlanOptions& own) {
   if (!asked) return asked.error();
   auto look = look_of(options);
   look.with_all = own.with_all;
-  return show(options, asked->body, plan_view(asked->body, look));
+  return show(options, asked->body, plan_view(for_people(options, asked->body), look));
 }
 
 struct CommitOptions {
@@ -49,19 +49,22 @@ int run_unstage(const Options& options, const UnstageOptions& own) {
   if (!asked) return asked.error();
   // A new node whose join is only staged is not a member yet. So it is looked up among the staged
   // changes.
-  const auto newcomer = staged_newcomer(asked->body, own.node);
+  const auto named = ask_names(options).find(own.node);
+  const bool is_ambiguous = !named && named.error().code == ErrorCode::invalid_argument;
+  const auto newcomer =
+      is_ambiguous ? "" : staged_newcomer(asked->body, named ? named->id : own.node);
   const auto node = newcomer.empty() ? id_of(options, own.node) : newcomer;
   if (!node) return node.error();
   const nlohmann::ordered_json order = {{"action", "unstage"}, {"node", *node}};
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();
-  return show(options, *answer, staged_view(*answer, look_of(options)));
+  return show(options, *answer, staged_view(for_people(options, *answer), look_of(options)));
 }
 
 int run_clear(const Options& options) {
   const auto answer = tell_changes(options, R"({"action":"clear"})");
   if (!answer) return answer.error();
-  return show(options, *answer, staged_view(*answer, look_of(options)));
+  return show(options, *answer, staged_view(for_people(options, *answer), look_of(options)));
 }
 
 }  // namespace

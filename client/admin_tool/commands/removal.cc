@@ -10,6 +10,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "client/admin_tool/views/name_views.h"
 #include "client/admin_tool/views/table.h"
 
 namespace coterie::admin_tool {
@@ -82,7 +83,7 @@ Result<std::string> removal_text(const std::string& status, const std::string& r
       buckets += (buckets.empty() ? "" : ", ") + bucket.at("name").get<std::string>();
     }
     const auto losses = losses_of(document, alive, node, smallest_w);
-    const std::string name = node.substr(0, 8);
+    const std::string name = names_in(status).label(node);
     std::string out = "Remove node " + name + " (zone " + zone +
                       ") only if it is dead for good. The cluster then gives up:\n"
                       "  - the node's copies of " +
@@ -108,12 +109,13 @@ int confirm_removal(const Options& options, const std::string& node, bool is_sur
   const auto status = ask(options, "/v1/status");
   if (!status) return status.error();
   const auto state = state_in(status->body, node);
+  const std::string name = names_in(status->body).label(node);
   if (state == "alive" || state == "suspect") {
     return complain(
         options, exit_degraded,
-        "node " + node.substr(0, 8) + " is " + state + ", and only dead nodes can be removed. " +
+        "node " + name + " is " + state + ", and only dead nodes can be removed. " +
             (state == "alive" ? "To let it hand over its data and leave: cluster-admin leave " +
-                                    node.substr(0, 8) + again(options)
+                                    name + again(options)
                               : "Try again in some seconds, when the others know if it is dead"));
   }
   const auto ring = ask(options, "/v1/ring");
@@ -122,16 +124,16 @@ int confirm_removal(const Options& options, const std::string& node, bool is_sur
   if (!text) return complain(options, exit_unreachable, text.error().message);
   std::fputs(text->c_str(), stderr);
   if (is_sure) return exit_well;
-  const std::string name = node.substr(0, 8);
   if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) {
     return complain(options, exit_usage, "to remove the node, add --yes");
   }
   std::fprintf(stderr, "To remove the node, type its name (%s): ", name.c_str());
   std::string typed;
   std::getline(std::cin, typed);
-  return typed == name ? exit_well
-                       : complain(options, exit_degraded,
-                                  "this is not the name of the node; nothing was changed");
+  return typed == name || typed == node.substr(0, 8)
+             ? exit_well
+             : complain(options, exit_degraded,
+                        "this is not the name of the node; nothing was changed");
 }
 
 }  // namespace coterie::admin_tool

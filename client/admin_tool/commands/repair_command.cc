@@ -61,7 +61,7 @@ int accept_loss(const Options& options, const Members& members, const RepairOpti
   const std::string which =
       compared.member.empty()
           ? "copies of partition " + compared.partition
-          : "copies on node " + (*order)["member"].get<std::string>().substr(0, 8);
+          : "copies on node " + ask_names(options).label((*order)["member"].get<std::string>());
   if (!own.is_sure) {
     return complain(
         options, exit_usage,
@@ -118,7 +118,7 @@ int run_repair(const Options& options, const RepairOptions& own) {
 
 void declare_compare(OptionList& list, CompareOptions& own) {
   list.add("-m,--member", own.member,
-           "compare only the partitions of this node: its id, or the first digits of its id");
+           "compare only the partitions of this node: its name, its id, or its first digits");
   list.add("-p,--partition", own.partition, "compare only this partition");
   list.add("-b,--bucket", own.bucket, "compare only the records of this bucket");
   list.add_flag("--cancel", own.is_cancel, "stop the repair or verify that is in progress");

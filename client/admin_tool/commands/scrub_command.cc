@@ -88,7 +88,7 @@ std::expected<Members, int> asked_members(const Options& options, const std::str
   if (at == members->ids.end()) {
     return std::unexpected(
         complain(options, exit_unreachable,
-                 "node " + id->substr(0, 8) + " is not alive, or is not a member of the cluster"));
+                 "node " + target + " is not alive, or is not a member of the cluster"));
   }
   const Address door = members->doors[static_cast<std::size_t>(at - members->ids.begin())];
   members->ids = {*id};
@@ -154,7 +154,7 @@ Command scrub_command() {
   cluster-admin scrub --status                show the progress or last result)"},
       [](OptionList& list, ScrubOptions& own) {
         list.add("TARGET", own.target,
-                 "check only this node: its id, or the first digits of its id");
+                 "check only this node: its name, its id, or the first digits of its id");
         list.add_flag("--status", own.is_status,
                       "only show the progress, or the result of the last scrub");
         list.add_flag("--cancel", own.is_cancel, "stop the scrub that is in progress");

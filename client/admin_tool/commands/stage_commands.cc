@@ -8,6 +8,7 @@
 #include "client/admin_tool/commands.h"
 #include "client/admin_tool/commands/changes.h"
 #include "client/admin_tool/commands/removal.h"
+#include "client/admin_tool/views/name_views.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -41,7 +42,7 @@ int commit_staged(const Options& options, const std::string& document, bool is_f
   const Json known = Json::parse(document, nullptr, false);
   auto look = look_of(options);
   look.is_begun_now = known.is_object() && known.contains("staged") && known["staged"].size() == 1;
-  const auto view = plan_view(document, look);
+  const auto view = plan_view(for_people(options, document), look);
   if (!view) return show(options, document, view);
   if (!options.json) std::fputs(view->text.c_str(), stdout);
   std::fflush(stdout);
@@ -68,7 +69,7 @@ int stage(const Options& options, Json order, const Next& next) {
   const auto answer = tell_changes(options, order.dump());
   if (!answer) return answer.error();
   if (next.is_committed) return commit_staged(options, *answer, next.is_forced);
-  return show(options, *answer, staged_view(*answer, look_of(options)));
+  return show(options, *answer, staged_view(for_people(options, *answer), look_of(options)));
 }
 
 struct JoinOptions {
@@ -103,6 +104,7 @@ struct ReplaceOptions {
   std::string node;
   std::string address;
   bool is_dead = false;
+  bool is_sure = false;
 };
 
 int run_replace(const Options& options, const ReplaceOptions& own) {
@@ -110,7 +112,7 @@ int run_replace(const Options& options, const ReplaceOptions& own) {
   if (!order) return order.error();
   (*order)["address"] = own.address;
   if (own.is_dead) (*order)["dead"] = true;
-  return stage(options, *std::move(order), {});
+  return stage(options, *std::move(order), {.is_committed = own.is_sure});
 }
 
 /// The options of the `weight` and `zone` commands, which set a node's weight or zone.
@@ -153,8 +155,9 @@ int run_remove(const Options& options, const RemoveOptions& own) {
   const auto answer = tell_changes(options, order->dump());
   if (!answer) return answer.error();
   auto look = look_of(options);
-  look.removed = node;
-  return show(options, *answer, staged_view(*answer, look));
+  const NodeNames names = ask_names(options);
+  look.removed = names.label(node) == names.name_of(node) ? names.name_of(node) : node;
+  return show(options, *answer, staged_view(with_names(*answer, names), look));
 }
 
 }  // namespace
@@ -202,6 +205,7 @@ Command replace_command() {
         list.add("NODE", own.node, node_help, {.is_required = true});
         list.add("ADDRESS", own.address, newcomer_help, {.is_required = true});
         list.add_flag("--dead", own.is_dead, "NODE is dead and will never come back");
+        list.add_flag("--yes", own.is_sure, yes_help);
       },
       run_replace);
 }
@@ -261,7 +265,8 @@ Command remove_command() {
                   "alive, use leave."},
       [](OptionList& list, RemoveOptions& own) {
         list.add("NODE", own.node, node_help, {.is_required = true});
-        list.add_flag("--yes", own.is_sure, "do not ask for confirmation");
+        list.add_flag("--yes", own.is_sure,
+                      "do not ask for confirmation; you still commit the plan");
         list.add_flag("--force", own.is_forced, force_help);
       },
       run_remove);

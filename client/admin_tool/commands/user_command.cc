@@ -107,6 +107,21 @@ int list_users(const Options& options) {
   return show(options, out.dump(2) + "\n", users_view);
 }
 
+/// Warns if the bucket of a grant does not exist. That is allowed, but it is often a typing error.
+void warn_of_missing_bucket(const Options& options, const Address& door, const std::string& name) {
+  const auto asked = fetch(options.access, door, "/v1/ring?partition=0");
+  if (!asked || asked->status != 200) return;
+  const Json ring = Json::parse(asked->body);
+  std::string all;
+  for (const Json& bucket : ring.at("buckets")) {
+    if (bucket.at("name") == name) return;
+    all += (all.empty() ? "" : ", ") + bucket.at("name").get<std::string>();
+  }
+  complain(options, exit_well,
+           "warning: there is no bucket \"" + name +
+               "\", so the role has no effect until somebody creates it. The buckets are: " + all);
+}
+
 int run_user(const Options& typed, const UserOptions& own) {
   Options options = typed;
   if (!own.data_directory.empty()) {
@@ -145,6 +160,9 @@ int run_user(const Options& typed, const UserOptions& own) {
   const auto door = Address::parse(options.node);
   if (!door) return usage_error(options, "--node: " + door.error().message);
   const auto answer = tell_one(options, *door, "/v1/users", order.dump());
+  if (answer && own.action != "revoke" && !own.bucket.empty()) {
+    warn_of_missing_bucket(options, *door, own.bucket);
+  }
   return answer ? show(options, *answer, changed_user_view) : answer.error();
 }
 

@@ -19,6 +19,7 @@
 #include "client/admin_tool/commands/status_command.h"
 #include "client/admin_tool/doctor/bundle.h"
 #include "client/admin_tool/doctor/report.h"
+#include "client/admin_tool/views/name_views.h"
 #include "client/admin_tool/views/table.h"
 #include "client/cli/command_line.h"
 
@@ -70,7 +71,9 @@ int run_doctor(const Options& options, const DoctorOptions& own) {
   if (!documents) return documents.error();
   const auto cluster = doctor::examine(*documents);
   if (!cluster) return not_understood(options, cluster.error().message);
-  const auto diagnosis = doctor::diagnose(*cluster);
+  auto diagnosis = doctor::diagnose(*cluster);
+  const NodeNames names = names_in(documents->status);
+  for (auto& finding : diagnosis.findings) finding.text = names.added_to(finding.text);
   return show(options, doctor::report_document(diagnosis),
               Rendered{.text = doctor::report_text(diagnosis, wants_color()),
                        .is_well = diagnosis.findings.empty()});

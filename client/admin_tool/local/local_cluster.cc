@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/env/posix/paths.h"
+#include "client/cli/profile.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -83,7 +84,7 @@ Result<void> LocalCluster::grow(std::size_t count, bool wants_free_ports) {
     if (auto written = write_local_config(folder, configs[nodes_.size()]); !written) return written;
     read_next_node();
   }
-  return {};
+  return write_local_profile(directory_, configs);
 }
 
 Result<void> LocalCluster::erase() {
@@ -93,6 +94,7 @@ Result<void> LocalCluster::erase() {
     std::filesystem::remove_all(nodes_.back().directory, error);
     if (error) return directory_failure(nodes_.back().directory, error);
   }
+  std::filesystem::remove(directory_ / tool::local_profile_file, error);
   // Remove the directory only if nothing but the marker file is left. If the user has other files
   // here, keep the marker too: a new cluster refuses a non-empty directory without one.
   if (std::distance(std::filesystem::directory_iterator(directory_, error), {}) == 1) {

@@ -37,7 +37,7 @@ class LocalCluster {
   [[nodiscard]] const std::filesystem::path& directory() const { return directory_; }
   [[nodiscard]] std::span<LocalNode> nodes() { return nodes_; }
 
-  /// Creates the files for additional nodes until the cluster has `count` nodes.
+  /// Creates the files for additional nodes until the cluster has `count` nodes, and the profile.
   [[nodiscard]] Result<void> grow(std::size_t count, bool wants_free_ports);
   /// Kills all nodes and deletes their folders. Other files in the directory stay.
   [[nodiscard]] Result<void> erase();

@@ -3,6 +3,7 @@
 #include <csignal>
 #include <cstdio>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -11,6 +12,7 @@
 #include "client/admin_tool/local/local_cluster.h"
 #include "client/admin_tool/local/local_readiness.h"
 #include "client/admin_tool/views/table.h"
+#include "client/cli/profile.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -26,7 +28,7 @@ struct LocalOptions {
 };
 
 /// Parses a number from 1 to local_nodes_most. Returns 0 for any other text.
-std::size_t local_number(const std::string& text) {
+std::size_t local_number(std::string_view text) {
   std::size_t value = 0;
   const char* end = text.data() + text.size();
   const bool is_number = std::from_chars(text.data(), end, value).ptr == end;
@@ -69,6 +71,19 @@ void print_local_json(const std::filesystem::path& directory, std::span<const Lo
   std::printf("%s\n", out.dump(-1, ' ', false, Document::error_handler_t::replace).c_str());
 }
 
+/// Returns true if the tools go to this cluster without options.
+bool is_found_by_tools(LocalCluster& cluster) {
+  const auto profile = tool::chosen_profile("");
+  if (!profile) return false;
+  tool::Access unused;
+  const tool::Profile bare{.path = {}, .seeds = profile->seeds, .admin = profile->admin};
+  auto found = tool::apply_profile(bare, tool::NodePort::client, {}, unused);
+  if (found && found->empty()) found = tool::usual_addresses(tool::NodePort::client);
+  return found && std::ranges::any_of(cluster.nodes(), [&found](const LocalNode& node) {
+           return node.config && node.config->client.text() == found->front();
+         });
+}
+
 void print_local_table(LocalCluster& cluster) {
   Table table({{"node", true}, {"state"}, {"process", true}, {"client"}, {"redis"}, {"admin"}});
   std::string console;
@@ -86,7 +101,11 @@ void print_local_table(LocalCluster& cluster) {
   }
   std::printf("%s\nsettings, data and logs: %s\n", table.text(wants_color()).c_str(),
               cluster.directory().c_str());
-  if (!console.empty()) std::printf("console: %s\n", console.c_str());
+  if (console.empty()) return;
+  std::printf("console: %s\n", console.c_str());
+  if (is_found_by_tools(cluster)) return;
+  std::printf("without options, the tools go to another cluster; for this one: --profile %s\n",
+              (cluster.directory() / tool::local_profile_file).c_str());
 }
 
 /// Starts the chosen nodes, and waits until they are ready. If one of them cannot start, the nodes
@@ -150,8 +169,10 @@ int report_missing_cluster(const Options& options, const LocalOptions& own, Erro
   return complain(options, exit_well, error);
 }
 
-int run_local(const Options& options, const LocalOptions& own) {
-  if (options.node != options.usual_node) {
+int run_local(const Options& options, const LocalOptions& typed) {
+  LocalOptions own = typed;
+  if (own.node.starts_with("node") && own.node != "node") own.node.erase(0, 4);
+  if (!options.node.empty()) {
     return usage_error(options, "local takes no --node. Did you mean --nodes, or a NUMBER?");
   }
   if (const auto wrong = local_mistake(own); !wrong.empty()) return usage_error(options, wrong);
@@ -188,7 +209,7 @@ void declare_local(OptionList& list, LocalOptions& own) {
       "kill ends a node like a crash; stop ends nodes cleanly; delete ends all nodes and "
       "deletes their data",
       {.is_required = true, .choices = {"start", "status", "kill", "restart", "stop", "delete"}});
-  list.add("NUMBER", own.node, "the node to act on; without it, all nodes");
+  list.add("NUMBER", own.node, "the node to act on, as 3 or node3; without it, all nodes");
   list.add("--nodes", own.count,
            "for start: the number of nodes; the default for a new cluster is 3");
   list.add_flag("--free-ports", own.wants_free_ports,
@@ -210,7 +231,8 @@ Command local_command() {
   cluster-admin local kill 3                  node 3 crashes
   cluster-admin local restart 3
   cluster-admin local stop
-  cluster-admin local start --free-ports --directory /tmp/test --json)"},
+  cluster-admin local start --free-ports --directory /tmp/test --json)",
+       .seeks_node = false},
       declare_local, run_local);
 }
 

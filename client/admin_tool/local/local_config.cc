@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <array>
@@ -17,6 +18,7 @@
 #include <toml++/toml.h>
 
 #include "client/admin_tool/local/local_process.h"
+#include "client/cli/profile.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -142,6 +144,7 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
   file << "# You may edit this file. `cluster-admin local restart` makes the node read it.\n"
        << "# Every setting: coterie-node --print-settings\n\n"
        << "[node]\ndata_directory = 'data'\nshards = 1\n"
+       << "name = " << toml::value(directory.filename().string()) << "\n"
        << "zone = " << toml::value(directory.filename().string()) << "\n\n[listen]\n";
   for (const auto& [name, door] : local_doors) {
     file << name << " = " << toml::value((config.*door).text()) << "\n";
@@ -155,6 +158,27 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
          << "[[bucket]]\nname = 'redis'\nkind = 'linearizable'\n";
   }
   if (!file.flush()) return fail(ErrorCode::io, "cannot write " + path.string());
+  return {};
+}
+
+Result<void> write_local_profile(const std::filesystem::path& directory,
+                                 const std::vector<LocalConfig>& nodes) {
+  toml::array seeds;
+  toml::array admin;
+  for (const LocalConfig& node : nodes) {
+    seeds.push_back(node.client.text());
+    admin.push_back(node.admin.text());
+  }
+  // Tools may read the profile at any time, so it is renamed into place.
+  const auto path = directory / tool::local_profile_file;
+  const auto fresh = path.string() + ".new";
+  std::ofstream file(fresh);
+  file << "# `cluster-admin local` writes this file anew at each start.\n"
+       << "seeds = " << seeds << "\nadmin = " << admin << "\n";
+  if (!file.flush() || ::chmod(fresh.c_str(), 0644) != 0 ||
+      std::rename(fresh.c_str(), path.c_str()) != 0) {
+    return fail(ErrorCode::io, "cannot write " + path.string());
+  }
   return {};
 }
 

@@ -33,6 +33,9 @@ struct LocalConfig {
 
 [[nodiscard]] Result<void> write_local_config(const std::filesystem::path& directory,
                                               const LocalConfig& config);
+/// Writes the profile with which the tools find these nodes into the directory of their cluster.
+[[nodiscard]] Result<void> write_local_profile(const std::filesystem::path& directory,
+                                               const std::vector<LocalConfig>& nodes);
 /// Reads the configuration file in a node's directory. The user may have edited it.
 [[nodiscard]] Result<LocalConfig> read_local_config(const std::filesystem::path& directory);
 

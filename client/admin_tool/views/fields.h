@@ -29,6 +29,24 @@ template <class Json>
   return object.at(field).template get<std::uint64_t>();
 }
 
+/// Shortens the id of a node. A name, which with_names() has put in its place, stays whole.
+[[nodiscard]] inline std::string shown_node(const std::string& id) {
+  const bool is_id = id.size() >= 16 && id.find_first_not_of("0123456789abcdef") == id.npos;
+  return is_id ? id.substr(0, 8) : id;
+}
+
+/// Returns the cells "node" and "name" for an entry of the list of nodes.
+template <class Json>
+[[nodiscard]] std::string short_id_of(const Json& node) {
+  return node.value("short_id", node.at("name")).template get<std::string>() +
+         (node.value("self", false) ? "*" : "");
+}
+template <class Json>
+[[nodiscard]] std::string node_name_of(const Json& node) {
+  const Json name = node.value("node_name", Json());  // Older builds do not send this field.
+  return name.is_null() ? "" : name.template get<std::string>();
+}
+
 /// A lineage and a number. Later epochs compare greater.
 using EpochNumbers = std::pair<std::uint64_t, std::uint64_t>;
 

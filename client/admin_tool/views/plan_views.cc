@@ -38,7 +38,7 @@ std::string percent(const Json& share) {
 }
 
 std::string name_of(const Json& id) {
-  return id.get<std::string>().substr(0, name_digits);
+  return shown_node(id.get<std::string>());
 }
 
 std::string signed_count(const Json& node, const char* field, const char* sign) {
@@ -170,7 +170,7 @@ std::string fullest(const Json& plan, const std::string& when) {
   const auto node = plan.value("fullest_" + when, "");  // Older builds do not send this field.
   const bool is_named = load > 1.0005 && !node.empty();
   return with_digits(load, 3) + (when == "before" ? " of its fair share now" : " after") +
-         (is_named ? " (" + node.substr(0, name_digits) + ")" : "");
+         (is_named ? " (" + shown_node(node) + ")" : "");
 }
 
 /// Returns a line that says how full the fullest disk is, before and after the change. A disk's

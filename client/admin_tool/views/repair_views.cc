@@ -13,10 +13,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-std::string name_of(const std::string& id) {
-  return id.substr(0, 8);
-}
-
 void add(RepairProgress& all, const Json& command) {
   if (command.at("ended_ms").is_null()) all.is_over = false;
   all.partitions += number(command, "partitions");
@@ -38,12 +34,12 @@ void add_keys(Table& table, const Json& node) {
                : std::string();
   };
   for (const auto& key : node.at("command").at("keys")) {
-    table.add(
-        {{std::to_string(number(key, "partition"))},
-         {node.at("name").get<std::string>() + " " + name_of(key.at("other").get<std::string>())},
-         {text(key, "bucket")},
-         {text(key, "key")},
-         {text(key, "sort_key")}});
+    table.add({{std::to_string(number(key, "partition"))},
+               {node.at("name").get<std::string>() + " " +
+                shown_node(key.at("other").get<std::string>())},
+               {text(key, "bucket")},
+               {text(key, "key")},
+               {text(key, "sort_key")}});
   }
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/limits.h"
 #include "client/admin_tool/views/fields.h"
+#include "client/admin_tool/views/name_views.h"
 
 namespace coterie::admin_tool {
 namespace {
@@ -201,6 +202,10 @@ Json merge(const Fetched& asked, const std::vector<OtherAnswer>& others) {
   }
   find_lagging(merged);
   drop_known_skews(merged, asked_id);
+  const NodeNames names = names_in(asked.body);
+  for (auto& problem : merged.at("problems")) {
+    problem["text"] = names.added_to(problem.at("text").get<std::string>());
+  }
   judge_again(merged, problems_before);
   return merged;
 }

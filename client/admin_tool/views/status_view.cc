@@ -87,7 +87,7 @@ std::string thin_lines(const Json& partitions) {
                       (of == count ? "" : " (" + with_commas(of) + ")"));
   }
   std::vector<std::string> left;
-  for (const auto& id : thin.at("resting_on")) left.push_back(id.get<std::string>().substr(0, 8));
+  for (const auto& id : thin.at("resting_on")) left.push_back(shown_node(id.get<std::string>()));
   out += "\n  missing owners: " + listed(lacking);
   constexpr std::size_t shown = 12;
   if (left.size() <= shown) {
@@ -153,7 +153,7 @@ std::string background_lines(const Json& status) {
   std::string out;
   for (const auto& [id, each] : tombstones) {
     out += "deleted records: " + with_commas(each.records) + " cannot be purged before node " +
-           id.substr(0, 8) + " (" + state_of(status, id) +
+           shown_node(id) + " (" + state_of(status, id) +
            ") has the deletes too; the oldest waits for " + seconds_text(each.longest_s) + "\n";
   }
   if (walks > 0) {
@@ -267,6 +267,7 @@ bool is_column_needed(const Json& status, const char* name) {
 
 std::string node_table(const Json& status, bool use_color) {
   Table table({{"node"},
+               {"name"},
                {"zone"},
                {"clients at"},
                {"state"},
@@ -291,7 +292,8 @@ std::string node_table(const Json& status, bool use_color) {
     const auto& report = node.at("report");
     const bool is_member = node.at("member").get<bool>();
     table.add(
-        {{node.at("name").get<std::string>() + (node.at("self").get<bool>() ? "*" : "")},
+        {{short_id_of(node)},
+         {node_name_of(node)},
          {node.at("zone").get<std::string>()},
          {client_address(node)},
          state_cell(node),

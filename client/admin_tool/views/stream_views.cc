@@ -219,7 +219,7 @@ std::string streams_table(const Json& merged, std::uint64_t change, bool with_al
     const auto phase = phase_of(stream);
     const auto why = phase == "starting" ? "" : stream.at("why").get<std::string>();
     table.add({{with_commas(number(stream, "partition"))},
-               {source.is_null() ? "-" : source.get<std::string>().substr(0, 8)},
+               {source.is_null() ? "-" : shown_node(source.get<std::string>())},
                {node},
                {phase, phase == "held" ? Color::warning : Color::none},
                {moved_text(stream)},

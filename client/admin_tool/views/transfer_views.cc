@@ -82,9 +82,9 @@ std::string silent_text(const std::string& merged, bool use_color) {
   const auto document = Json::parse(merged);
   for (const auto& node : document.at("silent")) {
     const auto id = node.at("node").get<std::string>();
-    out += painted("node " + id.substr(0, 8) +
-                       " did not answer: " + node.at("error").get<std::string>(),
-                   Color::warning, use_color) +
+    out += painted(
+               "node " + shown_node(id) + " did not answer: " + node.at("error").get<std::string>(),
+               Color::warning, use_color) +
            "\n";
   }
   return out;

@@ -35,6 +35,7 @@ Cell clock_cell(const Json& node) {
 
 std::string members_text(const Json& document, bool use_color) {
   Table table({{"node"},
+               {"name"},
                {"state"},
                {"zone"},
                {"weight", true},
@@ -51,7 +52,8 @@ std::string members_text(const Json& document, bool use_color) {
   for (const auto& node : document.at("nodes")) {
     const auto& addresses = node.at("addresses");
     const auto state = node.at("state").get<std::string>();
-    table.add({{node.at("name").get<std::string>() + (node.at("self").get<bool>() ? "*" : "")},
+    table.add({{short_id_of(node)},
+               {node_name_of(node)},
                {state == "left" ? "stopped" : state, state == "alive"     ? Color::good
                                                      : state == "suspect" ? Color::warning
                                                                           : Color::bad},
@@ -74,7 +76,7 @@ std::string members_text(const Json& document, bool use_color) {
 std::string names_of(const Json& ids) {
   std::string out;
   for (const auto& id : ids) {
-    out += (out.empty() ? "" : " ") + id.get<std::string>().substr(0, 8);
+    out += (out.empty() ? "" : " ") + shown_node(id.get<std::string>());
   }
   return out;
 }
@@ -85,13 +87,14 @@ std::string ring_text(const Json& document, bool use_color) {
                     with_commas(document.at("partitions_total").get<std::uint64_t>()) +
                     " partitions, " + text_or_dash(document.at("cluster").at("replicas")) +
                     " copies of each\n\n";
-  Table members({{"node"}, {"zone"}, {"weight", true}, {"parts", true}, {"share", true}});
+  Table members({{"node"}, {"name"}, {"zone"}, {"weight", true}, {"parts", true}, {"share", true}});
   const double copies = document.at("partitions_total").get<double>() *
                         document.at("cluster").at("replicas").get<double>();
   for (const auto& member : document.at("members")) {
     const auto share = member.at("partitions").get<double>() / copies * 1000;
     const auto tenths = std::lround(share);
-    members.add({{member.at("name").get<std::string>()},
+    members.add({{short_id_of(member)},
+                 {node_name_of(member)},
                  {member.at("zone").get<std::string>()},
                  {text_or_dash(member.at("weight"))},
                  {with_commas(member.at("partitions").get<std::uint64_t>())},
@@ -191,7 +194,7 @@ std::string owners_table(const Json& document, ActorNames& actors, bool use_colo
                {"partition (records)"}});
   for (const auto& owner : document.at("owners")) {
     std::string who =
-        owner.at("id").get<std::string>().substr(0, 8) + (owner.at("self").get<bool>() ? "*" : "");
+        shown_node(owner.at("id").get<std::string>()) + (owner.at("self").get<bool>() ? "*" : "");
     if (!owner.at("answered").get<bool>()) {
       table.add(silent_owner(owner, std::move(who)));
       continue;
@@ -216,7 +219,7 @@ std::string siblings_table(const Json& document, ActorNames& actors, bool use_co
     for (const auto& sibling : owner.at("siblings")) {
       has_any = true;
       const bool is_deleted = sibling.at("deleted").get<bool>();
-      table.add({{owner.at("id").get<std::string>().substr(0, 8)},
+      table.add({{shown_node(owner.at("id").get<std::string>())},
                  {actors.name(sibling.at("actor").get<std::string>()) + ":" +
                   text_or_dash(sibling.at("sequence"))},
                  {text_or_dash(sibling.at("written"))},

@@ -133,9 +133,10 @@ TEST_CASE("a node is named by its id or its address, which a former member may h
   CHECK(named("h:2") == "bb04");
   CHECK(named("h:3") ==
         "several nodes have the address h:3. Give the id of one instead: cc05, cc06");
-  CHECK(contains(named("aa"),
-                 "several node ids begin with \"aa\"; give more digits. The nodes are: aa01, "));
-  CHECK(contains(named(""), "no node has the id or the address \"\""));
+  CHECK(contains(
+      named("aa"),
+      "several node ids begin with \"aa\"; give more digits. The nodes are: aa01 at h:1, "));
+  CHECK(contains(named(""), "no node has the id or the name \"\""));
 }
 
 TEST_CASE("buckets as text") {

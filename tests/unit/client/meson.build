@@ -3,6 +3,7 @@ client_fakes = static_library('coterie_client_fakes', 'fake_cluster.cc', 'loopba
 test('unit client', executable('unit_client',
   'calls_test.cc', 'causes_test.cc', 'changes_test.cc',
   'deadline_test.cc', 'docs_test.cc', 'lock_test.cc', 'overload_test.cc',
+  'profile_test.cc',
   'results_test.cc', 'retry_test.cc', 'ring_test.cc', 'routing_test.cc', 'tool_arguments_test.cc',
   'tool_bulk_test.cc', 'tool_files_test.cc', 'tool_formats_test.cc', 'tool_time_text_test.cc', 'waiting_test.cc',
   cpp_args: ['-DCOTERIE_SOURCE_ROOT="' + meson.project_source_root() + '"'],

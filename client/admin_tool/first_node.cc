@@ -1,0 +1,74 @@
+#include "client/admin_tool/first_node.h"
+
+#include <optional>
+
+#include <nlohmann/json.hpp>
+
+#include "client/cli/profile.h"
+
+namespace coterie::admin_tool {
+namespace {
+
+/// Returns the first node that serves requests, or else the first that answers, or else the first.
+/// The order is fixed, because staged changes lie at one node.
+std::string first_that_serves(const tool::AddressTexts& addresses, const tool::Access& access) {
+  if (addresses.size() == 1) return addresses.front();
+  std::optional<std::string> answering;
+  for (const std::string& text : addresses) {
+    const auto address = Address::parse(text);
+    if (!address) return text;  // The command reports the mistake.
+    const auto health = fetch(access, *address, "/healthz");
+    if (health && health->status == 200) return text;
+    if (health && !answering) answering = text;
+  }
+  return answering.value_or(addresses.front());
+}
+
+/// Asks the cluster for the admin address of the node with this name or id, and turns to it.
+int turn_to_named(Options& options, const std::string& text) {
+  const auto usual = Address::parse(options.node);
+  const auto members = usual ? fetch(options.access, *usual, "/v1/members") : Fetched();
+  if (!members || members->status != 200) {
+    return usage_error(options, "--node: " + Address::parse(text).error().message +
+                                    "\nA name needs an answer from " + options.node);
+  }
+  const auto id = node_named(members->body, text);
+  if (!id) return usage_error(options, "--node: " + id.error() + "\nAn address is HOST:PORT");
+  const auto document = nlohmann::ordered_json::parse(members->body);
+  for (const auto& node : document.at("nodes")) {
+    const auto& address = node.at("addresses").at("admin");
+    if (node.at("id") != *id || address.is_null()) continue;
+    options.node = address.get<std::string>();
+    return exit_well;
+  }
+  return complain(options, exit_unreachable, "nothing has been heard of node " + text);
+}
+
+}  // namespace
+
+int choose_first_node(Options& options, const std::string& typed_profile) {
+  const std::string typed = options.node;
+  const bool is_name = is_node_name(typed);
+  const bool is_address = !typed.empty() && !is_name;
+  const auto profile = tool::chosen_profile(typed_profile);
+  if (!profile) return usage_error(options, profile.error().message);
+  auto addresses = tool::apply_profile(
+      *profile, tool::NodePort::admin,
+      is_address ? tool::AddressTexts{typed} : tool::AddressTexts(), options.access);
+  if (!addresses) return usage_error(options, addresses.error().message);
+  if (const auto ready = tool::complete_access(options.access); !ready) {
+    return usage_error(options, ready.error().message);
+  }
+  if (!typed_profile.empty()) options.profile_option = " --profile " + typed_profile;
+  if (is_address) {
+    // Suggested commands need no --node if they go to this node anyway.
+    if (!profile->admin.empty()) options.usual_node.clear();
+    return exit_well;
+  }
+  if (addresses->empty()) addresses = tool::usual_addresses(tool::NodePort::admin);
+  options.node = first_that_serves(*addresses, options.access);
+  options.usual_node = addresses->front();
+  return is_name ? turn_to_named(options, typed) : exit_well;
+}
+
+}  // namespace coterie::admin_tool
