@@ -123,7 +123,8 @@ void write_handoff(Page& page, const NodeStatus& status) {
            "repairs the records.",
            [](const S& s) { return s.handoff.book.dropped + s.handoff.book.not_taken; });
   gauges(page, status, "hints_repair_marks",
-         "Partitions of other nodes that anti-entropy must compare because hints were dropped.",
+         "Partitions of other nodes that anti-entropy must compare, because no hints say what they "
+         "missed.",
          [](const S& s) { return s.handoff.needs_repair; });
 }
 

@@ -168,11 +168,12 @@ std::optional<NodeId> Handoff::successor(PartitionId partition, const Epoch* bef
 }
 
 void Handoff::tell_of_marks() {
-  const std::size_t marks = book_.marks().size();
+  const std::size_t marks = book_.marks_for_hints();
   if (marks > marks_told_) {
-    env_.log.warn("handoff", std::to_string(marks) +
-                                 " partitions of other nodes must be compared by anti-entropy, "
-                                 "because this node dropped hints that were too many or too old");
+    env_.log.warn("handoff",
+                  std::to_string(marks - marks_told_) +
+                      " partitions of other nodes must be compared by anti-entropy, because this "
+                      "node dropped hints that were too many, too old or cancelled");
   }
   marks_told_ = marks;
   const auto last = book_.marks().last_serial();
@@ -180,11 +181,7 @@ void Handoff::tell_of_marks() {
 }
 
 void Handoff::mark(PartitionId partition, NodeId target) {
-  const std::size_t before = book_.marks().size();
   book_.marks().add(partition, target, env_.clock.wall_now());
-  // Handoff normally logs a warning about dropped hints when a copy gets marked for repair. No
-  // hints were dropped here, so count this mark as already reported to avoid the warning.
-  marks_told_ += book_.marks().size() - before;
   wake_at(env_.clock.now());
 }
 

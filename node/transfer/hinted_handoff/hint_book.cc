@@ -63,7 +63,7 @@ Result<void> HintBook::drop_page() {
 void HintBook::leave(NodeId target, PartitionId partition, BytesView key, WallTime now) {
   if (is_dropping(target, partition)) {
     ++counters_.not_taken;
-    return marks_.add(partition, target, now);
+    return mark_in_place_of_hints(partition, target, now);
   }
   Bytes hint = encode_hint_key({.target = target, .partition = partition, .key = key});
   const auto known = store_.get(Space::hints, hint);
@@ -73,14 +73,14 @@ void HintBook::leave(NodeId target, PartitionId partition, BytesView key, WallTi
   }
   if (!has_room(now)) {
     ++counters_.not_taken;
-    return marks_.add(partition, target, now);
+    return mark_in_place_of_hints(partition, target, now);
   }
   const std::size_t bytes = bytes_of(hint);
   const bool will_be_counted = counts_.will_count(hint);
   Write write{.space = Space::hints, .key = std::move(hint), .value = encode_since(now)};
   if (!store_.append(std::span(&write, 1))) {
     ++counters_.not_taken;
-    return marks_.add(partition, target, now);
+    return mark_in_place_of_hints(partition, target, now);
   }
   ++counters_.left;
   if (!will_be_counted) counts_.add(target, partition, {.bytes = bytes, .since = now});
@@ -99,8 +99,14 @@ void HintBook::erase(NodeId target, PartitionId partition, BytesView key) {
 }
 
 void HintBook::give_up(NodeId target, PartitionId partition, WallTime now) {
-  marks_.add(partition, target, now);
+  mark_in_place_of_hints(partition, target, now);
   dropping_.insert({target, partition});
+}
+
+void HintBook::mark_in_place_of_hints(PartitionId partition, NodeId target, WallTime now) {
+  const std::size_t before = marks_.size();
+  marks_.add(partition, target, now);
+  marks_for_hints_ += marks_.size() - before;
 }
 
 void HintBook::forget(NodeId target, PartitionId partition) {

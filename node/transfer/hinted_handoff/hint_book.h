@@ -65,6 +65,9 @@ class HintBook {
   /// result.
   [[nodiscard]] const HintCounts& counts() const { return counts_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
+  /// Returns how many marks this run has made in place of hints. Marks from an earlier run, and
+  /// those that were made for other reasons, do not count.
+  [[nodiscard]] std::size_t marks_for_hints() const { return marks_for_hints_; }
   [[nodiscard]] RepairMarks& marks() { return marks_; }
   [[nodiscard]] const RepairMarks& marks() const { return marks_; }
 
@@ -72,11 +75,13 @@ class HintBook {
   [[nodiscard]] Result<void> load_page();
   [[nodiscard]] Result<void> drop_page();
   [[nodiscard]] bool has_room(WallTime now);
+  void mark_in_place_of_hints(PartitionId partition, NodeId target, WallTime now);
 
   Store& store_;
   const Limits limits_;
   RepairMarks marks_;
   bool are_marks_loaded_ = false;
+  std::size_t marks_for_hints_ = 0;
   HintCounts counts_;
   std::set<std::pair<NodeId, PartitionId>> dropping_;
   Counters counters_;

@@ -312,3 +312,22 @@ TEST_CASE(
   CHECK(world.hints_left() == 0);
   CHECK(world.handoff->status().forgotten == 1);
 }
+
+TEST_CASE("the log tells of dropped hints only when this run has dropped some") {
+  World world;
+  world.port.reaches[node_id(2)] = HandoffPort::Reach::away;
+  world.handoff->mark(PartitionId{1}, node_id(3));
+  world.timers.advance(1s);
+  world.start();
+  CHECK(world.handoff->status().needs_repair == 1);
+  CHECK(world.log.warnings.empty());
+  (void)world.leave();
+  world.timers.advance(limits::hint_age_check);
+  CHECK(world.handoff->cancel(node_id(2)) == 1);
+  world.timers.advance(1s);
+  REQUIRE(world.log.warnings.size() == 1);
+  CHECK(world.log.warnings[0].starts_with("1 partitions"));
+  CHECK(world.log.warnings[0].contains("dropped hints"));
+  world.start();
+  CHECK(world.log.warnings.size() == 1);
+}

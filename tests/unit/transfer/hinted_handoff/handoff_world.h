@@ -67,6 +67,13 @@ class FakePort final : public HandoffPort {
   std::vector<Sent> sent;
 };
 
+struct WarningsLog final : Log {
+  void write(LogLevel level, std::string_view /*component*/, std::string_view line) override {
+    if (level == LogLevel::warn) warnings.emplace_back(line);
+  }
+  std::vector<std::string> warnings;
+};
+
 struct World {
   explicit World(std::size_t nodes = 3) : epoch(sample_epoch(nodes)) { start(); }
 
@@ -121,7 +128,7 @@ struct World {
   HandTimers timers{clock};
   MemoryStore store{16};
   FakePort port;
-  NoLog log;
+  WarningsLog log;
   std::unique_ptr<RecordHints> hints;
   std::unique_ptr<Handoff> handoff;
   int keys = 0;
