@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 /// The feature bits of a hello (docs/reference/protocol.md, Hello and versions). They say what a
@@ -23,13 +24,20 @@ inline constexpr std::uint64_t accounts_feature = 256;
 /// which of its settings must agree with theirs.
 inline constexpr std::uint64_t redis_layout_feature = 1024;
 
+/// The program accepts frames of up to large_frame_bytes from nodes.
+inline constexpr std::uint64_t large_frames_feature = 2048;
+/// Each node that coordinates puts may add limits::value_bytes_most to a key before it hears of the
+/// others' values. A frame of this size carries the merged record of 14 such nodes: the old and the
+/// new owners of a partition with limits::replicas_most copies.
+inline constexpr std::size_t large_frame_bytes = 256U << 20;
+
 /// The node's gossip has its name.
 inline constexpr std::uint64_t node_name_feature = 16384;
 
 /// The features that this build supports.
-inline constexpr std::uint64_t own_features = accounts_feature | bucket_deletion_feature |
-                                              resize_feature | linearizable_buckets_feature |
-                                              redis_layout_feature | node_name_feature;
+inline constexpr std::uint64_t own_features =
+    accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
+    redis_layout_feature | node_name_feature | large_frames_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

@@ -7,7 +7,7 @@
 #include <cstring>
 #include <string>
 
-#include "base/limits.h"
+#include "base/wire/feature_bits.h"
 
 namespace coterie::wire {
 
@@ -61,10 +61,10 @@ Result<FrameHeader> decode_header(BytesView bytes) {
       .deadline_ms = read_at<std::uint32_t>(bytes, 16),
       .body_bytes = read_at<std::uint32_t>(bytes, 0),
   };
-  if (header.body_bytes > limits::frame_bytes - header_bytes) {
+  if (header.body_bytes > large_frame_bytes - header_bytes) {
     return fail(ErrorCode::too_large, "the frame's body has " + std::to_string(header.body_bytes) +
                                           " bytes; a frame may have at most " +
-                                          std::to_string(limits::frame_bytes));
+                                          std::to_string(large_frame_bytes));
   }
   if (!is_known(header.kind)) {
     return fail(ErrorCode::unsupported_version,

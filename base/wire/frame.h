@@ -107,7 +107,7 @@ inline constexpr std::uint32_t frame_magic = 0x31544f43;  // "COT1"
 /// Decodes the header at the start of `bytes`, which must have at least header_bytes. After any
 /// error the connection must be closed, because the start of the next frame is unknown. Errors:
 /// - corrupt: the magic number is missing, or the body's length is not a multiple of 8;
-/// - too_large: the frame is longer than limits::frame_bytes;
+/// - too_large: the frame is longer than large_frame_bytes (a FrameReader may have a lower limit);
 /// - unsupported_version: the kind or a flag is unknown.
 [[nodiscard]] Result<FrameHeader> decode_header(BytesView bytes);
 

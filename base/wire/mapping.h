@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/wire/feature_bits.h"
 #include "base/wire/fields.h"
 #include "base/wire/frame_builder.h"
 #include "base/wire/slim_frame.h"
@@ -118,7 +119,7 @@ template <class Table>
 [[nodiscard]] const Table* verified_root(BytesView body) {
   check(reinterpret_cast<std::uintptr_t>(body.data()) % 8 == 0, "a frame's body is 8-byte aligned");
   const auto* start = reinterpret_cast<const std::uint8_t*>(body.data());
-  if (body.size() > limits::frame_bytes) return nullptr;
+  if (body.size() > large_frame_bytes) return nullptr;
     // Defining this macro skips the verifier: a deliberate bug that the fuzzer must find.
 #ifndef COTERIE_PLANT_NO_LENGTH_CHECK
   flatbuffers::Verifier::Options options;

@@ -4,7 +4,7 @@
 
 #include "base/backup_limits.h"
 #include "base/hash.h"
-#include "base/limits.h"
+#include "base/wire/feature_bits.h"
 
 namespace coterie::backup {
 namespace {
@@ -29,7 +29,7 @@ Result<Bytes> Blocks::take() {
   const std::uint32_t size = reader.u32();
   const std::uint64_t checksum = reader.u64();
   const std::string which = "the block at byte " + std::to_string(begin);
-  if (!reader.ok() || size > limits::frame_bytes + limits::backup_block_bytes ||
+  if (!reader.ok() || size > wire::large_frame_bytes + limits::backup_block_bytes ||
       begin + block_head_bytes + size > end) {
     return damaged(which + " has a wrong length");
   }

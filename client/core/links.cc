@@ -221,6 +221,7 @@ void Links::on_open(ConnectionId connection, const wire::Hello& theirs) {
   link.was_open = true;
   link.losses = 0;
   link.run = theirs.run;
+  transport_->limit_frames(connection, wire::large_frame_bytes);
   touch(link);
 }
 

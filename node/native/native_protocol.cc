@@ -19,10 +19,10 @@ namespace coterie {
 namespace {
 
 Result<service::Answer> within_a_frame(Bytes frame) {
-  if (frame.size() <= limits::frame_bytes) return service::Answer{std::move(frame)};
+  if (frame.size() <= wire::large_frame_bytes) return service::Answer{std::move(frame)};
   return fail(ErrorCode::too_large, "the answer has " + std::to_string(frame.size()) +
                                         " bytes, but the protocol allows at most " +
-                                        std::to_string(limits::frame_bytes) +
+                                        std::to_string(wire::large_frame_bytes) +
                                         "; resolve the concurrent values of the key, or delete it");
 }
 
@@ -225,6 +225,14 @@ service::Answer NativeProtocol::translate(const wire::FrameHeader& header, Bytes
 
 void NativeProtocol::send(ConnectionId connection, std::uint64_t request_id,
                           service::Answer&& answer) {
+  const std::size_t bytes = answer.bytes.size();
+  if (bytes > limits::frame_bytes && bytes > parts_.connections.frame_limit(connection)) {
+    answer =
+        to_answer(Error{.code = ErrorCode::too_large,
+                        .message = "the concurrent values of a key have " + std::to_string(bytes) +
+                                   " bytes, more than the release of the asking program can "
+                                   "receive; read and resolve them with a newer release"});
+  }
   wire::set_request_id(request_id, answer.bytes.data());
   parts_.connections.send(connection, std::move(answer.bytes));
 }

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/wire/codec.h"
+#include "base/wire/feature_bits.h"
 
 namespace coterie {
 namespace {
@@ -21,6 +22,8 @@ void Connections::on_open(ConnectionId connection, const wire::Hello& theirs) {
   known.role = theirs.role;
   known.node = theirs.node;
   known.features = theirs.features;
+  if (theirs.role == wire::Role::peer)
+    transport_->limit_frames(connection, wire::large_frame_bytes);
   if (guard_ != nullptr && theirs.role != wire::Role::peer) guard_->on_open(connection);
   if (is_leaving_) send(connection, wire::encode(wire::GoAway{.retry_after_ms = come_back_ms}));
 }
@@ -38,6 +41,12 @@ Connections::Connection* Connections::find(ConnectionId connection) {
 const NodeId* Connections::peer(ConnectionId connection) {
   const auto* found = find(connection);
   return found != nullptr && found->role == wire::Role::peer ? &found->node : nullptr;
+}
+
+std::size_t Connections::frame_limit(ConnectionId connection) {
+  const auto* found = find(connection);
+  const bool takes_large = found != nullptr && (found->features & wire::large_frames_feature) != 0;
+  return takes_large ? wire::large_frame_bytes : limits::frame_bytes;
 }
 
 void Connections::send(ConnectionId connection, Bytes frame) {

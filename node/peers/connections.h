@@ -46,6 +46,8 @@ class Connections {
   /// Returns the node at the other end, or null if that is a client or the connection has ended.
   [[nodiscard]] const NodeId* peer(ConnectionId connection);
 
+  /// Returns the size of the largest frame that the other end accepts.
+  [[nodiscard]] std::size_t frame_limit(ConnectionId connection);
   /// Sends a frame. If the send queue is full, closes the connection instead, so that the other
   /// side does not wait for an answer that will never come.
   void send(ConnectionId connection, Bytes frame);

@@ -32,10 +32,8 @@ wire::Envelope PeerCalls::envelope(Duration patience) const {
 
 bool PeerCalls::send(NodeId to, PartitionId partition, Bytes frame, Duration patience,
                      Settle settled) {
-  if (pending_.size() >= limits::peer_calls_a_shard || frame.size() > limits::frame_bytes) {
-    return false;
-  }
   const auto question = wire::decode_header(frame);
+  if (pending_.size() >= limits::peer_calls_a_shard || !question) return false;
   const auto asked = links_.shard_of(to, partition);
   if (!asked || !links_.send(*asked, std::move(frame))) return false;
   const std::uint64_t id = ask_id(next_++);

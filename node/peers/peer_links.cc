@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/wire/feature_bits.h"
 
 namespace coterie {
 namespace {
@@ -47,6 +48,7 @@ void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
          .is_alive = liveness == wire::Liveness::alive,
          .is_dead = liveness == wire::Liveness::dead || liveness == wire::Liveness::left,
          .has_address = seen.meta.peer.port != 0 && !seen.is_removed,
+         .takes_large_frames = (seen.meta.features & wire::large_frames_feature) != 0,
          .shards = seen.meta.shards,
          .links = {}});
   }
@@ -77,6 +79,10 @@ PeerLinks::Link& PeerLinks::link(const Peer* known, const Target& target) {
 
 bool PeerLinks::send(const Target& to, Bytes frame) {
   const Peer* known = peer(to.node);
+  // The receiver of an oversized frame would close the connection, and all other requests on that
+  // connection would fail.
+  const bool takes_large = known != nullptr && known->takes_large_frames;
+  if (frame.size() > (takes_large ? wire::large_frame_bytes : limits::frame_bytes)) return false;
   Link& link = this->link(known, to);
   const bool dead = known == nullptr || known->is_dead;
   if (has_ended(to, link, dead) || link.leaves_by) return false;
@@ -157,6 +163,7 @@ void PeerLinks::on_open(ConnectionId connection, const wire::Hello& theirs) {
   Link& link = *found->second.link;
   link.losses = 0;
   link.is_open = true;
+  transport_->limit_frames(connection, wire::large_frame_bytes);
   on_heard(connection);
 }
 

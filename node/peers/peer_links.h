@@ -102,6 +102,7 @@ class PeerLinks {
     bool is_alive = false;
     bool is_dead = true;       // the node is dead or has left the cluster
     bool has_address = false;  // the node's address is known, and connections to it are allowed
+    bool takes_large_frames = false;
     std::uint16_t shards = 0;
     // For each shard of the node, a pointer into links_, or null if that shard was never contacted.
     std::vector<Link*> links;

@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "base/limits.h"
 #include "base/spare_buffers.h"
 
 namespace coterie {
@@ -58,9 +57,6 @@ std::uint32_t CoordinatorPort::send_all(std::span<const coordinator::Target> tar
   const auto deadline_ms =
       static_cast<std::uint32_t>(std::clamp<std::int64_t>(left.count(), 1, std::int64_t{1} << 31));
   Bytes frame = wire::encode(message, {.deadline_ms = deadline_ms});
-  // Do not send an oversized frame. The receiver would close the connection, and all other requests
-  // on that connection would fail.
-  if (frame.size() > limits::frame_bytes) return (1U << targets.size()) - 1;
   std::uint32_t not_sent = 0;
   for (std::size_t i = 0; i < targets.size(); ++i) {
     wire::set_request_id(targets[i].tag.value, frame.data());

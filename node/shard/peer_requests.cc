@@ -249,7 +249,8 @@ void PeerRequests::execute(const Row& row, ConnectionId connection, const wire::
     if (wait_for_epoch(row, connection, header, body)) return;
     return refuse(connection, header.request_id, std::move(answer).error());
   }
-  if (answer->frame.size() > limits::frame_bytes) {
+  const std::size_t bytes = answer->frame.size();
+  if (bytes > limits::frame_bytes && bytes > parts_.connections.frame_limit(connection)) {
     answer->frame = error_frame(
         {.code = ErrorCode::too_large,
          .message = "the record, or the first record of the page, is too large to send"},

@@ -2,7 +2,7 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "base/limits.h"
+#include "base/wire/feature_bits.h"
 #include "base/wire/frame.h"
 
 using namespace coterie;
@@ -14,7 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     check(!header.error().message.empty(), "a refusal has words");
     return 0;
   }
-  check(header->body_bytes <= limits::frame_bytes - wire::header_bytes, "a body fits its frame");
+  check(header->body_bytes <= wire::large_frame_bytes - wire::header_bytes,
+        "a body fits its frame");
   Bytes again(wire::header_bytes, '\0');
   wire::encode_header(*header, again.data());
   check(again == bytes.substr(0, wire::header_bytes), "a header says all that its bytes say");

@@ -193,7 +193,10 @@ void Connection::take_hello(const FrameReader::Frame& frame) {
 }
 
 bool Connection::send(Bytes frame) {
-  if (unsent_bytes() > transport_.options_.queue_bytes) return false;
+  const std::size_t unsent = unsent_bytes();
+  if (unsent == 0) large_bytes_ = 0;
+  if (unsent > transport_.options_.queue_bytes + large_bytes_) return false;
+  if (frame.size() > limits::frame_bytes) large_bytes_ = frame.size();
   append(std::move(frame));
   if (state_ != State::open) return true;
   mark_dirty();

@@ -130,6 +130,9 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
   std::size_t waiting_bytes_ = 0;
   // the total size of the frames that are still being written to the socket
   std::size_t leaving_bytes_ = 0;
+  // The size of the last frame above limits::frame_bytes, until the queue is empty. One such frame
+  // does not count towards the queue's limit, because it alone could fill the queue.
+  std::size_t large_bytes_ = 0;
   Bytes spare_;                   // an empty buffer, kept so that its memory can be used again
   Bytes hello_;                   // this side's encoded hello, until it is sent
   std::vector<Address> untried_;  // addresses that dial() has not tried; the last one is next

@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "base/wire/feature_bits.h"
 #include "ring/transition/entries.h"
 #include "ring/transition/place_quorum.h"
 #include "storage/records/key.h"
@@ -33,6 +34,12 @@ constexpr std::size_t yield_factor = 8;
 constexpr auto pass_wait = std::chrono::milliseconds(20);
 /// How long to wait before an unreachable target is tried again.
 constexpr auto reach_wait = std::chrono::milliseconds(200);
+
+/// A node of an earlier release never takes such a record. It must not hold up the other hints.
+bool needs_large_frame(std::size_t bytes) {
+  return bytes + frame_overhead_most > limits::frame_bytes;
+}
+constexpr const char* large_frame_refused = "the record is too large for the target at present";
 
 }  // namespace
 
@@ -413,12 +420,13 @@ void Handoff::send_next(NodeId target, Stream& stream, Instant now) {
     return erase(hint);
   }
   const std::size_t bytes = parts.key.size() + current->record.size() + frame_overhead_bytes;
-  if (bytes + frame_overhead_most > limits::frame_bytes)
+  if (bytes + frame_overhead_most > wire::large_frame_bytes)
     return refuse("the record is too large to send");
   const bool was_sent = env_.port.send(
       target, {.scope = current->scope, .key = parts.key, .record = current->record},
       limits::handoff_patience,
       [this, target, hint](const Result<void>& answer) { on_answer(target, hint, answer); });
+  if (!was_sent && needs_large_frame(bytes)) return refuse(large_frame_refused);
   if (!was_sent) {
     stream.queue.push_front(hint);
     stream.why = "the connection to the target does not accept more data";
@@ -508,7 +516,7 @@ void Handoff::send_record(NodeId target, Stream& stream, const Bytes& hint) {
   if (!epoch_->holds(target, parts.partition))
     return refuse("the target does not own the partition any more");
   const std::size_t bytes = parts.key.size() + kept->record.size() + frame_overhead_bytes;
-  if (bytes + frame_overhead_most > limits::frame_bytes) {
+  if (bytes + frame_overhead_most > wire::large_frame_bytes) {
     return refuse("the record is too large to send");
   }
   Stream::InFlight sent{.bytes = bytes,
@@ -523,6 +531,7 @@ void Handoff::send_record(NodeId target, Stream& stream, const Bytes& hint) {
   }
   const bool was_sent =
       stream.is_detour ? send_on(target, hint, sent) : send_to(target, target, hint, sent);
+  if (!was_sent && needs_large_frame(bytes)) return refuse(large_frame_refused);
   if (!was_sent) {
     stream.queue.push_front(hint);
     stream.why = "the connection to the target does not accept more data";

@@ -194,6 +194,10 @@ void SimTransport::pause_reading(ConnectionId id, bool paused) {
   });
 }
 
+void SimTransport::limit_frames(ConnectionId id, std::size_t bytes) {
+  if (const auto connection = find(id)) connection->reader.set_limit(bytes);
+}
+
 void SimTransport::forget(Connection& connection) {
   network_.world().cancel(connection.timer);
   by_wire_[connection.end.side].erase(connection.end.wire);

@@ -105,6 +105,7 @@ class SimTransport final : public Transport, private WireUser {
   void close(ConnectionId connection) override;
   [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const override;
   void pause_reading(ConnectionId connection, bool paused) override;
+  void limit_frames(ConnectionId connection, std::size_t bytes) override;
   [[nodiscard]] Remote remote(ConnectionId) const override {
     return {.is_encrypted = has_tls_, .is_node = has_tls_};
   }

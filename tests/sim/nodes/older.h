@@ -26,6 +26,9 @@ class OlderProtocol final : public Transport, public TransportHandler {
   void pause_reading(ConnectionId connection, bool paused) override {
     transport_->pause_reading(connection, paused);
   }
+  void limit_frames(ConnectionId connection, std::size_t bytes) override {
+    transport_->limit_frames(connection, bytes);
+  }
 
   void on_open(ConnectionId connection, const wire::Hello& theirs) override {
     handler_.on_open(connection, theirs);

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/limits.h"
+#include "base/wire/feature_bits.h"
 #include "tests/unit/wire/samples.h"
 
 namespace coterie::wire {
@@ -67,7 +68,7 @@ TEST_CASE("too few bytes, a wrong magic or an odd length are no frame") {
 }
 
 TEST_CASE("a frame of exactly the limit is taken, 8 bytes more are not") {
-  constexpr auto most = static_cast<std::uint32_t>(limits::frame_bytes - header_bytes);
+  constexpr auto most = static_cast<std::uint32_t>(large_frame_bytes - header_bytes);
   CHECK(decode_header(header_of(10, most)).has_value());
   CHECK(code_of(header_of(10, most + 8)) == ErrorCode::too_large);
   CHECK(code_of(header_of(10, 0xfffffff8)) == ErrorCode::too_large);

@@ -220,9 +220,11 @@ TEST_CASE("a copy that may lack data is not pushed, one too large is left") {
   CHECK(world.only().why == "this node cannot read its copy: may lack data");
   world.port.copy_error.reset();
   world.port.records[key] = Bytes(limits::frame_bytes, 'v');
+  world.port.refuses_sends = true;  // as for a target of an earlier release
   world.timers.advance(1min);
-  CHECK(world.port.sent.empty());
+  CHECK(world.only().why == "the record is too large for the target at present");
   CHECK(world.hints_left() == 1);
+  world.port.refuses_sends = false;
   world.port.records[key] = "small";
   world.timers.advance(1min);
   CHECK(world.port.sent.size() == 1);
