@@ -39,7 +39,7 @@ struct RetryOptions {
   double budget_ratio = 0.1;
   double budget_burst = 100;
   /// If a read has no answer after this long, the client asks another owner.
-  std::chrono::milliseconds read_attempt{500};
+  std::chrono::milliseconds read_attempt{400};
 };
 
 /// The paths of PEM files for TLS.

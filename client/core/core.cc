@@ -465,7 +465,9 @@ std::optional<Target> ClientCore::choose(const Call& call, const Bucket& bucket,
     const auto target = node == nullptr ? std::nullopt : node->target(partition);
     if (!target) continue;
     const auto prospect = links_.prospect(*target, now);
-    const int doubt = health_.doubt(owner, node->liveness, prospect.is_usable, now);
+    const int doubt = prospect.is_overdue
+                          ? NodeHealth::doubt_most
+                          : health_.doubt(owner, node->liveness, prospect.is_usable, now);
     const bool was_asked = std::ranges::find(call.asked, owner) != call.asked.end();
     const std::tuple rank{doubt, was_asked, bucket.is_linearizable() ? i : prospect.load};
     if (best && rank >= best_rank) continue;
@@ -735,6 +737,7 @@ void ClientCore::look_for_other(Call& call, Instant now) {
   const bool is_fixed = call.is_in_doubt && call.is_bound();
   if (is_fixed || !is_silent(call.target, now)) return;
   health_.on_failure(call.target.node, ErrorCode::unavailable, now);
+  links_.on_overdue(call.target);
   const Epoch& epoch = *source_.ring().epoch;
   const auto* bucket = epoch.bucket(bucket_of(call.request));
   if (bucket == nullptr) return;
@@ -756,6 +759,7 @@ void ClientCore::on_silence(Call& call) {
   if (now - call.sent >= slow_answers * links_.latency(call.target)) {
     health_.on_failure(call.target.node, call.last_error->code, now);
   }
+  if (is_silent(call.target, now)) links_.on_overdue(call.target);
   note_silence(call, now);
   const auto pause = next_pause(call, true);
   if (!pause) {

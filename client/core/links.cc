@@ -39,6 +39,7 @@ void Links::stop() {
   links_.clear();
   by_connection_.clear();
   touched_.clear();
+  overdue_.clear();
 }
 
 Links::Link& Links::link(const Target& target) {
@@ -83,6 +84,7 @@ void Links::set_ring(const Ring& ring) {
       touch(*link);
     }
     if (is_gone(is) && !link->is_open) {
+      std::erase(overdue_, link.get());
       hand_back(*link, {.code = ErrorCode::unavailable, .message = "the node is dead or has left"});
     }
   }
@@ -119,7 +121,7 @@ void Links::pump() {
 }
 
 void Links::pump(Link& link) {
-  if (link.waiting.empty()) return;
+  if (link.waiting.empty() && std::ranges::count(overdue_, &link) == 0) return;
   if (link.connection.value == 0) return dial(link);
   if (link.window.held_until() != Instant::min()) {
     const Instant now = env_.clock.now();
@@ -172,6 +174,7 @@ void Links::dial(Link& link) {
   if (now < link.retry_at) return pump_at(link, link.retry_at, now);
   ++env_.counters.dials;
   link.is_leaving = false;
+  link.heard_at = now;
   link.dialled = *node->address;
   link.connection = transport_->dial(*node->address, {.role = wire::Role::client,
                                                       .cluster = ring_.epoch->cluster(),
@@ -196,16 +199,26 @@ void Links::hand_back(Link& link, const Error& why) {
 
 Links::Prospect Links::prospect(const Target& target, Instant now) const {
   const Link* link = find(target);
-  if (link == nullptr) return {};
+  const bool is_overdue = std::ranges::any_of(
+      overdue_, [&](const Link* each) { return each->target.node == target.node; });
+  if (link == nullptr) return {.is_overdue = is_overdue};
   const bool is_dialled = link->connection.value != 0;
   const bool is_usable = is_dialled ? link->is_open || link->losses == 0 : now >= link->retry_at;
   return {.is_usable = is_usable && !link->is_leaving && now >= link->window.held_until(),
+          .is_overdue = is_overdue,
           .load = link->waiting.size() + link->unanswered.size()};
 }
 
 bool Links::is_silent(const Target& target, Duration time, Instant now) const {
   const Link* link = find(target);
-  return link != nullptr && !link->unanswered.empty() && now - link->heard_at >= time;
+  if (link == nullptr) return false;
+  const bool is_dialling = link->connection.value != 0 && !link->is_open;
+  return (is_dialling || !link->unanswered.empty()) && now - link->heard_at >= time;
+}
+
+void Links::on_overdue(const Target& target) {
+  Link* overdue = &link(target);
+  if (std::ranges::count(overdue_, overdue) == 0) overdue_.push_back(overdue);
 }
 
 void Links::on_open(ConnectionId connection, const wire::Hello& theirs) {
@@ -221,6 +234,7 @@ void Links::on_open(ConnectionId connection, const wire::Hello& theirs) {
   link.was_open = true;
   link.losses = 0;
   link.run = theirs.run;
+  std::erase(overdue_, &link);
   transport_->limit_frames(connection, wire::large_frame_bytes);
   touch(link);
 }
@@ -235,8 +249,11 @@ void Links::on_closed(ConnectionId connection, const Error& why) {
     ++env_.counters.dials_failed;
   }
   ++link.losses;
-  link.was_reached = link.was_open || why.code == ErrorCode::refused ||
-                     why.code == ErrorCode::unauthenticated || why.code == ErrorCode::overloaded;
+  const bool has_answered = why.code == ErrorCode::refused ||
+                            why.code == ErrorCode::unauthenticated ||
+                            why.code == ErrorCode::overloaded;
+  if (has_answered) std::erase(overdue_, &link);
+  link.was_reached = link.was_open || has_answered;
   lose(link, link.was_reached ? why : unreached(link, why.message),
        dial_backoff.pause(link.losses, random_));
 }
@@ -289,6 +306,7 @@ void Links::lose(Link& link, const Error& why, Duration pause) {
   link.is_open = false;
   link.is_leaving = false;
   link.retry_at = std::max(link.retry_at, env_.clock.now() + pause);
+  if (std::ranges::count(overdue_, &link) != 0) touch(link);
   const auto unanswered = link.unanswered.take_all();
   hand_back(link, why);
   for (const auto& lost : unanswered) env_.user.on_lost(lost.call, lost.id, why);
@@ -317,6 +335,7 @@ std::optional<Links::Sent> Links::on_reply(ConnectionId connection, std::uint64_
   const auto answered = link.unanswered.take(TryId{request_id});
   if (!answered) return std::nullopt;
   link.heard_at = now;
+  if (!overdue_.empty()) std::erase(overdue_, &link);
   const Sent sent{.call = answered->call, .id = answered->id, .target = link.target};
   touch(link);
   part(link);

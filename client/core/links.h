@@ -83,6 +83,8 @@ class Links {
   struct Prospect {
     /// False if the node cannot be reached at present, is stopping or has asked for a pause.
     bool is_usable = true;
+    /// True if a shard of the node has not answered since on_overdue().
+    bool is_overdue = false;
     /// The number of requests that are queued or in flight on this link.
     std::size_t load = 0;
   };
@@ -97,8 +99,11 @@ class Links {
   /// Returns true if the ring calls the target's node alive, but neither this node nor any other
   /// has ever answered at the address that the ring gives.
   [[nodiscard]] bool doubts_address(const Target& target) const;
-  /// Returns true if requests are in flight and no answer has arrived for `time`.
+  /// Returns true if requests or a hello are in flight and no answer has arrived for `time`.
   [[nodiscard]] bool is_silent(const Target& target, Duration time, Instant now) const;
+  /// Reports that the target should have answered by now. Calls then avoid its node until the link
+  /// is heard again, so the link is reopened even if no call waits for it.
+  void on_overdue(const Target& target);
 
   [[nodiscard]] bool owns(ConnectionId connection) const {
     return by_connection_.contains(connection);
@@ -165,6 +170,7 @@ class Links {
   Ring ring_;
   std::map<Target, std::unique_ptr<Link>> links_;
   std::unordered_map<ConnectionId, Link*> by_connection_;
+  std::vector<Link*> overdue_;  // see on_overdue()
   std::vector<Link*> touched_;
   // A spare vector that is swapped with touched_ while requests are sent, to avoid allocations.
   std::vector<Link*> pumped_;

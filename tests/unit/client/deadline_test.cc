@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/wire/batch.h"
 #include "tests/unit/client/fake_cluster.h"
 
 namespace coterie::deadline_test {
@@ -68,6 +69,54 @@ TEST_CASE("a read that hangs is asked of another owner; its late answer is dropp
   CHECK(bench.cluster.requests.size() == 2);
   CHECK(bench.time.now() - begun >= client::Options{}.retry.read_attempt);
   CHECK(bench.time.now() - begun < client::Options{}.retry.read_attempt + 100ms);
+}
+
+namespace {
+
+void make_linearizable(Bench& bench) {
+  EpochContents contents = bench.cluster.epoch->contents();
+  contents.buckets[0].kind = BucketKind::linearizable;
+  bench.cluster.epoch = std::make_shared<const Epoch>(*Epoch::make(std::move(contents)));
+  REQUIRE(bench.ready());
+}
+
+Answer batch_answer(bool is_applied, Duration after) {
+  const Bytes result = wire::encode(wire::BatchReply{.is_applied = is_applied, .results = {{}}});
+  Answer answer = Answer::of(wire::ApplyReply{.revision = 1, .result = result});
+  answer.after = after;
+  return answer;
+}
+
+}  // namespace
+
+TEST_CASE("a first owner that sends no hello delays one call, and is used again when it answers") {
+  Bench bench;
+  make_linearizable(bench);
+  bench.cluster.answer = [](const Request&) { return batch_answer(true, {}); };
+  const std::size_t first = bench.owners("k")[0];
+  bench.cluster.is_deaf[first] = true;
+  for (int i = 0; i < 5; ++i) {
+    const Instant begun = bench.time.now();
+    CHECK(bench.put("k", "v"));
+    CHECK(bench.time.now() - begun < (i == 0 ? 500ms : 10ms));
+    bench.time.pass(2s);
+  }
+  bench.cluster.is_deaf[first] = false;
+  bench.cluster.cut(first);
+  bench.time.pass(3s);
+  CHECK(bench.put("k", "v"));
+  CHECK(bench.cluster.requests.back().node == first);
+}
+
+TEST_CASE("a late failed condition of a change's first try does not count beside its retry") {
+  Bench bench;
+  make_linearizable(bench);
+  const Duration patience = client::Options{}.retry.read_attempt;
+  bench.cluster.answer = [&](const Request&) {
+    return bench.cluster.requests.size() == 1 ? batch_answer(false, patience + 150ms)
+                                              : batch_answer(true, 250ms);
+  };
+  CHECK(bench.put("k", "v"));
 }
 
 TEST_CASE("reads that hang and may not be tried again wait for their answers") {
