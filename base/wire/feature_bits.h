@@ -24,7 +24,8 @@ inline constexpr std::uint64_t accounts_feature = 256;
 /// which of its settings must agree with theirs.
 inline constexpr std::uint64_t redis_layout_feature = 1024;
 
-/// The program accepts frames of up to large_frame_bytes from nodes.
+/// The program accepts frames of up to large_frame_bytes from nodes. If it is a node, its
+/// gossip lists the nodes that it cannot reach.
 inline constexpr std::uint64_t large_frames_feature = 2048;
 /// Each node that coordinates puts may add limits::value_bytes_most to a key before it hears of the
 /// others' values. A frame of this size carries the merged record of 14 such nodes: the old and the

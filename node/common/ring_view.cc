@@ -23,6 +23,28 @@ Address read_address(ByteReader& reader) {
   return out;
 }
 
+Bytes encode_unreached(const std::vector<Unreached>& all) {
+  Bytes out;
+  ByteWriter writer(out);
+  for (const Unreached& each : all) {
+    writer.u64(each.node.high);
+    writer.u64(each.node.low);
+    writer.u8(each.is_silent ? 1 : 0);
+  }
+  return out;
+}
+
+std::vector<Unreached> decode_unreached(BytesView bytes) {
+  std::vector<Unreached> out;
+  for (ByteReader reader(bytes); reader.left() > 0;) {
+    const Unreached each{.node = {.high = reader.u64(), .low = reader.u64()},
+                         .is_silent = reader.u8() != 0};
+    if (!reader.ok()) break;
+    out.push_back(each);
+  }
+  return out;
+}
+
 }  // namespace
 
 Bytes encode_meta(const MemberMeta& meta) {
@@ -42,6 +64,9 @@ Bytes encode_meta(const MemberMeta& meta) {
   if (meta.features != 0) writer.varint(meta.features);
   if ((meta.features & wire::redis_layout_feature) != 0) writer.u64(meta.settings_hash);
   if ((meta.features & wire::node_name_feature) != 0) writer.sized(meta.name);
+  if ((meta.features & wire::large_frames_feature) != 0) {
+    writer.sized(encode_unreached(meta.unreached));
+  }
   return out;
 }
 
@@ -67,6 +92,9 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
   if (reader.left() > 0) meta.features = reader.varint();
   if ((meta.features & wire::redis_layout_feature) != 0) meta.settings_hash = reader.u64();
   if ((meta.features & wire::node_name_feature) != 0) meta.name = reader.sized();
+  if ((meta.features & wire::large_frames_feature) != 0) {
+    meta.unreached = decode_unreached(reader.sized());
+  }
   // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
     return fail(ErrorCode::corrupt, "the gossip about a member is malformed");
@@ -77,6 +105,22 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
 const PeerView* RingView::peer(NodeId node) const {
   const auto found = std::ranges::lower_bound(peers, node, {}, &PeerView::node);
   return found != peers.end() && found->node == node ? &*found : nullptr;
+}
+
+std::vector<BrokenLink> RingView::broken_links() const {
+  const auto is_live_member = [this](const PeerView* seen) {
+    return seen != nullptr && seen->liveness == wire::Liveness::alive &&
+           epoch->member(seen->node) != nullptr;
+  };
+  std::vector<BrokenLink> out;
+  for (const PeerView& from : peers) {
+    for (const Unreached& each : from.meta.unreached) {
+      const PeerView* to = peer(each.node);
+      if (!is_live_member(&from) || !is_live_member(to)) continue;
+      out.push_back({.from = &from, .to = to, .is_silent = each.is_silent});
+    }
+  }
+  return out;
 }
 
 MarkedCopies RingView::unsure_copies() const {

@@ -16,6 +16,14 @@ namespace coterie {
 
 struct SharedSettings;
 
+/// A live node that a member cannot reach on its peer port.
+struct Unreached {
+  NodeId node;
+  bool is_silent = false;  ///< true if nothing answers; false if connections are refused or closed
+
+  auto operator<=>(const Unreached&) const = default;
+};
+
 /// Facts that gossip spreads about a member, besides whether it is alive. The gossip code calls
 /// them `meta`.
 struct MemberMeta {
@@ -40,6 +48,9 @@ struct MemberMeta {
   std::uint64_t settings_hash = 0;
   /// The name by which operators know the member. Empty without wire::node_name_feature.
   std::string name = {};
+  /// Sorted by node. The list may be incomplete, because gossip has little room. Empty
+  /// without wire::large_frames_feature.
+  std::vector<Unreached> unreached = {};
 
   bool operator==(const MemberMeta&) const = default;
 };
@@ -73,6 +84,14 @@ struct PeerView {
   bool operator==(const PeerView&) const = default;
 };
 
+/// The member `from` is alive, but reports that it cannot reach the peer port of the live node
+/// `to`.
+struct BrokenLink {
+  const PeerView* from = nullptr;
+  const PeerView* to = nullptr;
+  bool is_silent = false;  ///< as in Unreached
+};
+
 /// The ring and the state of its members, as far as the control loop knows them. A view never
 /// changes, so all shards can share it.
 struct RingView {
@@ -89,6 +108,8 @@ struct RingView {
   /// Returns the unsure copies of each member that has any. They do not count towards quorums (see
   /// MemberMeta::unsure).
   [[nodiscard]] MarkedCopies unsure_copies() const;
+  /// Returns the broken links between members. The result points into this view.
+  [[nodiscard]] std::vector<BrokenLink> broken_links() const;
 };
 
 }  // namespace coterie

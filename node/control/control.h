@@ -155,6 +155,8 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// quorum. `marks` is a bitmap of their partitions, made by mark_partitions(). This may be called
   /// before start().
   void note_unsure(BytesView marks) { gossip_.note_unsure(marks); }
+  /// Tells the other nodes which live nodes this node cannot reach on their peer ports.
+  void note_unreached(std::vector<Unreached> nodes) { gossip_.note_unreached(std::move(nodes)); }
 
   /// Records a shard's report of how far its log has advanced. Until is_compared() is true, the
   /// shard must not serve its records or send them to other nodes.

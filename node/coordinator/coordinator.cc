@@ -150,16 +150,16 @@ void Coordinator::on_time(const Now& now) {
   parts_.timers.advance(now.time, due);
   for (const Tag tag : due) {
     const TagParts parts = split(tag);
-    const bool is_hedge = parts.purpose == Purpose::hedge;
+    const bool is_hedge = parts.purpose == Purpose::hedge || parts.purpose == Purpose::overdue;
     switch (parts.kind) {
       case Kind::put:
         is_hedge ? puts_.on_late(parts.operation, now) : puts_.on_deadline(parts.operation, now);
         break;
       case Kind::get:
-        is_hedge ? gets_.on_hedge(parts.operation, now) : gets_.on_deadline(parts.operation, now);
+        is_hedge ? gets_.on_hedge(parts, now) : gets_.on_deadline(parts.operation, now);
         break;
       case Kind::scan:
-        is_hedge ? scans_.on_hedge(parts.operation, now) : scans_.on_deadline(parts.operation, now);
+        is_hedge ? scans_.on_hedge(parts, now) : scans_.on_deadline(parts.operation, now);
         break;
       case Kind::apply:
         is_hedge ? applies_.on_late(parts.operation, now)

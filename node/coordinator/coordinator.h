@@ -87,6 +87,10 @@ class Coordinator {
   /// Treats the unanswered requests on a lost connection to `peer` as failed. `carried` says which
   /// partitions used that connection.
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
+  /// Stops counting on `peer` in the Paxos rounds that another owner has refused.
+  void on_peer_silent(NodeId peer, const Carried& carried, const Now& now) {
+    applies_.on_peer_silent(peer, carried, now);
+  }
 
   /// Call this when the ring has changed. Requests that were refused because their configuration
   /// was outdated are retried under the new one. A put keeps its dot and resends its record,
@@ -101,7 +105,7 @@ class Coordinator {
   void on_time(const Now& now);
 
   /// Tells the coordinator whether the shard is overloaded. Under overload, a read does not ask an
-  /// additional owner when one is slow.
+  /// additional owner until it is overdue.
   void set_under_pressure(bool is) { parts_.under_pressure = is; }
   [[nodiscard]] const Counters& counters() const { return parts_.counters; }
   [[nodiscard]] const OwnerTimes& owner_times() const { return parts_.owner_times; }

@@ -160,6 +160,10 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
                                  std::uint64_t request_id) const {
   const auto& epoch = *view_->epoch;
   wire::RingReply reply{.number = epoch.number(), .self = parts_.self};
+  // Another node asks only to see that this shard answers (PeerLinks).
+  if (parts_.connections.peer(connection) != nullptr) {
+    return wire::encode(reply, {.request_id = request_id});
+  }
   if (request.have != epoch.number()) reply.epoch = epoch_for(connection);
   // Older clients get the epoch without staging buckets, whose names they would reject as invalid.
   Bytes for_older_client;

@@ -75,6 +75,20 @@ void PeerCalls::on_peer_lost(const PeerLinks::Target& peer) {
   }
 }
 
+void PeerCalls::on_peer_silent(const PeerLinks::Target& peer) {
+  std::vector<std::uint64_t> awaited;
+  for (const auto& [id, pending] : pending_) {
+    if (pending.asked == peer && pending.reply == wire::Kind::broadcast_reply)
+      awaited.push_back(id);
+  }
+  for (const auto id : awaited) settle(id, fail(ErrorCode::unavailable, "it does not answer"));
+}
+
+bool PeerCalls::is_silent(NodeId node, PartitionId partition) const {
+  const auto target = links_.shard_of(node, partition);
+  return target && links_.is_silent(*target);
+}
+
 void PeerCalls::settle(std::uint64_t id, Answer answer) {
   auto pending = pending_.extract(id);
   if (pending.empty()) return;

@@ -28,8 +28,8 @@ class PeerCalls {
   /// type of the answer to this message. The wire::Kind of the answer is one higher than that of
   /// the message.
   ///
-  /// Returns false if the message cannot be sent now: PeerLinks::send refuses it, the frame is
-  /// larger than limits::frame_bytes, or limits::peer_calls_a_shard are in progress. Then `done` is
+  /// Returns false if the message cannot be sent now: PeerLinks::send refuses it, or
+  /// limits::peer_calls_a_shard are in progress. Then `done` is
   /// never called. Otherwise `done` is called later, never within this call. The data in the reply
   /// is valid only during `done`. Errors that `done` gets: those of the other node, corrupt (its
   /// answer is malformed), unavailable (there was no answer).
@@ -63,6 +63,11 @@ class PeerCalls {
   /// If the frame is the reply to a pending call, completes that call and returns true.
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
+  /// Ends the broadcasts to this peer, because clients wait for them. Background work keeps
+  /// waiting.
+  void on_peer_silent(const PeerLinks::Target& peer);
+  /// Returns true if the link to the shard that would hold `partition` is silent.
+  [[nodiscard]] bool is_silent(NodeId node, PartitionId partition) const;
   [[nodiscard]] std::size_t in_progress() const { return pending_.size(); }
 
  private:

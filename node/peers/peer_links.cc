@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 
 namespace coterie {
@@ -21,6 +22,32 @@ constexpr auto silence_of_asked = std::chrono::seconds(3);
 /// peer normally closes the connection sooner.
 constexpr Duration parting = 2 * Duration(limits::drain_most);
 
+/// A link is probed if an answer is due and nothing has arrived for this long.
+constexpr Duration probe_after = std::chrono::milliseconds(50);
+/// A link is silent if a probe or a hello gets no answer for three round trips, but at least for
+/// this long. TCP needs 200 ms to send a lost packet again.
+constexpr Duration probe_patience = std::chrono::milliseconds(250);
+/// A probe gets this much more time for each byte that was sent before it (about 60 MB per second).
+constexpr Duration patience_a_byte = std::chrono::nanoseconds(16);
+/// The shortest time between two looks at the links. The loop reads its sockets in between.
+constexpr Duration look_pause = std::chrono::milliseconds(10);
+/// The longest pause between two attempts to open a doubted link in the background.
+constexpr Duration trial_pause = std::chrono::seconds(1);
+/// A link without requests is probed after `idle_probe_after`. If no request has closed a silent
+/// link, it is closed after `idle_silence`.
+constexpr Duration idle_probe_after = std::chrono::seconds(3);
+constexpr Duration idle_silence = std::chrono::seconds(10);
+/// A node counts as unreached after its link has failed for this long. Gossip normally suspects a
+/// node that is down sooner.
+constexpr Duration unreached_after = std::chrono::seconds(2);
+
+/// Returns true if the node should answer on its peer port. A starting node refuses connections,
+/// and announces all its copies as unsure.
+bool should_answer(const PeerView* peer) {
+  return peer != nullptr && peer->liveness == wire::Liveness::alive &&
+         peer->meta.unsure != all_partitions;
+}
+
 }  // namespace
 
 void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
@@ -32,11 +59,15 @@ void PeerLinks::set_view(std::shared_ptr<const RingView> view) {
         before != nullptr && after != nullptr && before->meta.peer != after->meta.peer;
     if ((is_removed || has_moved) && link.connection.value != 0) give_up(target, link);
     if (after == nullptr || after->liveness != wire::Liveness::alive) continue;
+    if (link.failing_since && (!should_answer(before) || before->meta.run != after->meta.run)) {
+      link.failing_since = clock_.now();
+    }
     if (before == nullptr || before->liveness != wire::Liveness::alive || *before != *after) {
       const bool was_dead = before == nullptr || before->liveness == wire::Liveness::dead;
-      if (was_dead && is_silent(link, true)) give_up(target, link);
-      link.retry_at = clock_.now();
+      if (was_dead && has_lapsed(link, true)) give_up(target, link);
+      link.retry_at = link.trial_at = clock_.now();
       link.losses = 0;
+      if (link.is_doubted) look_by(link.trial_at);
     }
   }
   view_ = std::move(view);
@@ -77,6 +108,12 @@ PeerLinks::Link& PeerLinks::link(const Peer* known, const Target& target) {
   return made;
 }
 
+const PeerLinks::Link* PeerLinks::find(const Target& target) const {
+  const Peer* known = peer(target.node);
+  const std::size_t shard = target.shard.value;
+  return known != nullptr && shard < known->links.size() ? known->links[shard] : nullptr;
+}
+
 bool PeerLinks::send(const Target& to, Bytes frame) {
   const Peer* known = peer(to.node);
   // The receiver of an oversized frame would close the connection, and all other requests on that
@@ -88,14 +125,138 @@ bool PeerLinks::send(const Target& to, Bytes frame) {
   if (has_ended(to, link, dead) || link.leaves_by) return false;
   if (link.connection.value == 0) {
     if (known == nullptr || !known->has_address || clock_.now() < link.retry_at) return false;
-    link.connection = transport_->dial(view_->peer(to.node)->meta.peer, hello_(to.shard));
-    targets_[link.connection] = {.target = to, .link = &link};
-    link.heard_at = clock_.now();
+    dial(to, link);
   }
+  link.is_trial = false;
   // A dead node may never accept the connection, so frames queued for it would pile up in memory.
   if (dead && !link.is_open) return false;
-  if (!link.unheard_since) link.unheard_since = clock_.now();
+  if (!link.unheard_since) {
+    link.unheard_since = clock_.now();
+    look_by(*link.unheard_since + probe_after);
+  }
+  ++link.unanswered;
+  if (link.watch == Link::Watch::calm) link.unheard_bytes += frame.size();
   return transport_->send(link.connection, std::move(frame));
+}
+
+void PeerLinks::dial(const Target& target, Link& link) {
+  link.connection = transport_->dial(view_->peer(target.node)->meta.peer, hello_(target.shard));
+  targets_[link.connection] = {.target = target, .link = &link};
+  link.heard_at = link.probed_at = clock_.now();
+  if (link.watch != Link::Watch::silent) link.watch = Link::Watch::probed;
+  look_by(link.probed_at + probe_patience);
+}
+
+/// Asks for the ring, because every release answers that request without any delay.
+void PeerLinks::probe(Link& link) {
+  link.watch = Link::Watch::probed;
+  link.probed_at = clock_.now();
+  if (!link.unheard_since) link.unheard_since = link.probed_at;
+  link.unheard_bytes = std::max(link.unheard_bytes, transport_->queued_bytes(link.connection));
+  // A peer drops expired requests without an answer, so begin to count anew.
+  link.unanswered = 1;
+  look_by(link.probed_at + probe_patience);
+  // If the queue is full, the answers to the queued requests show whether the peer is running.
+  static_cast<void>(transport_->send(
+      link.connection, wire::encode(wire::RingRequest{.have = view_->epoch->number()}, {})));
+}
+
+/// Returns the time at which look() must take the link's next step.
+Instant PeerLinks::due(const Target& target, const Link& link) const {
+  if (link.connection.value == 0) {
+    const Peer* known = link.is_doubted ? peer(target.node) : nullptr;
+    const bool may_dial = known != nullptr && known->is_alive && known->has_address;
+    return may_dial ? std::max(link.retry_at, link.trial_at) : Instant::max();
+  }
+  if (link.watch == Link::Watch::silent) return Instant::max();
+  if (link.watch != Link::Watch::calm) {
+    return link.probed_at + std::max(probe_patience, 3 * link.round_trip) +
+           patience_a_byte * static_cast<std::int64_t>(link.unheard_bytes);
+  }
+  if (link.is_doubted) return link.heard_at;
+  if (link.unanswered == 0) return Instant::max();
+  return link.unheard_since.value_or(link.heard_at) + probe_after + link.round_trip;
+}
+
+std::vector<PeerLinks::Silence> PeerLinks::look() {
+  const Instant now = clock_.now();
+  std::vector<Silence> silences;
+  next_look_ = Instant::max();
+  for (auto& [target, link] : links_) {
+    if (const Instant when = due(target, link); when > now) {
+      look_by(when);
+    } else if (link.connection.value == 0) {
+      dial(target, link);
+      link.is_trial = true;
+    } else if (link.watch == Link::Watch::calm) {
+      probe(link);
+    } else if (link.watch == Link::Watch::probed) {
+      // This shard may have been busy or stopped itself. Read the sockets before judging the peer.
+      link.watch = Link::Watch::overdue;
+      look_by(now);
+    } else {
+      silences.push_back({.target = target, .is_news = !link.is_doubted});
+      link.watch = Link::Watch::silent;
+      link.is_doubted = true;
+      if (!link.failing_since) link.failing_since = now;
+    }
+  }
+  next_look_ = std::max(next_look_, now + look_pause);
+  return silences;
+}
+
+void PeerLinks::look_at_idle() {
+  const Instant now = clock_.now();
+  Link* quietest = nullptr;
+  for (auto& [target, link] : links_) {
+    if (!link.is_open) continue;
+    if (link.watch == Link::Watch::silent && now - link.probed_at > idle_silence) {
+      give_up(target, link);
+    } else if (link.watch == Link::Watch::calm &&
+               (quietest == nullptr || link.heard_at < quietest->heard_at)) {
+      quietest = &link;
+    }
+  }
+  if (quietest != nullptr && now - quietest->heard_at > idle_probe_after) probe(*quietest);
+}
+
+void PeerLinks::expect_answer(const Target& from) {
+  Link& link = this->link(peer(from.node), from);
+  link.unanswered = std::max(link.unanswered, 1U);
+  look_by(due(from, link));
+}
+
+void PeerLinks::doubt(NodeId node) {
+  const Peer* known = peer(node);
+  if (known == nullptr) return;
+  const Instant now = clock_.now();
+  for (std::uint16_t shard = 0; shard < known->shards; ++shard) {
+    Link& link = this->link(known, {.node = node, .shard = ShardIndex{shard}});
+    if (!link.is_open || now - link.heard_at > probe_after) link.is_doubted = true;
+  }
+  look_by(now);
+}
+
+bool PeerLinks::is_doubted(const Target& target) const {
+  const Link* link = find(target);
+  return link != nullptr && link->is_doubted;
+}
+
+bool PeerLinks::is_silent(const Target& target) const {
+  const Link* link = find(target);
+  return link != nullptr && link->watch == Link::Watch::silent;
+}
+
+std::vector<Unreached> PeerLinks::unreached() const {
+  const Instant now = clock_.now();
+  std::vector<Unreached> out;
+  for (const auto& [target, link] : links_) {
+    if (!link.failing_since || now - *link.failing_since < unreached_after) continue;
+    if (!out.empty() && out.back().node == target.node) continue;
+    if (!should_answer(view_->peer(target.node))) continue;
+    out.push_back({.node = target.node, .is_silent = link.watch == Link::Watch::silent});
+  }
+  return out;
 }
 
 bool PeerLinks::can_send(const Target& to) {
@@ -163,7 +324,9 @@ void PeerLinks::on_open(ConnectionId connection, const wire::Hello& theirs) {
   Link& link = *found->second.link;
   link.losses = 0;
   link.is_open = true;
+  link.is_trial = false;
   transport_->limit_frames(connection, wire::large_frame_bytes);
+  ++link.unanswered;  // for the hello
   on_heard(connection);
 }
 
@@ -173,7 +336,22 @@ std::optional<NodeId> PeerLinks::on_heard(ConnectionId connection) {
   Link& link = *found->second.link;
   link.heard_at = clock_.now();
   link.unheard_since.reset();
+  link.unheard_bytes = 0;
+  link.watch = Link::Watch::calm;
+  link.is_doubted = false;
+  link.failing_since.reset();
+  if (link.unanswered > 0 && --link.unanswered > 0) look_by(link.heard_at + probe_after);
   return found->second.target.node;
+}
+
+void PeerLinks::on_probe_answered(ConnectionId connection) {
+  const auto found = targets_.find(connection);
+  if (found == targets_.end()) return;
+  Link& link = *found->second.link;
+  const Duration took = std::min<Duration>(clock_.now() - link.probed_at, silence_of_asked / 4);
+  link.round_trip = std::min(took, std::exchange(link.last_round_trip, took));
+  // A second probe shows whether the link has become slower, or the peer has only paused.
+  if (took > link.round_trip + probe_after) probe(link);
 }
 
 void PeerLinks::on_go_away(ConnectionId connection) {
@@ -190,7 +368,7 @@ void PeerLinks::on_closed(ConnectionId connection) {
   lose(lost.target, *lost.link);
 }
 
-bool PeerLinks::is_silent(const Link& link, bool dead) const {
+bool PeerLinks::has_lapsed(const Link& link, bool dead) const {
   if (link.connection.value == 0) return false;
   const Instant now = clock_.now();
   if (dead && now - link.heard_at > silence_of_dead) return true;
@@ -201,7 +379,7 @@ bool PeerLinks::is_silent(const Link& link, bool dead) const {
 /// announced its shutdown. Returns true if the connection was closed.
 bool PeerLinks::has_ended(const Target& target, Link& link, bool dead) {
   const bool has_left = link.leaves_by && clock_.now() >= *link.leaves_by;
-  if (!has_left && !is_silent(link, dead)) return false;
+  if (!has_left && !has_lapsed(link, dead)) return false;
   give_up(target, link);
   return true;
 }
@@ -217,12 +395,25 @@ void PeerLinks::lose(const Target& target, Link& link) {
   link.is_open = false;
   link.leaves_by.reset();
   link.unheard_since.reset();
-  const auto doubled = back_off_least * (1U << std::min(link.losses, 6U));
-  const Duration most = std::min<Duration>(doubled, back_off_most);
-  ++link.losses;
-  link.retry_at = clock_.now() + most / 2 +
-                  Duration{static_cast<std::int64_t>(
-                      random_.below(static_cast<std::uint64_t>(most.count() / 2)))};
+  link.unheard_bytes = 0;
+  link.unanswered = 0;
+  const Instant now = clock_.now();
+  // If the peer has refused or closed the connection in time, the link is not silent any more.
+  if (now - link.probed_at < probe_patience) link.watch = Link::Watch::calm;
+  link.is_doubted = true;
+  if (!link.failing_since) link.failing_since = now;
+  const auto after = [&](Duration most) {
+    const auto half = static_cast<std::uint64_t>(most.count() / 2);
+    return now + Duration{static_cast<std::int64_t>(half + random_.below(half))};
+  };
+  // A failed attempt in the background does not delay the next request that needs the link.
+  if (std::exchange(link.is_trial, false)) {
+    link.trial_at = after(trial_pause);
+  } else {
+    const auto doubled = back_off_least * (1U << std::min(link.losses++, 6U));
+    link.retry_at = after(std::min<Duration>(doubled, back_off_most));
+  }
+  look_by(due(target, link));
   lost_.push_back(target);
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -22,6 +24,13 @@ namespace coterie {
 ///   connections at once.
 /// - A link that gets no answers for a while is closed and reopened, because TCP may be slow to
 ///   notice a broken connection.
+/// - If an answer takes long, the link sends a *probe*, which a running shard answers at once. If
+///   that gets no answer either, the link is *silent*. So a long request is no sign of trouble.
+/// - A link that is silent or was lost stays *doubted* until the peer is heard again. Requests
+/// avoid
+///   such a link, so it is probed and reopened in the background.
+///
+/// docs/internals/replication.md, Silent owners, has an example.
 class PeerLinks {
  public:
   struct Target {
@@ -40,8 +49,8 @@ class PeerLinks {
   /// for it reconnects without the usual delay.
   void set_view(std::shared_ptr<const RingView> view);
 
-  /// Queues a frame. Returns false if the queue is full or the node is unreachable. A node is
-  /// unreachable in any of these cases:
+  /// Queues a frame. Returns false if the queue is full, the frame is too large for the node, or
+  /// the node is unreachable. A node is unreachable in any of these cases:
   /// - Its address is unknown.
   /// - It is dead and not connected.
   /// - It has announced that it is stopping.
@@ -54,6 +63,11 @@ class PeerLinks {
   /// node, this must be possible for all its shards. For a node that is considered dead, one open
   /// connection is enough.
   [[nodiscard]] bool is_reachable(NodeId node) const;
+
+  [[nodiscard]] bool is_doubted(const Target& target) const;
+  [[nodiscard]] bool is_silent(const Target& target) const;
+  /// Returns the live nodes to which a link has been silent or lost for some seconds, sorted by id.
+  [[nodiscard]] std::vector<Unreached> unreached() const;
 
   [[nodiscard]] bool is_connected(NodeId node) const;
   /// Returns true if the node is alive according to the view.
@@ -68,6 +82,8 @@ class PeerLinks {
   /// Notes that a frame has just arrived on `connection`, which shows that the peer still responds.
   /// Returns that peer, or nullopt if this object did not open the connection.
   std::optional<NodeId> on_heard(ConnectionId connection);
+  /// Measures the link's round trip. Call this after on_heard() if the frame is a ring_reply.
+  void on_probe_answered(ConnectionId connection);
   /// Handles a peer's announcement that it is stopping. No more requests are sent over
   /// `connection`, and the peer counts as unreachable until that connection has closed.
   void on_go_away(ConnectionId connection);
@@ -78,6 +94,24 @@ class PeerLinks {
   /// Returns the links that have ended since the last call. Requests that were sent over them will
   /// not be answered.
   [[nodiscard]] std::vector<Target> take_lost() { return std::exchange(lost_, {}); }
+
+  /// Probes the link if it stays quiet. Call this from time to time during a long request.
+  void expect_answer(const Target& from);
+  /// Doubts all links to `node` that have not just been heard, because another link to it has
+  /// become silent. Otherwise each of them would delay a request of its own.
+  void doubt(NodeId node);
+  struct Silence {
+    Target target;
+    bool is_news = false;  ///< true if the link was not doubted before
+  };
+  /// Sends the probes and opens the links that are due. Returns the links that have become silent.
+  /// Call this at next_look().
+  [[nodiscard]] std::vector<Silence> look();
+  /// Returns Instant::max() if look() has nothing to do.
+  [[nodiscard]] Instant next_look() const { return next_look_; }
+  /// Checks the links that no request uses: probes one of them, and closes those that have been
+  /// silent for long. Call this about once a second.
+  void look_at_idle();
 
  private:
   struct Link {
@@ -94,6 +128,25 @@ class PeerLinks {
     // When this shard began to wait for an answer: the time of its first send since it last heard
     // from the peer (`heard_at`). Empty if it has sent nothing since then.
     std::optional<Instant> unheard_since;
+    std::size_t unheard_bytes = 0;  // the bytes sent since `heard_at`; a probe waits behind them
+    std::uint32_t unanswered = 0;   // roughly, how many answers are due
+    // True if the connection was opened in the background, and no request has used it yet.
+    bool is_trial = false;
+    Instant trial_at;  // the earliest time at which a doubted link is opened in the background
+
+    enum class Watch : std::uint8_t {
+      calm,
+      probed,   // nothing has been heard since a probe or a hello was sent
+      overdue,  // the answer is late, but it may already wait in the socket
+      silent,
+    } watch = Watch::calm;
+    bool is_doubted = false;
+    std::optional<Instant> failing_since;  // when the link became silent or was lost
+    Instant probed_at;
+    Duration last_round_trip{0};
+    // The shorter one of the last two round trips, so that a single pause of the peer does not
+    // count.
+    Duration round_trip{0};
   };
 
   /// A node in the current view, with the information needed to send it a frame.
@@ -115,7 +168,12 @@ class PeerLinks {
   [[nodiscard]] const Peer* peer(NodeId node) const;
   Link& link(const Peer* known, const Target& target);
   [[nodiscard]] static bool is_connected(const Peer& peer);
-  [[nodiscard]] bool is_silent(const Link& link, bool dead) const;
+  [[nodiscard]] const Link* find(const Target& target) const;
+  void dial(const Target& target, Link& link);
+  void probe(Link& link);
+  [[nodiscard]] Instant due(const Target& target, const Link& link) const;
+  void look_by(Instant when) { next_look_ = std::min(next_look_, when); }
+  [[nodiscard]] bool has_lapsed(const Link& link, bool dead) const;
   [[nodiscard]] bool has_ended(const Target& target, Link& link, bool dead);
   void give_up(const Target& target, Link& link);
   void lose(const Target& target, Link& link);
@@ -131,6 +189,7 @@ class PeerLinks {
   std::vector<Peer> peers_;  // the nodes of view_, sorted by id
   std::map<ConnectionId, Dialled> targets_;
   std::vector<Target> lost_;
+  Instant next_look_ = Instant::max();
 };
 
 }  // namespace coterie

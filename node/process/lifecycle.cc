@@ -159,6 +159,28 @@ void Lifecycle::look_at_logs() {
     });
   });
   look_at_copies();
+  look_at_links();
+}
+
+void Lifecycle::look_at_links() {
+  for_each_shard([this](ShardIndex shard) {
+    (void)post(shard, [this, shard, had_any = !unreached_[shard].empty()](Shard& running) {
+      auto nodes = running.check_links();
+      if (nodes.empty() && !had_any) return;
+      (void)parts_.mailbox.post([this, shard, nodes = std::move(nodes)]() mutable {
+        if (!is_stopping_) note_unreached(shard, std::move(nodes));
+      });
+    });
+  });
+}
+
+void Lifecycle::note_unreached(ShardIndex shard, std::vector<Unreached> nodes) {
+  unreached_[shard] = std::move(nodes);
+  std::vector<Unreached> all;
+  for (const auto& [at, some] : unreached_) all.insert(all.end(), some.begin(), some.end());
+  std::ranges::sort(all);
+  all.erase(std::ranges::unique(all, {}, &Unreached::node).begin(), all.end());
+  control_.note_unreached(std::move(all));
 }
 
 void Lifecycle::look_at_copies() {
@@ -228,6 +250,13 @@ void Lifecycle::answer(ShardIndex to, coordinator::ClientHandle client, service:
 void Lifecycle::seek_epoch(NodeId from) {
   (void)parts_.mailbox.post([this, from] {
     if (!is_stopping_) control_.seek_epoch(from);
+  });
+}
+
+void Lifecycle::doubt(NodeId node) {
+  for_each_shard([&](ShardIndex shard) {
+    // A shard that misses this message finds out by itself.
+    (void)post(shard, [node](Shard& running) { running.doubt(node); });
   });
 }
 

@@ -104,6 +104,8 @@ class Lifecycle final : public Mesh {
   void look_at_logs();
   void look_at_copies();
   void note_unsure(ShardIndex shard, std::vector<PartitionId> partitions);
+  void look_at_links();
+  void note_unreached(ShardIndex shard, std::vector<Unreached> nodes);
   void collect_sizes(bool with_partitions, std::function<void(NodeSizes)> done);
   void retire(const std::shared_ptr<const RingView>& view);
   void look_at_return();
@@ -117,6 +119,7 @@ class Lifecycle final : public Mesh {
   bool pass_on(ShardIndex to, PassedRequest request) override;
   void answer(ShardIndex to, coordinator::ClientHandle client, service::Answer answer) override;
   void seek_epoch(NodeId from) override;
+  void doubt(NodeId node) override;
 
   Parts parts_;
   Control::Options options_;
@@ -125,6 +128,8 @@ class Lifecycle final : public Mesh {
   std::size_t shards_opened_ = 0;  // number of shards that have read their logs
   /// For each shard, the partitions whose local copies are damaged or being refilled.
   std::map<ShardIndex, std::vector<PartitionId>> unsure_;
+  /// For each shard, the live nodes that it cannot reach.
+  std::map<ShardIndex, std::vector<Unreached>> unreached_;
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead
   bool is_stopping_ = false;
   bool is_finished_ = false;  // shutdown has ended everything except the shards

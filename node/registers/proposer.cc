@@ -156,6 +156,7 @@ Orders Proposer::read(bool has_answers) {
 }
 
 Orders Proposer::prepare() {
+  highest_ += situation_.lead;
   ballot_ = {
       .configuration = situation_.configuration, .counter = ++highest_, .coordinator = self_};
   basis_ = Basis::agreed;

@@ -34,6 +34,8 @@ struct Situation {
   std::function<Bytes(BytesView key)> stored_page;
   std::size_t page_bytes = limits::register_page_bytes;
   std::size_t held_bytes = limits::register_held_bytes;
+  /// How many counters a new ballot skips.
+  std::uint64_t lead = 0;
 };
 
 /// What the caller must do after an event.

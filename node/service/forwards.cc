@@ -19,6 +19,30 @@ std::uint64_t forward_id(std::uint64_t serial) {
   return (serial << (Tags::slot_bits + Tags::detail_bits)) | (last_slot << Tags::detail_bits);
 }
 
+bool is_forward_id(std::uint64_t id) {
+  return (id & (forward_id(1) - forward_id(0) - 1)) == forward_id(0);
+}
+
+/// While forwarded requests wait, their links are checked this often. A watch may wait for a
+/// minute.
+constexpr Duration watch_pause = std::chrono::milliseconds(100);
+
+template <class Request>
+Result<service::AnyRequest> decode_as(BytesView body) {
+  auto request = wire::decode<Request>(body);
+  if (!request) return std::unexpected(request.error());
+  request->forwarded = false;
+  return service::AnyRequest(*request);
+}
+
+/// Returns the get, scan or apply in `frame` as its client sent it.
+Result<service::AnyRequest> request_in(BytesView frame) {
+  const wire::Kind kind = wire::decode_header(frame)->kind;
+  const BytesView body = frame.substr(wire::header_bytes);
+  if (kind == wire::Kind::get) return decode_as<wire::Get>(body);
+  return kind == wire::Kind::scan ? decode_as<wire::Scan>(body) : decode_as<wire::Apply>(body);
+}
+
 /// How long a forwarded put is remembered after its deadline. Clients wait slightly past the
 /// deadline, so a retry may still arrive during this time.
 constexpr Duration tries_end_after = std::chrono::seconds(1);
@@ -28,6 +52,16 @@ constexpr Duration tries_end_after = std::chrono::seconds(1);
 bool may_another_take_it(ErrorCode refusal) {
   return refusal == ErrorCode::unavailable || refusal == ErrorCode::not_owner ||
          refusal == ErrorCode::unsure || refusal == ErrorCode::read_only;
+}
+
+Error no_owner_reached(bool is_repeated_put) {
+  if (is_repeated_put) {
+    return {.code = ErrorCode::unknown_outcome,
+            .message = "the owner that received the write cannot be reached"};
+  }
+  return {.code = ErrorCode::unavailable,
+          .message = "this node cannot reach any owner of the key; try again later",
+          .retry_after_ms = 100};
 }
 
 bool may_change(const service::AnyRequest& message) {
@@ -44,7 +78,8 @@ Forwards::~Forwards() {
 void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest message,
                        std::span<const PeerLinks::Target> owners, Instant deadline) {
   const std::uint64_t id = forward_id(next_++);
-  const Duration left = deadline - clock_.now();
+  const Instant now = clock_.now();
+  const Duration left = deadline - now;
   const auto left_ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
   if (left_ms <= 0) {
     failed_(client, Error{.code = ErrorCode::expired, .message = "the deadline has passed"});
@@ -70,7 +105,7 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
   }
   const wire::Envelope envelope{.request_id = id,
                                 .deadline_ms = static_cast<std::uint32_t>(left_ms)};
-  const Bytes frame = std::visit(
+  Bytes frame = std::visit(
       [&envelope](auto& typed) {
         typed.forwarded = true;
         return wire::encode(typed, envelope);
@@ -85,14 +120,16 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
                     .owner = owner,
                     .is_put = put != nullptr,
                     .may_change = may_change(message),
-                    .timer = timer};
+                    .timer = timer,
+                    .sent = now,
+                    .deadline = deadline,
+                    .frame = std::move(frame),
+                    .request = request};
     if (put != nullptr) {
-      pending.request = request;
-      pending.deadline = deadline;
-      pending.frame = frame;
       pending.others.assign(owners.rbegin(), owners.rend() - static_cast<std::ptrdiff_t>(i) - 1);
     }
     pending_.emplace(id, std::move(pending));
+    watch_.set(now + watch_pause);
     ++passed_on_;
     if (!request.is_zero()) {
       const Instant until = deadline + tries_end_after;
@@ -102,14 +139,7 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
     }
     return;
   }
-  if (asked != puts_.end()) {
-    failed_(client, Error{.code = ErrorCode::unknown_outcome,
-                          .message = "the owner that received the write cannot be reached"});
-    return;
-  }
-  failed_(client, Error{.code = ErrorCode::unavailable,
-                        .message = "this node cannot reach any owner of the key; try again later",
-                        .retry_after_ms = 100});
+  failed_(client, no_owner_reached(asked != puts_.end()));
 }
 
 bool Forwards::has_passed_on(RequestId put) {
@@ -119,7 +149,7 @@ bool Forwards::has_passed_on(RequestId put) {
 
 bool Forwards::on_frame(const wire::FrameHeader& header, BytesView body) {
   const auto found = pending_.find(header.request_id);
-  if (found == pending_.end()) return false;
+  if (found == pending_.end()) return is_forward_id(header.request_id);
   if (found->second.is_put && header.kind == wire::Kind::error) {
     const auto error = wire::decode<wire::ErrorReply>(body);
     if (error && ask_another(found->first, found->second, error->code)) return true;
@@ -157,12 +187,52 @@ bool Forwards::ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal
   return false;
 }
 
-void Forwards::on_peer_lost(const PeerLinks::Target& peer) {
-  std::vector<std::uint64_t> lost;
+std::vector<std::uint64_t> Forwards::sent_to(const PeerLinks::Target& peer) const {
+  std::vector<std::uint64_t> ids;
   for (const auto& [id, pending] : pending_) {
-    if (pending.owner == peer) lost.push_back(id);
+    if (pending.owner == peer) ids.push_back(id);
   }
-  for (const auto id : lost) fail(id, "the connection to the owner was lost");
+  return ids;
+}
+
+/// Returns true if the request has gone to another owner.
+///
+/// A change goes there as a retry. So the register remembers its answer even if it writes nothing,
+/// and the first attempt cannot take effect later. The first attempt has no such protection against
+/// the retry, so its answer must not reach the client.
+bool Forwards::move_away(std::uint64_t id) {
+  const auto found = pending_.find(id);
+  if (found == pending_.end() || found->second.is_put) return false;
+  const Pending& pending = found->second;
+  auto request = request_in(pending.frame);
+  if (!request) return false;
+  if (pending.may_change) {
+    const auto waited = std::chrono::ceil<std::chrono::milliseconds>(clock_.now() - pending.sent);
+    std::uint32_t& age_ms = std::get<wire::Apply>(*request).age_ms;
+    age_ms = static_cast<std::uint32_t>(
+        std::clamp<std::int64_t>(age_ms + waited.count(), 1, UINT32_MAX));
+  }
+  if (!stuck_(pending.client, *request, pending.deadline)) return false;
+  timers_.cancel(pending.timer);
+  pending_.erase(found);
+  return true;
+}
+
+void Forwards::watch_links() {
+  if (pending_.empty()) return;
+  for (const auto& [id, pending] : pending_) links_.expect_answer(pending.owner);
+  watch_.set(clock_.now() + watch_pause);
+  settle_();
+}
+
+void Forwards::on_peer_silent(const PeerLinks::Target& peer) {
+  for (const auto id : sent_to(peer)) move_away(id);
+}
+
+void Forwards::on_peer_lost(const PeerLinks::Target& peer) {
+  for (const auto id : sent_to(peer)) {
+    if (!move_away(id)) fail(id, "the connection to the owner was lost");
+  }
   for (auto& [request, asked] : puts_) {
     if (asked.owner == peer) asked.is_lost = true;
   }
@@ -182,7 +252,7 @@ void Forwards::forget_old() {
 void Forwards::fail(std::uint64_t id, const char* why) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) return;
-  const Pending pending = found->second;
+  const Pending pending = std::move(found->second);
   last_owner_ = pending.owner.node;
   timers_.cancel(pending.timer);
   pending_.erase(found);

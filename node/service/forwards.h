@@ -11,6 +11,7 @@
 #include "base/env/clock.h"
 #include "base/env/timers.h"
 #include "base/wire/codec.h"
+#include "node/common/alarm.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/peers/peer_links.h"
 #include "node/service/owned_messages.h"
@@ -25,13 +26,21 @@ class Forwards {
   using OnAnswer =
       std::function<void(coordinator::ClientHandle, const wire::FrameHeader&, BytesView body)>;
   using OnFailed = std::function<void(coordinator::ClientHandle, const Error&)>;
+  /// Offers a request whose owner is silent or was lost. The callee returns true if it has sent the
+  /// request to another owner or executed it. The first owner's answer is then ignored.
+  using OnStuck =
+      std::function<bool(coordinator::ClientHandle, const service::AnyRequest&, Instant deadline)>;
 
-  Forwards(const Clock& clock, Timers& timers, PeerLinks& links, OnAnswer answer, OnFailed failed)
+  Forwards(const Clock& clock, Timers& timers, PeerLinks& links, OnAnswer answer, OnFailed failed,
+           OnStuck stuck, std::function<void()> settle)
       : clock_(clock),
         timers_(timers),
         links_(links),
         answer_(std::move(answer)),
-        failed_(std::move(failed)) {}
+        failed_(std::move(failed)),
+        stuck_(std::move(stuck)),
+        settle_(std::move(settle)),
+        watch_(clock, timers, [this] { watch_links(); }) {}
   ~Forwards();
 
   /// Forwards the request to the first reachable node in `owners`. If there is none, the request
@@ -51,6 +60,8 @@ class Forwards {
   /// If the frame is the answer to a forwarded request, handles it and returns true.
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
+  /// Offers the peer's requests to OnStuck. Puts stay: no other owner would recognize them.
+  void on_peer_silent(const PeerLinks::Target& peer);
   [[nodiscard]] std::uint64_t passed_on() const { return passed_on_; }
   /// Returns the owner that the most recently finished request was forwarded to. The answer and
   /// error callbacks may call this.
@@ -63,10 +74,11 @@ class Forwards {
     bool is_put = false;
     bool may_change = false;  // true for a put, or a call that may change data
     TimerId timer;
-    // The remaining fields are used only for puts.
-    RequestId request;
+    Instant sent;
     Instant deadline;
     Bytes frame;
+    // The remaining fields are used only for puts.
+    RequestId request;
     // The owners to ask if `owner` refuses the put. The last one in the list is asked first.
     std::vector<PeerLinks::Target> others;
   };
@@ -80,6 +92,9 @@ class Forwards {
   /// Retries a refused put at another owner. Returns false if the refusal must be returned to the
   /// client instead.
   bool ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal);
+  [[nodiscard]] std::vector<std::uint64_t> sent_to(const PeerLinks::Target& peer) const;
+  bool move_away(std::uint64_t id);
+  void watch_links();
   void fail(std::uint64_t id, const char* why);
   void forget_old();
 
@@ -88,6 +103,9 @@ class Forwards {
   PeerLinks& links_;
   OnAnswer answer_;
   OnFailed failed_;
+  OnStuck stuck_;
+  std::function<void()> settle_;
+  Alarm watch_;
   std::uint64_t next_ = 1;
   std::uint64_t passed_on_ = 0;
   NodeId last_owner_;

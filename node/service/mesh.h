@@ -21,6 +21,8 @@ struct PassedRequest {
   std::uint32_t deadline_ms = 0;
   std::size_t bytes = 0;
   service::OwnedRequest request;
+  /// True for a change that the first shard has already forwarded to an owner that did not answer.
+  bool may_have_run = false;
 };
 
 /// Passes messages between the threads of one node.
@@ -35,6 +37,8 @@ class Mesh {
   /// Tells the control loop that the node `from` knows a later epoch than this shard. The control
   /// loop then fetches that epoch.
   virtual void seek_epoch(NodeId from) = 0;
+  /// Tells all shards that a link to `node` has become silent (PeerLinks::doubt()).
+  virtual void doubt(NodeId /*node*/) {}
 };
 
 }  // namespace coterie

@@ -1,6 +1,7 @@
 #include "node/service/placements.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "base/limits.h"
 
@@ -9,6 +10,11 @@ namespace coterie::service {
 void Placements::set_view(std::shared_ptr<const RingView> view) {
   if (view_ == nullptr || view_->epoch != view->epoch) lists_.clear();
   view_ = std::move(view);
+  broken_ends_.clear();
+  for (const BrokenLink& link : view_->broken_links()) {
+    broken_ends_.insert(broken_ends_.end(), {link.from->node, link.to->node});
+  }
+  std::ranges::sort(broken_ends_);
 }
 
 bool Placements::owns(PartitionId partition, bool was_forwarded) const {
@@ -18,11 +24,29 @@ bool Placements::owns(PartitionId partition, bool was_forwarded) const {
 
 bool Placements::coordinates(PartitionId partition, bool was_forwarded) {
   if (was_forwarded) return owns(partition, true);
+  NodeId best;
+  std::ptrdiff_t fewest = PTRDIFF_MAX;
   for (const NodeId node : view_->epoch->readers(partition)) {
-    if (node == self_) return true;
-    if (reach_of(node, partition) == coordinator::Reach::good) return false;
+    const std::ptrdiff_t broken = broken_links_of(node);
+    if (broken >= fewest || !is_ready(node, partition)) continue;
+    best = node;
+    fewest = broken;
+    if (broken == 0) break;
   }
-  return false;
+  return best == self_;
+}
+
+bool Placements::has_ready_owner(PartitionId partition) {
+  return std::ranges::any_of(view_->epoch->readers(partition),
+                             [&](NodeId node) { return is_ready(node, partition); });
+}
+
+bool Placements::is_ready(NodeId node, PartitionId partition) {
+  return node == self_ || reach_of(node, partition) == coordinator::Reach::good;
+}
+
+std::ptrdiff_t Placements::broken_links_of(NodeId node) const {
+  return std::ranges::ssize(std::ranges::equal_range(broken_ends_, node));
 }
 
 bool Placements::stands_in(PartitionId partition) {
@@ -70,6 +94,9 @@ std::vector<PeerLinks::Target> Placements::others(const Asked& asked) {
     if (!target) continue;
     (reach_of(node, asked.partition) == coordinator::Reach::good ? near : far).push_back(*target);
   }
+  if (!broken_ends_.empty()) {
+    std::ranges::stable_sort(near, {}, [this](const auto& to) { return broken_links_of(to.node); });
+  }
   near.insert(near.end(), far.begin(), far.end());
   if (!asked.is_sloppy) return near;
   find_fallbacks(asked.partition, true);
@@ -92,8 +119,10 @@ coordinator::Reach Placements::reach_of(NodeId node, PartitionId partition) {
   // Even a live node counts as unreachable if nothing can be sent to it right now. The coordinator
   // must learn this before it mints a dot for a write.
   if (!target || !links_.can_send(*target)) return coordinator::Reach::none;
-  if (links_.is_alive(node)) return coordinator::Reach::good;
-  return links_.is_connected(node) ? coordinator::Reach::doubtful : coordinator::Reach::none;
+  const bool is_alive = links_.is_alive(node);
+  if (!is_alive && !links_.is_connected(node)) return coordinator::Reach::none;
+  if (links_.is_doubted(*target)) return coordinator::Reach::silent;
+  return is_alive ? coordinator::Reach::good : coordinator::Reach::doubtful;
 }
 
 const std::vector<NodeId>& Placements::fallbacks_of(PartitionId partition) {

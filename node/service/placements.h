@@ -33,9 +33,12 @@ class Placements {
   /// know of the cut-over yet.
   [[nodiscard]] bool owns(PartitionId partition, bool was_forwarded) const;
   /// Returns true if this node coordinates writes to the partition's registers. It does if it is
-  /// the first reachable owner, or if another node has passed the request on. With this rule a
-  /// register nearly always has a single coordinator, so ballots rarely compete.
+  /// the first of the reachable owners with the fewest broken links, or if another node has passed
+  /// the request on. With this rule a register nearly always has a single coordinator, so ballots
+  /// rarely compete.
   [[nodiscard]] bool coordinates(PartitionId partition, bool was_forwarded);
+  /// Returns true if this node is an owner, or if another owner is likely to answer.
+  [[nodiscard]] bool has_ready_owner(PartitionId partition);
   /// Returns true if this node coordinates requests in place of the owners. It does so if it can
   /// reach none of them and is one of the first fallbacks. All other nodes pass requests for the
   /// partition on to one of these fallbacks.
@@ -52,6 +55,8 @@ class Placements {
 
  private:
   [[nodiscard]] coordinator::Reach reach_of(NodeId node, PartitionId partition);
+  [[nodiscard]] bool is_ready(NodeId node, PartitionId partition);
+  [[nodiscard]] std::ptrdiff_t broken_links_of(NodeId node) const;
   [[nodiscard]] const std::vector<NodeId>& fallbacks_of(PartitionId partition);
   void find_fallbacks(PartitionId partition, bool with_full);
 
@@ -60,6 +65,7 @@ class Placements {
   PeerLinks& links_;
   const transfer::RecordHints& hints_;
   std::shared_ptr<const RingView> view_;
+  std::vector<NodeId> broken_ends_;  // both ends of each broken link, sorted
   // The owners in the placement that was returned last.
   std::vector<coordinator::Owner> owners_;
   std::vector<NodeId> fallbacks_;  // the fallbacks in the placement that was returned last

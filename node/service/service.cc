@@ -16,6 +16,21 @@ namespace {
 /// How long past a request's deadline this shard waits for another shard's answer.
 constexpr auto answer_grace = std::chrono::milliseconds(100);
 
+/// A request leaves a silent owner at most this often. Then it waits: an answer that is too large
+/// for a slow link makes every owner look silent.
+constexpr std::uint8_t moves_most = 2;
+
+/// Returns the error for a change that another owner may have executed. A refusal that may pass
+/// says nothing about that owner. A final refusal does, because the register knows all attempts.
+Error in_doubt(Error error) {
+  if (retryable(error.code) || error.code == ErrorCode::expired) {
+    error.code = ErrorCode::unknown_outcome;
+    error.message =
+        "an owner that got the change does not answer, and the next try failed: " + error.message;
+  }
+  return error;
+}
+
 Instant deadline_of(const Service::Call& call) {
   const Duration asked = std::chrono::milliseconds(call.deadline_ms);
   const Duration left = call.deadline_ms == 0
@@ -64,11 +79,13 @@ Service::Service(const Parts& parts, const Options& options)
       forwards_(
           parts.clock, parts.timers, parts.links,
           [this](ClientHandle client, const wire::FrameHeader& header, BytesView body) {
-            const Client* found = clients_.find(client.value);
-            if (found == nullptr) return;
-            send(client, *found, protocol_of(*found).translate(header, body), {});
+            relay(client, header, body);
           },
-          [this](ClientHandle client, const Error& error) { fail(client, error); }),
+          [this](ClientHandle client, const Error& error) { fail(client, error); },
+          [this](ClientHandle client, const AnyRequest& request, Instant deadline) {
+            return start_anew(client, request, deadline);
+          },
+          parts.settle),
       meter_(parts.log, options.slow) {}
 
 Service::~Service() {
@@ -209,6 +226,44 @@ void Service::execute(const Incoming& in, const OwnedRequest& owned) {
   std::visit([&](const auto& request) { execute(in, request); }, owned.request());
 }
 
+bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant deadline) {
+  Client* client = clients_.find(handle.value);
+  const Instant now = parts_.clock.now();
+  const auto left = std::chrono::floor<std::chrono::milliseconds>(deadline - now);
+  if (client == nullptr || client->moves == moves_most || left.count() <= 0 ||
+      !parts_.placements.has_ready_owner(client->timing.subject.partition)) {
+    return false;
+  }
+  ++client->moves;
+  const auto* apply = std::get_if<wire::Apply>(&request);
+  client->may_have_run = apply != nullptr && !apply->id.is_zero();
+  const Incoming in{.call = {.protocol = client->protocol,
+                             .connection = client->from.connection,
+                             .request_id = client->request_id,
+                             .deadline_ms = static_cast<std::uint32_t>(left.count()),
+                             .bytes = client->bytes,
+                             .arrived = {.earliest = now, .latest = now}},
+                    .from = client->from,
+                    .client = handle,
+                    .may_have_run = client->may_have_run};
+  std::visit([&](const auto& typed) { execute(in, typed); }, request);
+  return true;
+}
+
+/// Passes an owner's answer to a forwarded request on to the client.
+void Service::relay(ClientHandle handle, const wire::FrameHeader& header, BytesView body) {
+  const Client* client = clients_.find(handle.value);
+  if (client == nullptr) return;
+  if (client->may_have_run && header.kind == wire::Kind::error) {
+    if (const auto error = wire::decode<wire::ErrorReply>(body)) {
+      return fail(handle, {.code = error->code,
+                           .message = std::string(error->message),
+                           .retry_after_ms = error->retry_after_ms});
+    }
+  }
+  send(handle, *client, protocol_of(*client).translate(header, body), {});
+}
+
 Result<Service::Place> Service::find(const wire::Key& key, wire::Sloppy sloppy,
                                      BucketKind kind) const {
   const auto& epoch = *view_->epoch;
@@ -284,7 +339,8 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
                                                   .arrived = in.call.arrived,
                                                   .deadline_ms = in.call.deadline_ms,
                                                   .bytes = in.call.bytes,
-                                                  .request = OwnedRequest(request)});
+                                                  .request = OwnedRequest(request),
+                                                  .may_have_run = in.may_have_run});
   if (!passed) {
     return fail(*client, {.code = ErrorCode::overloaded,
                           .message = "the queue of the shard that owns the key is full",
@@ -342,6 +398,8 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   if (is_here && std::is_same_v<Request, wire::Get>) client.latency = &counters_.get_latency;
   if (is_here && std::is_same_v<Request, wire::Put>) client.latency = &counters_.put_latency;
   client.patience = {};
+  client.moves = 0;
+  client.may_have_run = in.may_have_run;
   client.timing.begin(request, route, now);
   client.timing.subject.token = place.token;
   client.timing.subject.partition = place.asked.partition;
@@ -389,7 +447,8 @@ void Service::on_passed(const PassedRequest& passed) {
                     .deadline_ms = passed.deadline_ms,
                     .bytes = passed.bytes,
                     .arrived = passed.arrived},
-           .from = {.shard = passed.from, .client = passed.client, .connection = {}}},
+           .from = {.shard = passed.from, .client = passed.client, .connection = {}},
+           .may_have_run = passed.may_have_run},
           passed.request);
   parts_.settle();
 }
@@ -403,14 +462,15 @@ void Service::fail(ClientHandle client, const Error& error) {
   ++counters_.failed;
   const Client* found = clients_.find(client.value);
   if (found == nullptr) return;
-  send(client, *found, protocol_of(*found).to_answer(error), {.error = &error});
+  const Error told = found->may_have_run ? in_doubt(error) : error;
+  send(client, *found, protocol_of(*found).to_answer(told), {.error = &told});
 }
 
 void Service::refuse(const Incoming& in, const Error& error) {
   if (in.client) return fail(*in.client, error);
   ++counters_.failed;
   auto& protocol = *protocols_[in.call.protocol.value];
-  Answer answer = protocol.to_answer(error);
+  Answer answer = protocol.to_answer(in.may_have_run ? in_doubt(error) : error);
   if (in.from.shard == options_.shard) {
     protocol.send(in.from.connection, in.call.request_id, std::move(answer));
   } else {

@@ -127,6 +127,7 @@ class Service {
     return forwards_.on_frame(header, body);
   }
   void on_peer_lost(const PeerLinks::Target& peer) { forwards_.on_peer_lost(peer); }
+  void on_peer_silent(const PeerLinks::Target& peer) { forwards_.on_peer_silent(peer); }
 
   [[nodiscard]] const coordinator::Admission& admission() const { return admission_; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
@@ -153,6 +154,8 @@ class Service {
     Histogram* latency = nullptr;
     TimerId patience;  // the timer that ends the request if another shard does not answer in time
     activity::Timing timing;
+    std::uint8_t moves = 0;     // how often the request was taken away from a silent owner
+    bool may_have_run = false;  // true for a change that such an owner may have executed
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
     // next request overwrites all members.
     void reset() {}
@@ -170,6 +173,7 @@ class Service {
     /// The handle of a request that was admitted before and had to wait for its records. Empty for
     /// a new request.
     std::optional<ClientHandle> client = {};
+    bool may_have_run = false;  ///< as in Client
   };
   /// The bucket, token and partition of a request.
   struct Place {
@@ -185,6 +189,10 @@ class Service {
   void execute(const Incoming& in, const wire::Apply& apply);
   /// Executes a request that had to wait for its records, or that another shard passed to this one.
   void execute(const Incoming& in, const OwnedRequest& owned);
+
+  /// Starts a forwarded request anew if another owner is likely to answer; see Forwards::OnStuck.
+  [[nodiscard]] bool start_anew(ClientHandle handle, const AnyRequest& request, Instant deadline);
+  void relay(ClientHandle handle, const wire::FrameHeader& header, BytesView body);
 
   [[nodiscard]] Result<Place> find(const wire::Key& key, wire::Sloppy sloppy,
                                    BucketKind kind = BucketKind::eventual) const;

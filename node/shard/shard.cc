@@ -55,6 +55,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
                            std::ranges::all_of(servers_, &PortServer::is_drained);
                   }}),
       wakeup_(env_.clock, env_.timers, [this] {
+        if (links_.next_look() <= env_.clock.now()) look_at_links();
         coordinator_.on_time(now());
         settle();
       }) {
@@ -242,6 +243,7 @@ void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, B
 
 void Shard::on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
   const auto from = links_.on_heard(connection);
+  if (from && header.kind == wire::Kind::ring_reply) return links_.on_probe_answered(connection);
   if (from && (service_.on_frame(header, body) || calls_.on_frame(header, body))) return;
   if (!from || !port_.on_frame(*from, header, body)) ++frames_undecodable_;
 }
@@ -267,19 +269,49 @@ void Shard::on_store_progress() {
 
 void Shard::settle() {
   if (links_.has_lost()) report_lost_links();
-  if (const auto next = coordinator_.next_wakeup()) wakeup_.set(*next);
+  const Instant next =
+      std::min(coordinator_.next_wakeup().value_or(Instant::max()), links_.next_look());
+  if (next != Instant::max()) wakeup_.set(next);
+}
+
+std::vector<Unreached> Shard::check_links() {
+  links_.look_at_idle();
+  settle();
+  return links_.unreached();
+}
+
+void Shard::doubt(NodeId node) {
+  links_.doubt(node);
+  settle();
+}
+
+void Shard::look_at_links() {
+  // A link that is opened again must not be mistaken for the one that was lost.
+  report_lost_links();
+  for (const auto& [target, is_news] : links_.look()) {
+    if (is_news) {
+      links_.doubt(target.node);
+      env_.mesh.doubt(target.node);
+    }
+    coordinator_.on_peer_silent(target.node, carried_by(target), now());
+    service_.on_peer_silent(target);
+    calls_.on_peer_silent(target);
+  }
+}
+
+/// If the link's node has left the view, there is no way to tell which partitions used the link, so
+/// every partition counts as affected.
+coordinator::Carried Shard::carried_by(const PeerLinks::Target& target) const {
+  return [this, target](PartitionId partition) {
+    return links_.shard_of(target.node, partition).value_or(target) == target;
+  };
 }
 
 void Shard::report_lost_links() {
   // Handling a lost link may end another link, so this repeats until none is left.
   for (auto lost = links_.take_lost(); !lost.empty(); lost = links_.take_lost()) {
     for (const auto& target : lost) {
-      // Returns true if requests for the partition used the lost link. If the link's node has left
-      // the view, there is no way to tell, so every partition counts as affected.
-      const auto carried = [&](PartitionId partition) {
-        return links_.shard_of(target.node, partition).value_or(target) == target;
-      };
-      coordinator_.on_peer_lost(target.node, carried, now());
+      coordinator_.on_peer_lost(target.node, carried_by(target), now());
       service_.on_peer_lost(target);
       calls_.on_peer_lost(target);
     }

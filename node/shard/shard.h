@@ -134,6 +134,11 @@ class Shard final : public TransportHandler {
   /// Reports lost links to the shard's components, and sets the timer for the coordinator's next
   /// wake-up. Call this after handling each event.
   void settle();
+  /// Checks the links that no request uses, and returns the live nodes that this shard cannot
+  /// reach. Call this about once a second.
+  [[nodiscard]] std::vector<Unreached> check_links();
+  /// Avoids `node` until it answers, because another shard has found it silent.
+  void doubt(NodeId node);
 
   // The next two functions receive requests and answers from other shards of this node (see Mesh).
   void on_passed(const PassedRequest& request) { service_.on_passed(request); }
@@ -151,6 +156,9 @@ class Shard final : public TransportHandler {
   /// Reports each link lost since the last call to the components that are waiting for answers on
   /// it.
   void report_lost_links();
+  /// Lets the links send their probes, and moves requests away from those that are silent.
+  void look_at_links();
+  [[nodiscard]] coordinator::Carried carried_by(const PeerLinks::Target& target) const;
   [[nodiscard]] coordinator::Now now() const;
 
   // These functions build the constructor arguments for the shard's components.

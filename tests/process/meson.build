@@ -52,6 +52,7 @@ foreach name, suites : {
     'accounts': ['process', 'tsan'],
     'certificate_faults': ['process'],
     'election_faults': ['process'], 'lock_guard': ['process'],
+    'links': ['process'],
     'certificates': ['process'], 'gossip_keys': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}
   test('process ' + name, find_program('/usr/bin/python3', 'python3'),

@@ -102,6 +102,11 @@ class NamespacedCluster(Cluster):
         shell(f"ip netns exec {receiver.name} nft add rule inet cut input "
               f"ip saddr {sender.host} drop")
 
+    def cut_port(self, sender, receiver, door, verdict="drop"):
+        """Applies the nft verdict to all that `sender` sends to this TCP port of `receiver`."""
+        shell(f"ip netns exec {receiver.name} nft add rule inet cut input "
+              f"ip saddr {sender.host} tcp dport {receiver.ports[door]} {verdict}")
+
     def isolate(self, peer):
         """Cuts a peer off from all other peers, both ways. Clients still reach it."""
         for other in self.peers:

@@ -64,6 +64,10 @@ Facts facts_of(const NodeStatus& status) {
   out.lagging = lagging_of(status);
   out.view = status.view;
   out.unfinished = unfinished_of(status);
+  for (const BrokenLink& link : status.view->broken_links()) {
+    out.broken_links.push_back(
+        {link.from->node, link.to->node, link.to->meta.peer.text(), link.is_silent});
+  }
   out.epoch = status.view->epoch;
   out.unsure = status.view->unsure_copies();
   for (const auto& member : out.epoch->members()) {

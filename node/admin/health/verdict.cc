@@ -9,6 +9,7 @@
 
 #include "base/address.h"
 #include "base/limits.h"
+#include "node/admin/health/broken_links.h"
 #include "node/admin/health/settings_facts.h"
 #include "node/admin/health/tls_facts.h"
 #include "node/admin/health/voters.h"
@@ -360,6 +361,7 @@ Verdict judge(const Facts& facts) {
   judge_refills(facts, out.availability, out.problems);
   judge_voters(facts, out.availability, out.problems);
   judge_self(facts, out.problems);
+  judge_links(facts, out.problems);
   judge_tls(facts, out.problems);
   judge_clock(facts, out.problems);
   judge_epochs(facts, out.problems);

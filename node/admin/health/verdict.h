@@ -38,6 +38,14 @@ struct MemberFacts {
   std::optional<Silence> silence = std::nullopt;
 };
 
+/// A live member that cannot reach the peer port of another one.
+struct LinkFacts {
+  NodeId from;
+  NodeId to;
+  std::string address;     // the peer port of `to`
+  bool is_silent = false;  // true if nothing answers; false if connections are refused or closed
+};
+
 /// The state of one of this node's own shards.
 struct ShardFacts {
   std::uint32_t shard = 0;
@@ -73,6 +81,7 @@ struct Facts {
   /// The members of the epoch. Other nodes that gossip knows are left out.
   std::vector<MemberFacts> members;
   MarkedCopies unsure;  // copies that count towards no quorum, even if their nodes are alive
+  std::vector<LinkFacts> broken_links = {};
   std::vector<ShardFacts> shards;
   std::size_t shards_expected = 0;
   ClockFacts clock;

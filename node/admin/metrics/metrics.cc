@@ -53,6 +53,15 @@ void write_cluster(Page& page, const NodeStatus& status, const Verdict& verdict)
     for (const auto& member : facts.members) count += member.sight == sight ? 1 : 0;
     page.line("members", label("state", name(sight)), count);
   }
+  page.head("link_broken", "gauge",
+            "1 for each live node (from) that cannot reach the peer port (address) of another one "
+            "(to).");
+  for (const LinkFacts& link : facts.broken_links) {
+    page.line("link_broken",
+              label("from", to_hex(link.from)) + "," + label("to", to_hex(link.to)) + "," +
+                  label("address", link.address),
+              1);
+  }
   const auto& now = verdict.availability;
   page.head("partitions", "gauge",
             "Number of partitions in each state: full (all copies can be reached), short (some "

@@ -17,6 +17,8 @@ namespace {
 
 constexpr auto exchange_timeout = std::chrono::seconds(5);
 constexpr auto leave_patience = std::chrono::seconds(1);
+/// A node names at most this many nodes that it cannot reach, to leave room for its other facts.
+constexpr std::size_t unreached_most = 6;
 
 }  // namespace
 
@@ -160,10 +162,26 @@ void GossipDriver::on_epoch(const Epoch& epoch) {
   gossip_.set_epoch({.number = epoch.number(), .hash = epoch.hash()});
 }
 
+void GossipDriver::note_unreached(std::vector<Unreached> unreached) {
+  auto meta = decode_meta(gossip_.self().meta);
+  check(meta.has_value(), "this node has made its own meta");
+  if (unreached.size() > unreached_most) unreached.resize(unreached_most);
+  if (meta->unreached == unreached) return;
+  meta->unreached = std::move(unreached);
+  while (!meta->unreached.empty() && encode_meta(*meta).size() > limits::gossip_meta_bytes) {
+    meta->unreached.pop_back();
+  }
+  gossip_.set_local_meta(seams_.clock.now(), encode_meta(*meta), outbox_);
+  perform();
+  // Gossip has no event for a change of this node itself.
+  seams_.on_step(true);
+}
+
 void GossipDriver::note_unsure(BytesView marks) {
   auto meta = decode_meta(gossip_.self().meta);
   check(meta.has_value(), "this node has made its own meta");
   meta->unsure = marks;
+  if (encode_meta(*meta).size() > limits::gossip_meta_bytes) meta->unreached.clear();
   Bytes bytes = encode_meta(*meta);
   if (bytes.size() > limits::gossip_meta_bytes) {
     // The list of unsure partitions does not fit into this node's gossip metadata, for example

@@ -18,6 +18,7 @@
 #include "gossip/encryption/cipher.h"
 #include "gossip/gossip.h"
 #include "gossip/packet.h"
+#include "node/common/ring_view.h"
 #include "node/control/members/calls.h"
 #include "node/control/members/gossip_keys.h"
 #include "ring/epoch.h"
@@ -62,6 +63,8 @@ class GossipDriver {
   /// Tells the other nodes which of this node's copies are unsure and must not count towards a
   /// quorum. See Control::note_unsure().
   void note_unsure(BytesView marks);
+  /// Tells the other nodes which live nodes this node cannot reach, as many as fit.
+  void note_unreached(std::vector<Unreached> unreached);
 
   [[nodiscard]] const gossip::Gossip& gossip() const { return gossip_; }
   [[nodiscard]] const gossip::PacketSeal& seal() const { return *seal_; }

@@ -12,6 +12,14 @@ namespace coterie::coordinator {
 
 namespace {
 constexpr Duration deadline_look = std::chrono::milliseconds(250);
+constexpr Duration overdue_least = std::chrono::milliseconds(80);
+}  // namespace
+
+bool Parts::may_hedge(const TagParts& timer, Instant now) {
+  timers.add(
+      now + std::max(overdue_least, 4 * read_latency.p95()),
+      make_tag({.operation = timer.operation, .kind = timer.kind, .purpose = Purpose::overdue}));
+  return timer.purpose == Purpose::overdue || (!under_pressure && hedges.spend());
 }
 
 void Parts::watch(Tag tag, Instant deadline, Instant now) {

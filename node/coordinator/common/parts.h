@@ -64,6 +64,7 @@ using Carried = std::function<bool(PartitionId)>;
 inline constexpr std::uint32_t unavailable_retry_ms = 100;
 
 struct Later;
+struct TagParts;
 
 /// The state that puts, gets and scans share.
 struct Parts {
@@ -90,6 +91,10 @@ struct Parts {
   /// is far away, the timer fires earlier, and the operation calls watch() again. Most operations
   /// finish long before their deadline, so long timers would only pile up in the timer wheel.
   void watch(Tag tag, Instant deadline, Instant now);
+  /// Handles a read's timer for a hedge. Returns true if the read may ask one more owner. The first
+  /// timer obeys the budget. A read that then waits several usual answer times is *overdue*: its
+  /// owner may never answer, so it asks another one in any case.
+  [[nodiscard]] bool may_hedge(const TagParts& timer, Instant now);
   /// Returns the partition's current owners, so that a refused request can be sent again. `known`
   /// is the configuration that the request used. Returns nullopt if this node knows no later one
   /// yet.
@@ -117,7 +122,7 @@ void recycle(Bytes& buffer);
 /// It consists, from the lowest bits up, of the kind, the purpose, the owner's index and the
 /// operation's id.
 enum class Kind : std::uint8_t { put = 0, get = 1, scan = 2, apply = 3 };
-enum class Purpose : std::uint8_t { request = 0, full = 1, repair = 2, deadline = 3, hedge = 4 };
+enum class Purpose : std::uint8_t { request, full, repair, deadline, hedge, overdue };
 
 struct TagParts {
   std::uint64_t operation = 0;  ///< the operation's id in its Slab

@@ -25,6 +25,8 @@ enum class Reach : std::uint8_t {
   good,  ///< gossip says that the owner is alive, and messages can be sent to it now
   /// Gossip does not report the owner as alive, but this node has a connection to it.
   doubtful,
+  /// The owner has stopped answering this node. It still gets writes, because it may only be slow.
+  silent,
   /// No answer is expected from the owner, so it is asked last. This applies if nothing can be sent
   /// to it now. It also applies if the owner is neither connected nor alive according to gossip.
   none,

@@ -25,6 +25,12 @@ Duration pause_after(unsigned rounds_lost, RunId self, BytesView key) {
   return Duration(1 + random % static_cast<std::uint64_t>(most.count()));
 }
 
+/// Returns how many ballots a coordinator skips after lost rounds. Its rival uses up one ballot
+/// with each change, also during the pause. Without a lead, a busy rival would always be ahead.
+std::uint64_t lead_after(unsigned rounds_lost) {
+  return rounds_lost == 0 ? 0 : std::uint64_t{32} << std::min(rounds_lost, 7U);
+}
+
 Result<const registers::Function*> function_of(const wire::Apply& apply, const Bucket& bucket,
                                                const Options& options) {
   if (apply.function == "restore" && !bucket.is_staging()) {
@@ -161,6 +167,10 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
   const Placement placement = parts_.outbox.placement(active.partition, false, true);
   active.owners = owners_of(placement, parts_.self);
   active.configuration = placement.configuration;
+  active.silent = 0;
+  for (std::size_t place = 0; place < placement.owners.size(); ++place) {
+    if (placement.owners[place].reach >= Reach::silent) active.silent |= 1U << place;
+  }
   if (!active.owners.has_self()) {
     for (const Waiting& call : std::exchange(active.calls, {})) {
       const bool may_have_run = active.proposer.drop(call.request);
@@ -185,7 +195,8 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
               .now = now.wall,
               .local = local ? std::move(local->record) : Bytes(),
               .last = last_ballots_.of(active.key),
-              .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); }}),
+              .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); },
+              .lead = lead_after(active.rounds_lost)}),
          now);
 }
 
@@ -194,6 +205,7 @@ void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   Active& active = *actives_.find(id);
   while (true) {
     for (auto& each : orders.answers) answer(active, std::move(each), now);
+    if (orders.ask == Ask::nothing) orders = pass_over_silent(active);
     if (orders.ask == Ask::rest) return rest(id, active, now);
     if (orders.ask == Ask::nothing) break;
     orders = carry_out(id, active, orders, now);
@@ -206,12 +218,26 @@ void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   begin(id, active, now);
 }
 
+/// Counts the silent owners as refusing, once another owner has refused. That refusal may come from
+/// a rival's ballot, and then a new round is quicker than waiting for an owner that may never
+/// answer.
+Applies::Orders Applies::pass_over_silent(Active& active) {
+  if (!active.is_refused) return {};
+  for (std::uint8_t place = 0; place < active.owners.count; ++place) {
+    if (((active.silent & active.awaited) >> place & 1) == 0) continue;
+    active.awaited &= ~(1U << place);
+    if (auto next = active.proposer.on_refused(place); next.ask != Ask::nothing) return next;
+  }
+  return {};
+}
+
 /// Sends the Proposer's request to all owners. Returns what the Proposer wants done next, which is
 /// nothing if it must wait for answers.
 Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Orders& orders,
                                    const Now& now) {
   forget_orders(active);
   active.asked = orders.ask;
+  active.is_refused = false;
   if (orders.ask == Ask::accept) last_ballots_.forget(active.key);
   active.late_at = now.time + patience;
   parts_.timers.add(active.late_at,
@@ -290,6 +316,7 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
   const auto accepted = parts_.local.accept(scope, key, record_of(orders, page), tag);
   if (!accepted) {
     active.last_error = accepted.error().message;
+    active.is_refused = true;
     return proposer.on_refused(self);
   }
   if (!accepted->is_durable) return await_disk();
@@ -355,6 +382,7 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   Active* active = find(tag, from);
   if (active == nullptr) return;
   active->last_error = error.message;
+  active->is_refused = true;
   active->note_answer(tag.owner, now.time);
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
     parts_.outbox.seek_epoch(from, error.epoch);
@@ -381,6 +409,19 @@ void Applies::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) 
   for (const TagParts& tag : lost) {
     on_error(tag, peer, {.code = ErrorCode::closed, .message = "the connection was lost"}, now);
   }
+}
+
+void Applies::on_peer_silent(NodeId peer, const Carried& carried, const Now& now) {
+  std::vector<std::uint64_t> stuck;
+  actives_.for_each([&](std::uint64_t id) {
+    Active& active = *actives_.find(id);
+    if (active.proposer.is_idle() || !carried(active.partition)) return;
+    for (std::uint8_t place = 0; place < active.owners.count; ++place) {
+      if (active.owners.nodes[place] == peer) active.silent |= 1U << place;
+    }
+    if (active.is_refused) stuck.push_back(id);
+  });
+  for (const std::uint64_t id : stuck) follow(id, {}, now);
 }
 
 void Applies::on_deadline(std::uint64_t id, const Now& now) {

@@ -41,6 +41,7 @@ class Applies {
   void on_local_durable(const TagParts& tag, const Now& now);
   void on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
+  void on_peer_silent(NodeId peer, const Carried& carried, const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
   /// Handles a register's timer. Gives up a Paxos round that has timed out, or begins the next
   /// round if the pause after a failed round has ended.
@@ -88,6 +89,8 @@ class Applies {
     std::vector<std::uint64_t> orders;
     Orders::Ask asked = Orders::Ask::nothing;
     transition::Places awaited = 0;  // the owners that have not answered the last request
+    transition::Places silent = 0;   // the owners that have stopped answering this node
+    bool is_refused = false;         // true if an owner has refused the last request
     // This node's own answer as an owner: the register for a Paxos prepare, or the digest for a
     // read. The answer is held here until the register is durable.
     Bytes own_record;
@@ -131,6 +134,7 @@ class Applies {
                                  const Now& now);
   [[nodiscard]] std::uint32_t ask_others(Active& active, const Orders& orders, std::size_t page);
   [[nodiscard]] Orders ask_self(Active& active, const Orders& orders, std::size_t page);
+  [[nodiscard]] static Orders pass_over_silent(Active& active);
   void forget_orders(Active& active);
   void end(const Waiting& call, const Error& error);
   void rest(std::uint64_t id, Active& active, const Now& now);

@@ -365,10 +365,10 @@ void Gets::on_deadline(std::uint64_t id, const Now& now) {
 
 /// Sends an extra request (a hedge) to one more owner, unless too many hedges have been sent.
 /// Called when a read has waited longer than usual for its owners.
-void Gets::on_hedge(std::uint64_t id, const Now& now) {
+void Gets::on_hedge(const TagParts& timer, const Now& now) {
+  const std::uint64_t id = timer.operation;
   Operation* operation = operations_.find(id);
-  if (operation == nullptr || parts_.under_pressure) return;
-  if (!parts_.hedges.spend()) return;
+  if (operation == nullptr || !parts_.may_hedge(timer, now.time)) return;
   operation->is_hedged = true;
   operation->note_silence(now.time);
   const bool is_asked =

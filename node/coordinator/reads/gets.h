@@ -46,7 +46,7 @@ class Gets {
   void on_error(const TagParts& tag, NodeId from, const Error& error, const Now& now);
   void on_peer_lost(NodeId peer, const Carried& carried, const Now& now);
   void on_deadline(std::uint64_t id, const Now& now);
-  void on_hedge(std::uint64_t id, const Now& now);
+  void on_hedge(const TagParts& timer, const Now& now);
   /// Call this when the ring has changed. Retries the reads that were refused because of an
   /// outdated configuration.
   void on_ring(const Now& now);

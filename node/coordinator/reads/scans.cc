@@ -382,9 +382,10 @@ void Scans::on_deadline(std::uint64_t id, const Now& now) {
   fail(id, *operation, ErrorCode::expired, "the deadline passed before enough owners answered");
 }
 
-void Scans::on_hedge(std::uint64_t id, const Now& now) {
+void Scans::on_hedge(const TagParts& timer, const Now& now) {
+  const std::uint64_t id = timer.operation;
   Operation* operation = operations_.find(id);
-  if (operation == nullptr || parts_.under_pressure || !parts_.hedges.spend()) return;
+  if (operation == nullptr || !parts_.may_hedge(timer, now.time)) return;
   operation->note_silence(now.time);
   if (ask_next(id, *operation)) ++parts_.counters.hedges;
   advance(id, *operation, now);

@@ -84,10 +84,12 @@ std::size_t Broadcasts::ask_nodes(std::uint64_t id, const Message& message) {
   for (const PeerView& peer : context_.view().peers) {
     if (peer.node == context_.self || peer.meta.redis.port == 0) continue;
     if (context_.view().epoch->member(peer.node) == nullptr) continue;
-    // A node suspected of being down also gets the broadcast, but the client does not wait for that
-    // node's reply.
-    const bool is_awaited = peer.liveness == wire::Liveness::alive;
-    if (!is_awaited && peer.liveness != wire::Liveness::suspect) continue;
+    // A node that is silent or suspected of being down also gets the broadcast, but the client does
+    // not wait for that node's reply.
+    const bool is_alive = peer.liveness == wire::Liveness::alive;
+    if (!is_alive && peer.liveness != wire::Liveness::suspect) continue;
+    const bool is_awaited =
+        is_alive && !calls_.is_silent(peer.node, PartitionId{context_.shard.value});
     auto answered = [weak = weak_from_this(), id,
                      is_awaited](const Result<wire::BroadcastReply>& reply) {
       Counts counts;

@@ -90,6 +90,12 @@ bool SimNetwork::is_blocked(std::uint16_t port, Life one, Life other) const {
   return blocked_.contains({one.node, port}) || blocked_.contains({other.node, port});
 }
 
+bool SimNetwork::is_cut(const Wire& wire, Cut how) const {
+  if (cuts_.empty()) return false;
+  const auto found = cuts_.find({wire.ends[0].life.node, wire.ends[1].address});
+  return found != cuts_.end() && found->second == how;
+}
+
 SimNetwork::Wire* SimNetwork::find(std::uint64_t wire) {
   const auto found = wires_.find(wire);
   return found == wires_.end() ? nullptr : &found->second;
@@ -120,13 +126,15 @@ void SimNetwork::knock(WireEnd dialler, const Address& to, Instant since) {
   Wire* wire = find(dialler.wire);
   if (wire == nullptr) return;
   const auto door = doors_.find(to);
-  if (door == doors_.end() || is_blocked(to.port, wire->ends[0].life, door->second.life)) {
+  if (door == doors_.end() || is_blocked(to.port, wire->ends[0].life, door->second.life) ||
+      is_cut(*wire, Cut::refuse)) {
     Error why{.code = ErrorCode::io, .message = "cannot connect to " + to.text() + ": refused"};
     lose_later(dialler, delay(link_from(*wire, 0)), std::move(why));
     return;
   }
   wire->ends[1].life = door->second.life;
-  if (link_from(*wire, 0).is_blocked || link_from(*wire, 1).is_blocked) {
+  if (link_from(*wire, 0).is_blocked || link_from(*wire, 1).is_blocked ||
+      is_cut(*wire, Cut::drop)) {
     if (world_.now() - since > give_up) return lose(dialler, lost("no way to " + to.text()));
     world_.schedule(wire->ends[0].life, draw(random_, retry_least, retry_most), "dial again",
                     [this, dialler, to, since] { knock(dialler, to, since); });
@@ -187,7 +195,11 @@ void SimNetwork::carry(WireEnd from) {
   if (wire == nullptr || wire->is_broken) return;
   Pipe& pipe = wire->pipes[from.side];
   pipe.is_moving = false;
-  if (link_from(*wire, from.side).is_blocked) {
+  if (is_cut(*wire, Cut::refuse)) {
+    lose_later(from, delay(link_from(*wire, from.side)), lost("reset"));
+    return break_wire(from.wire, "reset");
+  }
+  if (link_from(*wire, from.side).is_blocked || is_cut(*wire, Cut::drop)) {
     pipe.blocked_since = std::min(pipe.blocked_since, world_.now());
     if (world_.now() - pipe.blocked_since > give_up) {
       break_wire(from.wire, "the network took nothing for long");

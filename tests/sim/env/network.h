@@ -71,6 +71,13 @@ class SimNetwork {
   /// Blocks a port for a node, as a wrong rule of a firewall does. The node can neither reach this
   /// port of others nor be reached there. Connections that exist stay open.
   void block_port(NodeIndex node, std::uint16_t port) { blocked_.insert({node, port}); }
+  /// Breaks the way from one node to an address, as a firewall between two machines does.
+  enum class Cut : std::uint8_t {
+    drop,    // nothing passes, also on connections that exist
+    refuse,  // new connections are refused, and those that exist are reset when they are used
+  };
+  void cut(NodeIndex from, const Address& to, Cut how) { cuts_[{from, to}] = how; }
+  void mend_cuts() { cuts_.clear(); }
 
   /// Begins to connect. Later, either on_connected() or on_lost() is called.
   [[nodiscard]] WireEnd dial(Life life, const Address& to, WireUser& user);
@@ -140,6 +147,7 @@ class SimNetwork {
   [[nodiscard]] Wire* find(std::uint64_t wire);
   [[nodiscard]] NodeIndex node_at(const Address& address) const;
   [[nodiscard]] bool is_blocked(std::uint16_t port, Life one, Life other) const;
+  [[nodiscard]] bool is_cut(const Wire& wire, Cut how) const;
 
   SimWorld& world_;
   Random random_;
@@ -150,6 +158,7 @@ class SimNetwork {
   std::map<Address, PacketSocket> packets_;
   std::uint16_t last_port_ = 10000;
   std::set<std::pair<NodeIndex, std::uint16_t>> blocked_;
+  std::map<std::pair<NodeIndex, Address>, Cut> cuts_;
 };
 
 }  // namespace coterie::sim

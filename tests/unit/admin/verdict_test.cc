@@ -43,6 +43,20 @@ using Codes = std::vector<std::string>;
 
 }  // namespace
 
+TEST_CASE("a broken link is named with both ends and the port") {
+  Facts all = facts();
+  all.broken_links = {{node_id(2), node_id(3), "10.0.0.3:7401", true}};
+  const auto verdict = judge(all);
+  CHECK(verdict.level == Level::degraded);
+  CHECK(codes(verdict) == Codes{"link_broken"});
+  CHECK(verdict.text.starts_with("node " + short_name(node_id(2)) + " cannot reach node " +
+                                 short_name(node_id(3)) +
+                                 " on its peer port 10.0.0.3:7401 (no answer)"));
+  all.broken_links.push_back({node_id(1), node_id(3), "10.0.0.3:7401", true});
+  CHECK(codes(judge(all)) == Codes{"link_broken"});
+  CHECK(judge(all).text.starts_with("nodes "));
+}
+
 TEST_CASE("nothing is wrong: all is well, and what may fail is said") {
   const auto verdict = judge(facts());
   CHECK(verdict.level == Level::ok);

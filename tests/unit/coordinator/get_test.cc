@@ -246,6 +246,19 @@ TEST_CASE("a slow owner is hedged once, within the budget and not under pressure
   CHECK(cluster.answer(client).times == 1);
 }
 
+TEST_CASE("an overdue read asks another owner without a budget, also under pressure") {
+  Cluster cluster(3, 2, 2);
+  cluster.put_now(0, key, "v");
+  cluster.nodes[0]->coordinator().set_under_pressure(true);
+  const std::uint64_t client = cluster.get(0, key);
+  cluster.queue.clear();
+  cluster.pass(coordinator::LatencyTracker::unknown + 2ms);
+  CHECK(requests(cluster) == 0);
+  cluster.pass(4 * coordinator::LatencyTracker::unknown + 2ms);
+  cluster.deliver_all();
+  CHECK(cluster.answer(client).values == std::vector<Bytes>{"v"});
+}
+
 TEST_CASE("a slow first record does not hold up a read whose digests are there") {
   Cluster cluster(5, 2, 2);
   cluster.put_now(0, key, "v");

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "base/wire/feature_bits.h"
+
 using namespace coterie;
 
 namespace {
@@ -43,7 +45,8 @@ TEST_CASE("a truncated or foreign meta is refused") {
 TEST_CASE("what a later build adds behind is passed over") {
   MemberMeta full = sample;
   full.redis = {.host = "127.0.0.1", .port = 6379};
-  full.features = 33;
+  full.features = 33 | wire::large_frames_feature;
+  full.unreached = {{.node = {.high = 1, .low = 2}, .is_silent = true}, {.node = {.high = 3}}};
   const auto decoded = decode_meta(encode_meta(full) + "more");
   REQUIRE(decoded);
   CHECK(*decoded == full);

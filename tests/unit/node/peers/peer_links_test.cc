@@ -4,6 +4,8 @@
 
 #include <vector>
 
+#include "base/limits.h"
+#include "base/wire/feature_bits.h"
 #include "tests/unit/node/hand_time.h"
 #include "tests/unit/node/noting_transport.h"
 #include "tests/unit/node/samples.h"
@@ -38,6 +40,28 @@ struct World {
   }
   void open(std::uint64_t connection, NodeId node) {
     links.on_open(NotingTransport::link(connection), wire::Hello{.node = node});
+  }
+  /// Lets time pass as a shard does. Returns how many links have become silent.
+  std::size_t pass(Duration time) {
+    std::size_t silent = 0;
+    const Instant end = clock.time + time;
+    while (links.next_look() <= end) {
+      clock.time = std::max(clock.time, links.next_look());
+      silent += links.look().size();
+    }
+    clock.time = end;
+    return silent;
+  }
+  void answer_probe(std::uint64_t connection) {
+    links.on_heard(NotingTransport::link(connection));
+    links.on_probe_answered(NotingTransport::link(connection));
+  }
+  /// Opens the first link, to `two`, with a request that is answered.
+  void use_two() {
+    REQUIRE(links.send(two, "a"));
+    open(1, node_id(2));
+    links.on_heard(NotingTransport::link(1));
+    transport.sent.clear();
   }
 };
 
@@ -244,6 +268,103 @@ TEST_CASE("a link whose silence is noticed by looking is given up, too") {
   world.clock.time += 4s;
   CHECK_FALSE(world.links.can_send(world.two));
   CHECK(world.links.take_lost() == std::vector{world.two});
+}
+
+TEST_CASE("quick answers need no probes, and a long request does not make its link silent") {
+  World world;
+  world.use_two();
+  for (int i = 0; i < 100; ++i) {
+    REQUIRE(world.links.send(world.two, "quick"));
+    world.pass(10ms);
+    world.links.on_heard(NotingTransport::link(1));
+  }
+  world.pass(1s);
+  CHECK(world.transport.sent.size() == 100);
+  REQUIRE(world.links.send(world.two, "long"));
+  for (std::size_t probes = 1; probes <= 100; ++probes) {
+    world.links.expect_answer(world.two);
+    CHECK(world.pass(95ms) + world.pass(5ms) == 0);
+    REQUIRE(world.transport.sent.size() == 101 + probes);
+    world.clock.time -= 40ms;  // The probe's answer came soon after it was sent.
+    world.answer_probe(1);
+  }
+  CHECK(world.links.can_send(world.two));
+  CHECK_FALSE(world.links.is_doubted(world.two));
+}
+
+TEST_CASE("a silent link stays doubted while it is opened again, until the node answers") {
+  World world;
+  world.use_two();
+  REQUIRE(world.links.send(world.two, "b"));
+  CHECK(world.pass(290ms) == 0);
+  CHECK(world.pass(30ms) == 1);
+  CHECK(world.links.unreached().empty());
+  CHECK(world.pass(3s) == 0);
+  CHECK_FALSE(world.links.can_send(world.two));
+  CHECK(world.pass(100ms) == 0);
+  REQUIRE(world.transport.dialled.size() == 2);
+  CHECK(world.links.is_doubted(world.two));
+  CHECK(world.links.unreached() == std::vector<Unreached>{{.node = node_id(2), .is_silent = true}});
+  world.open(2, node_id(2));
+  CHECK_FALSE(world.links.is_doubted(world.two));
+  CHECK(world.links.unreached().empty());
+}
+
+TEST_CASE("a shard that was stopped itself reads its sockets before it calls a link silent") {
+  World world;
+  world.use_two();
+  REQUIRE(world.links.send(world.two, "b"));
+  world.pass(60ms);
+  world.clock.time += 2s;
+  CHECK(world.links.look().empty());
+  world.answer_probe(1);
+  CHECK(world.pass(100ms) == 0);
+}
+
+TEST_CASE("a probe behind a large frame gets more time") {
+  World world;
+  world.use_two();
+  REQUIRE(world.links.send(world.two, Bytes(limits::value_bytes_most, 'v')));
+  CHECK(world.pass(500ms) == 0);
+  CHECK(world.pass(200ms) == 1);
+}
+
+TEST_CASE("a link that no request uses is checked, too") {
+  World world;
+  world.use_two();
+  world.pass(5s);
+  world.links.look_at_idle();
+  CHECK(world.pass(11s) == 1);
+  world.links.look_at_idle();
+  CHECK(world.links.take_lost() == std::vector{world.two});
+}
+
+TEST_CASE("refusals in the background are reported, and do not delay a request") {
+  World world;
+  world.use_two();
+  for (std::size_t loss = 1; loss <= 8; ++loss) {
+    REQUIRE(world.transport.dialled.size() == loss);
+    world.links.on_closed(NotingTransport::link(loss));
+    CHECK(world.links.can_send(world.two) == (loss > 1));
+    while (world.transport.dialled.size() == loss) world.pass(10ms);
+  }
+  CHECK(world.links.unreached() == std::vector<Unreached>{{.node = node_id(2)}});
+  auto starting = std::make_shared<RingView>(*view());
+  starting->peers[1].meta.unsure = all_partitions;
+  world.links.set_view(starting);
+  CHECK(world.links.unreached().empty());
+  world.links.set_view(view());
+  CHECK(world.links.unreached().empty());
+}
+
+TEST_CASE("only a node that announces large frames gets one") {
+  World world;
+  const Bytes large(limits::frame_bytes + 8, 'v');
+  CHECK_FALSE(world.links.send(world.two, large));
+  auto newer = std::make_shared<RingView>(*view());
+  newer->peers[1].meta.features = wire::large_frames_feature;
+  world.links.set_view(newer);
+  CHECK(world.links.send(world.two, large));
 }
 
 }  // namespace coterie::peer_links_test

@@ -6,6 +6,7 @@
 #include "tests/unit/node/shard/shard_world.h"
 
 using namespace coterie;
+using namespace std::chrono_literals;
 
 namespace {
 
@@ -55,6 +56,37 @@ struct Asked : ShardWorld {
   }
 
   std::string text;
+};
+
+/// Node 1 of five, which has forwarded a change of a register to the first owner.
+struct ForwardedChange : ShardWorld {
+  ForwardedChange() : ShardWorld(5) {
+    EpochContents contents = epoch->contents();
+    contents.buckets[0].kind = BucketKind::linearizable;
+    epoch = std::make_shared<const Epoch>(*Epoch::make(std::move(contents)));
+    shard.set_view(view());
+    std::string key = "key";
+    while (epoch->owns(node_id(1), epoch->partition(epoch->token(BucketId{1}, key)))) key += "y";
+    hear(client, wire::Apply{.id = {.high = 1, .low = 1},
+                             .key = {.bucket = BucketId{1}, .partition_key = key, .sort_key = {}},
+                             .function = "batch"});
+  }
+
+  struct Try {
+    ConnectionId to;
+    std::uint64_t id = 0;
+    std::uint32_t age_ms = 0;
+  };
+  [[nodiscard]] std::vector<Try> tries() const {
+    std::vector<Try> out;
+    for (const auto& [to, frame] : transport.sent) {
+      if (kind(frame) != wire::Kind::apply) continue;
+      const Bytes body = frame.substr(wire::header_bytes);
+      out.push_back(
+          {to, wire::decode_header(frame)->request_id, wire::decode<wire::Apply>(body)->age_ms});
+    }
+    return out;
+  }
 };
 
 }  // namespace
@@ -111,4 +143,52 @@ TEST_CASE("what another owner would refuse, too, and what may have been executed
     REQUIRE(told.size() == 1);
     CHECK(ShardWorld::error(told[0]) == code);
   }
+}
+
+TEST_CASE("a put stays with a silent owner, and its late answer counts") {
+  Asked world;
+  const auto sent = world.passed_on();
+  REQUIRE(sent.size() == 1);
+  world.timers.advance(1s);
+  CHECK(world.passed_on().empty());
+  CHECK(world.take(ShardWorld::client).empty());
+  world.hear(sent[0].to, wire::PutReply{}, sent[0].id);
+  CHECK(ShardWorld::kind(world.take(ShardWorld::client).at(0)) == wire::Kind::put_reply);
+}
+
+TEST_CASE("a change leaves its owner as a retry, and only the retry's answer counts") {
+  ForwardedChange world;
+  SUBCASE("the owner is silent") {
+    world.timers.advance(400ms);
+  }
+  SUBCASE("the connection is lost") {
+    world.shard.on_closed(world.tries().at(0).to, {});
+  }
+  const auto tries = world.tries();
+  REQUIRE(tries.size() == 2);
+  CHECK(tries[0].to != tries[1].to);
+  CHECK(tries[0].age_ms == 0);
+  CHECK(tries[1].age_ms > 0);
+  // The first try may have found a condition false that will be true for the retry.
+  world.hear(tries[0].to, wire::ApplyReply{.revision = 1}, tries[0].id);
+  CHECK(world.take(ShardWorld::client).empty());
+  world.hear(tries[1].to, wire::ApplyReply{.revision = 2}, tries[1].id);
+  CHECK(world.take(ShardWorld::client).size() == 1);
+}
+
+TEST_CASE("a refusal of the retry does not say that the change was not executed") {
+  ForwardedChange world;
+  world.timers.advance(400ms);
+  const auto retry = world.tries().at(1);
+  world.hear(retry.to, wire::ErrorReply{.code = ErrorCode::overloaded}, retry.id);
+  CHECK(ShardWorld::error(world.take(ShardWorld::client).at(0)) == ErrorCode::unknown_outcome);
+}
+
+TEST_CASE("if all owners are silent, a change waits for the last one") {
+  ForwardedChange world;
+  world.timers.advance(2s);
+  const auto tries = world.tries();
+  REQUIRE(tries.size() == 3);
+  world.hear(tries[2].to, wire::ApplyReply{}, tries[2].id);
+  CHECK(ShardWorld::kind(world.take(ShardWorld::client).at(0)) == wire::Kind::apply_reply);
 }

@@ -29,7 +29,12 @@ struct MissedPut : ShardWorld {
     timers.advance(1s);
     shard.on_open(link_to(3), wire::Hello{.role = wire::Role::peer, .node = node_id(3)});
     timers.advance(1s);
-    return take(link_to(3));
+    return take_without_probes(link_to(3));
+  }
+  std::vector<Bytes> take_without_probes(ConnectionId connection) {
+    auto frames = take(connection);
+    std::erase_if(frames, [](const Bytes& frame) { return kind(frame) == wire::Kind::ring; });
+    return frames;
   }
 };
 
@@ -64,7 +69,7 @@ TEST_CASE("an owner that missed a put is sent the record of then, until it holds
     }
   }
   world.timers.advance(10s);
-  CHECK(world.take(world.link_to(3)).empty());
+  CHECK(world.take_without_probes(world.link_to(3)).empty());
 }
 
 TEST_CASE("nothing is replayed to a node that gossip does not see alive") {

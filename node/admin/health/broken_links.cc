@@ -1,0 +1,42 @@
+#include "node/admin/health/broken_links.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+namespace coterie::admin {
+namespace {
+
+/// A problem names at most this many of the nodes that cannot reach a port.
+constexpr std::size_t senders_named = 3;
+
+std::string senders_in_words(const std::vector<const LinkFacts*>& links) {
+  std::string text = links.size() == 1 ? "node " : "nodes ";
+  for (std::size_t i = 0; i < std::min(links.size(), senders_named); ++i) {
+    if (i > 0) text += i + 1 == links.size() ? " and " : ", ";
+    text += short_name(links[i]->from);
+  }
+  if (links.size() <= senders_named) return text;
+  return text + " and " + std::to_string(links.size() - senders_named) + " more";
+}
+
+}  // namespace
+
+void judge_links(const Facts& facts, std::vector<Problem>& out) {
+  std::map<NodeId, std::vector<const LinkFacts*>> by_target;
+  for (const LinkFacts& link : facts.broken_links) by_target[link.to].push_back(&link);
+  for (const auto& [target, links] : by_target) {
+    const LinkFacts& first = *links.front();
+    out.push_back({Level::degraded,
+                   "link_broken",
+                   senders_in_words(links) + " cannot reach node " + short_name(target) +
+                       " on its peer port " + first.address +
+                       (first.is_silent ? " (no answer)" : " (connections are refused or closed)") +
+                       ", although that node is alive; requests use other owners, so do not stop "
+                       "another node; check that firewalls and routes let TCP pass to this "
+                       "address, and read the log of that node",
+                   {}});
+  }
+}
+
+}  // namespace coterie::admin

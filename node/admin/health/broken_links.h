@@ -1,0 +1,12 @@
+#pragma once
+
+#include <vector>
+
+#include "node/admin/health/verdict.h"
+
+namespace coterie::admin {
+
+/// Adds a problem for each node whose peer port other live nodes cannot reach.
+void judge_links(const Facts& facts, std::vector<Problem>& out);
+
+}  // namespace coterie::admin

@@ -1,0 +1,328 @@
+// Breaks one link of a key's first owner, or freezes or slows that owner, while clients use the key
+// at every node. No request may fail, a delay must be short and must not return, no change may be
+// applied twice, and every node must know of a broken link.
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/wire/batch.h"
+#include "client/core/core.h"
+#include "tests/sim/nodes/cluster.h"
+#include "tests/sim/programs/seed_runs.h"
+
+namespace coterie::sim {
+namespace {
+
+/// The faults between the first owner and one other node.
+enum class Trouble : std::uint8_t {
+  all_dropped,
+  dropped_to_owner,
+  dropped_from_owner,
+  port_of_owner,  // only the peer port, and only for connections in this direction
+  port_of_other,
+  port_refuses,
+  frozen,
+  client_port,  // only between the SDK and the owner
+  slow,         // all links of the owner are slow, and it pauses again and again
+};
+constexpr std::array trouble_names = {"all dropped",   "dropped to owner", "dropped from owner",
+                                      "port of owner", "port of other",    "port refuses",
+                                      "frozen",        "client port",      "slow"};
+
+enum class Ask : std::uint8_t { add, read, get, scan, put, sdk_add, sdk_get };
+constexpr std::array ask_names = {"add", "read", "get", "scan", "put", "SDK add", "SDK get"};
+
+constexpr Duration trouble_time = 14s;
+/// A request may take `delay_most` if it begins within `settling` of the fault. By then gossip has
+/// spread the news, and all nodes have agreed on another coordinator.
+constexpr Duration delay_most = 500ms;
+constexpr Duration settling = 5s;
+constexpr Duration usual_most = 70ms;
+
+/// A client that sends one kind of request to one node, one after the other.
+struct User {
+  Ask ask = Ask::add;
+  SimNode* at = nullptr;  // null for the SDK, which chooses its nodes
+  std::uint64_t id = 0;
+  std::uint64_t sent = 0;
+  bool has_lost_put = false;
+};
+
+class LinkRun {
+ public:
+  explicit LinkRun(std::uint64_t seed)
+      : random_(seed),
+        trouble_(static_cast<Trouble>(seed % trouble_names.size())),
+        cluster_(seed, {.nodes = static_cast<std::size_t>(3 + seed / trouble_names.size() % 3),
+                        .shards = {2, 1, 3},
+                        .has_registers = true}),
+        clock_(cluster_.world(), cluster_.clients()[1]->index()),
+        timers_(cluster_.world(), cluster_.clients()[1]->index()),
+        sdk_({.clock = clock_, .timers = timers_}, {}, ports(), random_.fork()),
+        transport_(cluster_.network(), cluster_.clients()[1]->index(), sdk_) {
+    sdk_.attach(transport_);
+  }
+  LinkRun(const LinkRun&) = delete;
+  LinkRun& operator=(const LinkRun&) = delete;
+  ~LinkRun() { sdk_.close(); }
+
+  [[nodiscard]] std::optional<Violation> run(const Story::Line& listen) {
+    SimWorld& world = cluster_.world();
+    cluster_.story().listen(listen);
+    for (const auto& node : cluster_.nodes()) check(node->start().has_value(), "a node starts");
+    if (!world.run_until([this] { return cluster_.is_whole(); }, 60s)) {
+      return Violation{"progress", "the cluster does not form"};
+    }
+    world.run_for(3s);
+    choose_nodes_and_keys();
+    start_users();
+    world.run_for(draw(random_, 500ms, 1500ms));
+    make_trouble();
+    world.run_for(trouble_time - 1s);
+    check_reports(trouble_ < Trouble::frozen);
+    is_stopped_ = true;
+    world.run_for(1s);
+    world.reset_links();
+    cluster_.network().mend_cuts();
+    world.run_for(15s);
+    check_reports(false);
+    check_counter();
+    std::printf("%-18s %zu nodes: %5llu requests, worst %4lld ms, later %4lld ms\n", name(),
+                cluster_.nodes().size(), static_cast<unsigned long long>(requests_), ms(worst_),
+                ms(worst_later_));
+    return violation_;
+  }
+
+ private:
+  [[nodiscard]] const char* name() const {
+    return trouble_names.at(static_cast<std::size_t>(trouble_));
+  }
+  static long long ms(Duration time) {
+    return std::chrono::ceil<std::chrono::milliseconds>(time).count();
+  }
+  void violate(const char* oracle, const std::string& story) {
+    cluster_.story().tell("oracle", story);
+    if (!violation_) violation_ = Violation{oracle, std::string(name()) + ": " + story};
+  }
+  std::vector<Address> ports() {
+    std::vector<Address> out;
+    for (const auto& node : cluster_.nodes()) out.push_back(node->config().doors.client);
+    return out;
+  }
+
+  /// Finds a register and a key of an eventual bucket in the same partition.
+  void choose_nodes_and_keys() {
+    const auto epoch = cluster_.epoch();
+    counter_ = std::to_string(random_.next());
+    const PartitionId partition = epoch->partition(epoch->token(register_bucket, counter_));
+    while (key_.empty() || epoch->partition(epoch->token(lww_bucket, key_)) != partition) {
+      key_ = std::to_string(random_.next());
+    }
+    owners_ = cluster_.owners(partition);
+    while (other_ == nullptr || other_ == owners_[0]) {
+      other_ = cluster_.nodes()[random_.below(cluster_.nodes().size())].get();
+    }
+  }
+
+  void start_users() {
+    for (const auto& node : cluster_.nodes()) {
+      if (trouble_ == Trouble::frozen && node.get() == owners_[0]) continue;
+      for (const Ask ask : {Ask::add, Ask::read, Ask::get, Ask::scan, Ask::put}) {
+        users_.push_back({.ask = ask, .at = node.get(), .id = users_.size() + 1});
+      }
+    }
+    for (const Ask ask : {Ask::sdk_add, Ask::sdk_get}) users_.push_back({.ask = ask});
+    for (User& user : users_) send(user);
+  }
+
+  void make_trouble() {
+    SimWorld& world = cluster_.world();
+    SimNode& owner = *owners_[0];
+    const auto cut = [&](const SimNode& from, const SimNode& to, SimNetwork::Cut how) {
+      cluster_.network().cut(from.index(), to.config().doors.peer, how);
+    };
+    began_ = world.now();
+    cluster_.story().tell("nemesis", name() + (": " + owner.name()) + ", " + other_->name());
+    switch (trouble_) {
+      case Trouble::all_dropped:
+        world.link(owner.index(), other_->index()).is_blocked = true;
+        [[fallthrough]];
+      case Trouble::dropped_to_owner:
+        world.link(other_->index(), owner.index()).is_blocked = true;
+        return;
+      case Trouble::dropped_from_owner:
+        world.link(owner.index(), other_->index()).is_blocked = true;
+        return;
+      case Trouble::port_of_owner:
+        return cut(*other_, owner, SimNetwork::Cut::drop);
+      case Trouble::port_of_other:
+        if (std::ranges::count(owners_, other_) == 0) other_ = owners_[1];
+        return cut(owner, *other_, SimNetwork::Cut::drop);
+      case Trouble::port_refuses:
+        return cut(*other_, owner, SimNetwork::Cut::refuse);
+      case Trouble::frozen:
+        return world.pause(owner.index(), trouble_time);
+      case Trouble::client_port:
+        return cluster_.network().cut(cluster_.clients()[1]->index(), owner.config().doors.client,
+                                      SimNetwork::Cut::drop);
+      case Trouble::slow:
+        return slow_down(owner.index());
+    }
+  }
+
+  void slow_down(NodeIndex owner) {
+    SimWorld& world = cluster_.world();
+    const Duration delay = draw(random_, 1ms, 200ms);
+    for (const auto& node : cluster_.nodes()) {
+      for (LinkFaults* link :
+           {&world.link(owner, node->index()), &world.link(node->index(), owner)}) {
+        link->delay_least = link->delay_most = delay;
+      }
+    }
+    for (Duration after = 1s; after < trouble_time; after += 2s) {
+      world.schedule(world.life(NodeIndex{0}), after, "pause",
+                     [this, owner] { cluster_.world().pause(owner, draw(random_, 200ms, 700ms)); });
+    }
+  }
+
+  void send(User& user) {
+    if (is_stopped_) return;
+    ++user.sent;
+    const Instant sent = cluster_.world().now();
+    const auto told = [this, &user, sent](const auto& result) {
+      finish(user, sent, result ? std::string() : result.error().message);
+    };
+    if (user.ask == Ask::sdk_get)
+      return sdk_.get({.bucket = "lww", .partition_key = key_}, {}, told);
+    if (user.ask == Ask::sdk_add)
+      return sdk_.apply(on_counter(client::Change::add("n", 1)), {}, told);
+    // Like Redis clients, these users come to any shard and never repeat a request.
+    const ShardIndex shard{static_cast<std::uint16_t>(random_.below(user.at->shards()))};
+    cluster_.clients()[0]->call(
+        {.address = user.at->config().doors.client, .shard = shard},
+        [&](const wire::Envelope& envelope) { return frame_of(user, envelope); }, 5s, 1s,
+        [this, &user, sent, told](const Result<SimClient::Reply>& reply) {
+          if (!reply || reply->header.kind != wire::Kind::error) return told(reply);
+          finish(user, sent, Bytes(wire::decode<wire::ErrorReply>(reply->body)->message));
+        });
+  }
+
+  [[nodiscard]] client::Batch on_counter(client::Change step) const {
+    return {.bucket = register_bucket_name, .partition_key = counter_, .steps = {std::move(step)}};
+  }
+
+  [[nodiscard]] Bytes frame_of(const User& user, const wire::Envelope& envelope) const {
+    const wire::Key key{.bucket = lww_bucket, .partition_key = key_, .sort_key = {}};
+    const RequestId id{.high = user.id, .low = user.sent};
+    if (user.ask == Ask::get) return wire::encode(wire::Get{.key = key}, envelope);
+    if (user.ask == Ask::put) return wire::encode(wire::Put{.id = id, .key = key}, envelope);
+    if (user.ask == Ask::scan) {
+      return wire::encode(wire::Scan{.bucket = lww_bucket, .partition_key = key_}, envelope);
+    }
+    const bool adds = user.ask == Ask::add;
+    const wire::Step add{.sort_key = "n", .action = wire::Action::add, .amount = 1};
+    const Bytes batch =
+        wire::encode(wire::Batch{.steps = {adds ? add : wire::Step{.sort_key = "n"}}});
+    return wire::encode(wire::Apply{.id = adds ? id : RequestId{},
+                                    .key = {register_bucket, counter_, {}},
+                                    .function = "batch",
+                                    .arguments = batch,
+                                    .answered_through = adds ? user.sent - 1 : 0},
+                        envelope);
+  }
+
+  void finish(User& user, Instant sent, const std::string& error) {
+    SimWorld& world = cluster_.world();
+    ++requests_;
+    if (error.empty() && (user.ask == Ask::add || user.ask == Ask::sdk_add)) ++added_;
+    judge(user, sent, error);
+    world.schedule(world.life(NodeIndex{0}), draw(random_, 0ms, 60ms), "user",
+                   [this, &user] { send(user); });
+  }
+
+  void judge(User& user, Instant sent, const std::string& error) {
+    const Duration took = cluster_.world().now() - sent;
+    const bool is_later = began_ && sent > *began_ + settling;
+    // No other owner would recognize a put that was forwarded into the fault, so it must wait.
+    const bool is_forwarded_put = user.ask == Ask::put && std::ranges::count(owners_, user.at) == 0;
+    if (is_forwarded_put && !is_later && (!error.empty() || took > delay_most) &&
+        trouble_ != Trouble::slow && !std::exchange(user.has_lost_put, true)) {
+      return;
+    }
+    worst_ = std::max(worst_, took);
+    if (is_later) worst_later_ = std::max(worst_later_, took);
+    const bool is_slow = took > (is_later ? usual_most : delay_most) && trouble_ != Trouble::slow;
+    if (error.empty() && !is_slow) return;
+    violate(error.empty() ? "delay" : "progress",
+            std::string(ask_names.at(static_cast<std::size_t>(user.ask))) +
+                (user.at == nullptr ? "" : " at " + user.at->name()) + ", sent at " +
+                seconds_text(sent) + ", took " + std::to_string(ms(took)) + " ms " + error);
+  }
+
+  /// Checks that every node knows of the broken link, and of no other.
+  void check_reports(bool is_broken) {
+    const auto is_end = [this](const PeerView* peer) {
+      return peer->node == owners_[0]->id() || peer->node == other_->id();
+    };
+    for (const auto& node : cluster_.nodes()) {
+      const auto view = node->view();
+      const auto links = view->broken_links();
+      const bool are_right = std::ranges::all_of(
+          links, [&](const BrokenLink& link) { return is_end(link.from) && is_end(link.to); });
+      if (!are_right || links.empty() == is_broken) {
+        violate("status",
+                node->name() + " knows " + std::to_string(links.size()) + " broken links");
+      }
+    }
+  }
+
+  void check_counter() {
+    std::string value = "unknown";
+    sdk_.apply(on_counter(client::Change::read("n")), {}, [&value](Result<client::Applied> read) {
+      if (read) value = read->records[0].value;
+    });
+    cluster_.world().run_until([this] { return sdk_.pending() == 0; }, 60s);
+    if (value == std::to_string(added_)) return;
+    violate("once", "the counter is " + value + " after " + std::to_string(added_) + " additions");
+  }
+
+  Random random_;
+  Trouble trouble_;
+  Cluster cluster_;
+  SimClock clock_;
+  SimTimers timers_;
+  client::ClientCore sdk_;
+  SimTransport transport_;
+  std::string counter_;
+  std::string key_;
+  std::vector<SimNode*> owners_;
+  SimNode* other_ = nullptr;
+  std::deque<User> users_;
+  std::optional<Instant> began_;
+  bool is_stopped_ = false;
+  std::uint64_t requests_ = 0;
+  std::uint64_t added_ = 0;
+  Duration worst_{0};
+  Duration worst_later_{0};
+  std::optional<Violation> violation_;
+};
+
+}  // namespace
+}  // namespace coterie::sim
+
+int main(int count, char** values) {
+  using namespace coterie::sim;
+  const auto arguments = parse_seeds(count, values, "sim_links");
+  if (!arguments) return 2;
+  const auto done = run_seeds(*arguments, [](std::uint64_t seed, const Story::Line& listen) {
+    return LinkRun(seed).run(listen);
+  });
+  std::printf("%llu seeds, %llu violations\n", static_cast<unsigned long long>(done.seeds),
+              static_cast<unsigned long long>(done.failed));
+  return done.failed == 0 ? 0 : 1;
+}
