@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "base/limits.h"
+#include "base/wire/feature_bits.h"
 
 namespace coterie::service {
 
@@ -39,6 +40,15 @@ bool Placements::coordinates(PartitionId partition, bool was_forwarded) {
 bool Placements::has_ready_owner(PartitionId partition) {
   return std::ranges::any_of(view_->epoch->readers(partition),
                              [&](NodeId node) { return is_ready(node, partition); });
+}
+
+bool Placements::has_owner_without_pins(PartitionId partition) const {
+  return std::ranges::any_of(view_->epoch->readers(partition), [this](NodeId node) {
+    const PeerView* peer = view_->peer(node);
+    // Pins came with the same release as large frames.
+    return node != self_ && peer != nullptr && peer->meta.shards != 0 &&
+           (peer->meta.features & wire::large_frames_feature) == 0;
+  });
 }
 
 bool Placements::is_ready(NodeId node, PartitionId partition) {

@@ -39,6 +39,8 @@ class Placements {
   [[nodiscard]] bool coordinates(PartitionId partition, bool was_forwarded);
   /// Returns true if this node is an owner, or if another owner is likely to answer.
   [[nodiscard]] bool has_ready_owner(PartitionId partition);
+  /// Returns true if an owner runs a release that does not know registers::Outcomes::pin().
+  [[nodiscard]] bool has_owner_without_pins(PartitionId partition) const;
   /// Returns true if this node coordinates requests in place of the owners. It does so if it can
   /// reach none of them and is one of the first fallbacks. All other nodes pass requests for the
   /// partition on to one of these fallbacks.

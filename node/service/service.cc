@@ -234,9 +234,16 @@ bool Service::start_anew(ClientHandle handle, const AnyRequest& request, Instant
       !parts_.placements.has_ready_owner(client->timing.subject.partition)) {
     return false;
   }
-  ++client->moves;
   const auto* apply = std::get_if<wire::Apply>(&request);
-  client->may_have_run = apply != nullptr && !apply->id.is_zero();
+  const bool is_change = apply != nullptr && !apply->id.is_zero();
+  // The client would not know of the second try, and would say goodbye while the first one may
+  // still run. Only a pin makes that harmless. The Redis port never says goodbye.
+  if (is_change && apply->function != "redis" &&
+      parts_.placements.has_owner_without_pins(client->timing.subject.partition)) {
+    return false;
+  }
+  ++client->moves;
+  client->may_have_run = is_change;
   const Incoming in{.call = {.protocol = client->protocol,
                              .connection = client->from.connection,
                              .request_id = client->request_id,

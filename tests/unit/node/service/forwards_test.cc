@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "base/wire/feature_bits.h"
 #include "tests/unit/node/shard/shard_world.h"
 
 using namespace coterie;
@@ -60,11 +61,13 @@ struct Asked : ShardWorld {
 
 /// Node 1 of five, which has forwarded a change of a register to the first owner.
 struct ForwardedChange : ShardWorld {
-  ForwardedChange() : ShardWorld(5) {
+  explicit ForwardedChange(std::uint64_t features = wire::own_features) : ShardWorld(5) {
     EpochContents contents = epoch->contents();
     contents.buckets[0].kind = BucketKind::linearizable;
     epoch = std::make_shared<const Epoch>(*Epoch::make(std::move(contents)));
-    shard.set_view(view());
+    auto seen = std::make_shared<RingView>(*view());
+    for (PeerView& each : seen->peers) each.meta.features = features;
+    shard.set_view(seen);
     std::string key = "key";
     while (epoch->owns(node_id(1), epoch->partition(epoch->token(BucketId{1}, key)))) key += "y";
     hear(client, wire::Apply{.id = {.high = 1, .low = 1},
@@ -174,6 +177,15 @@ TEST_CASE("a change leaves its owner as a retry, and only the retry's answer cou
   CHECK(world.take(ShardWorld::client).empty());
   world.hear(tries[1].to, wire::ApplyReply{.revision = 2}, tries[1].id);
   CHECK(world.take(ShardWorld::client).size() == 1);
+}
+
+TEST_CASE("a change does not move to an older owner, which would let the client say goodbye") {
+  ForwardedChange world(wire::own_features & ~wire::large_frames_feature);
+  world.timers.advance(400ms);
+  REQUIRE(world.tries().size() == 1);
+  world.shard.on_closed(world.tries()[0].to, {});
+  CHECK(world.tries().size() == 1);
+  CHECK(ShardWorld::error(world.take(ShardWorld::client).at(0)) == ErrorCode::unknown_outcome);
 }
 
 TEST_CASE("a refusal of the retry does not say that the change was not executed") {
