@@ -1,8 +1,10 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -54,10 +56,13 @@ struct Write {
   /// True if the old value has a bad checksum. Its leaf hash is then unknown, so the store
   /// recomputes the Merkle tree leaf from all records in that leaf.
   bool replaces_damaged = false;
+  /// True if a read or a delete needs the write, although it may take space. A full store accepts
+  /// it until the space that is reserved for deletes is nearly spent.
+  bool uses_reserve = false;
 };
 
 inline bool needs_room(const Write& write) {
-  return write.value.has_value() && !write.frees_room;
+  return write.value.has_value() && !write.frees_room && !write.uses_reserve;
 }
 
 /// Describes data that a caller is about to read: either one key, or up to `records` records from
@@ -91,6 +96,20 @@ enum class Backlog : std::uint8_t {
   replicas_wait,  ///< writes from both clients and other nodes should be refused
 };
 
+/// The running or the last compaction of a store (see Store::compact()).
+struct Compaction {
+  enum class State : std::uint8_t { none, waiting, running, done, failed };
+  State state = State::none;
+  double progress = 0;  // from 0 to 1
+  // The size of the table's file when the compaction began, and when it ended.
+  std::uint64_t bytes_before = 0;
+  std::uint64_t bytes_after = 0;
+  std::string failure{};
+};
+/// True while one of the stores that share it compacts. The others wait, so that the disk needs
+/// room for only one copy.
+using CompactionTurn = std::shared_ptr<std::atomic<bool>>;
+
 struct StoreStatus {
   StoreState state = StoreState::healthy;
   std::string reason;  // explains `state` to the operator; empty while healthy
@@ -109,6 +128,9 @@ struct StoreStatus {
   /// Partitions whose log was damaged. Their copies refuse reads until they have been repaired from
   /// other owners.
   std::vector<PartitionId> damaged;
+  std::uint64_t file_bytes = 0;         // the size of the table's file
+  std::uint64_t reclaimable_bytes = 0;  // an estimate of how much of it a compaction frees
+  Compaction compaction{};
 };
 
 /// The data of one shard. All methods are called on the shard's loop, and none of them waits for a
@@ -191,6 +213,12 @@ class Store {
   /// Marks a partition as no longer damaged after it has been repaired from its other owners. This
   /// is durable once synced() reaches the returned position. Errors: closed, io.
   [[nodiscard]] virtual Result<LogPosition> clear_damage(PartitionId partition) = 0;
+
+  /// Begins to give the table's unused space back to the file system, unless a compaction is under
+  /// way. The store serves meanwhile. status() shows the progress and the result.
+  virtual void compact(const CompactionTurn& /*turn*/) {}
+  /// Gives up the compaction that is under way. Returns false if there is none.
+  virtual bool cancel_compaction() { return false; }
 
   /// Syncs, makes a checkpoint and stops, then calls `done` on the loop. No method may be called
   /// after close().

@@ -1,6 +1,7 @@
 #include "node/process/shard_thread.h"
 
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <limits>
 #include <string>
@@ -95,6 +96,10 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   if (const auto room = out->files->free_bytes()) {
     shard.upkeep.handoff.book.bytes = *room / limits::hint_disk_part / shard.shards;
   }
+  std::error_code unknown;
+  const auto disk = std::filesystem::space(options_.directory, unknown);
+  options_.shard.store.fit_to_disk(unknown || disk.capacity == 0 ? UINT64_MAX
+                                                                 : disk.capacity / shard.shards);
   options_.shard.boot = boot_id();
   options_.shard.store.at_rest = give_back_idle_memory;
   auto life = ShardLifecycle::open(

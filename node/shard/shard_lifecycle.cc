@@ -28,6 +28,7 @@ Result<void> ShardLifecycle::open_store() {
   store.shards = options_.shard.shards;
   store.new_log_id = random_.next() | 1;
   store.has_lost_all = options_.has_lost_all;
+  store.refusal_prefix = "node " + short_name(options_.shard.node) + ": ";
   auto opened = LogStore::open({.files = parts_.files,
                                 .table = parts_.table,
                                 .commit = parts_.commit,

@@ -44,9 +44,9 @@ void CheckpointParts::begin(const Table& table) {
   has_begun_ = true;
   const bool is_sparse = frozen_->overlay.records() < 2 * (table.used_bytes() / table_page_bytes);
   if (is_sparse) options_.part_entries = std::max<std::size_t>(1, options_.part_entries / 2);
-  record_ = frozen_->overlay.entries(Space::records).begin();
+  next_.record = frozen_->overlay.entries(Space::records).begin();
   leaves_ = sorted(frozen_->leaves);
-  other_ = frozen_->overlay.entries(other_spaces.front()).begin();
+  next_.other = frozen_->overlay.entries(other_spaces.front()).begin();
 }
 
 void CheckpointParts::Part::add(const Table::Entry& entry) {
@@ -55,6 +55,7 @@ void CheckpointParts::Part::add(const Table::Entry& entry) {
 }
 
 bool CheckpointParts::is_full(const Part& part) const {
+  if (options_.is_one_part) return false;
   return part.entries.size() + part.leaves.size() >= options_.part_entries ||
          part.bytes >= options_.part_bytes;
 }
@@ -62,15 +63,18 @@ bool CheckpointParts::is_full(const Part& part) const {
 /// Adds one partition's changed records and Merkle tree leaves to `part`, which is one LMDB
 /// transaction of the checkpoint. Each call takes the next partition that has changes.
 void CheckpointParts::add_partition(Part& part) {
+  part.pieces += 1;
   auto partition = options_.partitions;
-  if (const auto* next = record_.entry()) partition = partition_of(next->key());
-  if (leaf_ < leaves_.size()) partition = std::min(partition, leaves_[leaf_].partition.value);
-  for (; const auto* entry = record_.entry(); record_.advance()) {
+  if (const auto* next = next_.record.entry()) partition = partition_of(next->key());
+  if (next_.leaf < leaves_.size())
+    partition = std::min(partition, leaves_[next_.leaf].partition.value);
+  for (; const auto* entry = next_.record.entry(); next_.record.advance()) {
     if (partition_of(entry->key()) != partition) break;
     part.add({.space = Space::records, .key = entry->key(), .value = entry->value()});
   }
-  for (; leaf_ < leaves_.size() && leaves_[leaf_].partition.value == partition; ++leaf_) {
-    const auto& leaf = leaves_[leaf_];
+  for (; next_.leaf < leaves_.size() && leaves_[next_.leaf].partition.value == partition;
+       ++next_.leaf) {
+    const auto& leaf = leaves_[next_.leaf];
     auto value = leaf.cell.records == 0 ? std::nullopt : std::optional(leaf.value());
     part.leaves.push_back({.key = leaf.key(), .value = std::move(value)});
   }
@@ -80,40 +84,54 @@ void CheckpointParts::add_partition(Part& part) {
 /// These entries are independent of each other, so they can be split across transactions at any
 /// point.
 void CheckpointParts::add_others(Part& part) {
-  while (other_space_ < other_spaces.size()) {
-    const auto space = other_spaces[other_space_];
-    for (; const auto* entry = other_.entry(); other_.advance()) {
+  while (next_.other_space < other_spaces.size()) {
+    const auto space = other_spaces[next_.other_space];
+    for (; const auto* entry = next_.other.entry(); next_.other.advance()) {
       if (is_full(part)) return;
+      part.pieces += 1;
       part.add({.space = space, .key = entry->key(), .value = entry->value()});
     }
-    other_space_ += 1;
-    if (other_space_ < other_spaces.size()) {
-      other_ = frozen_->overlay.entries(other_spaces[other_space_]).begin();
+    next_.other_space += 1;
+    if (next_.other_space < other_spaces.size()) {
+      next_.other = frozen_->overlay.entries(other_spaces[next_.other_space]).begin();
     }
   }
 }
 
 double CheckpointParts::progress() const {
   const auto records = frozen_->overlay.records();
-  return records == 0 ? 1 : static_cast<double>(moved_) / static_cast<double>(records);
+  return records == 0 ? 1 : static_cast<double>(next_.moved) / static_cast<double>(records);
 }
 
 Result<void> CheckpointParts::commit_next(Table& table) {
   check(!is_done_, "a checkpoint has an end");
   if (!has_begun_) begin(table);
+  const Place from = next_;
   Part part;
-  const auto has_more = [&] { return record_.entry() != nullptr || leaf_ < leaves_.size(); };
+  const auto has_more = [&] {
+    return next_.record.entry() != nullptr || next_.leaf < leaves_.size();
+  };
+  const bool has_records = has_more();
+  if (!has_records && !left_out_) return left_out_;
   while (has_more() && !is_full(part)) add_partition(part);
-  moved_ += part.entries.size();
+  next_.moved += part.entries.size();
   const auto leaves = std::exchange(part.leaves, {});
   for (const auto& leaf : leaves) {
     part.add({.space = Space::trees, .key = leaf.key, .value = leaf.value});
   }
-  if (!has_more()) add_others(part);
-  const bool is_last = !has_more() && other_space_ == other_spaces.size();
+  if (!has_more() && left_out_) add_others(part);
+  const bool is_last = !has_more() && next_.other_space == other_spaces.size();
   auto done = table.commit(part.entries, is_last ? std::optional(frozen_->position) : std::nullopt);
   if (done && is_last) is_done_ = true;
-  return done;
+  if (done || done.error().code != ErrorCode::read_only || options_.is_one_part) return done;
+  if (part.pieces > 1) {
+    next_ = from;
+    options_.part_entries = std::max<std::size_t>(1, part.entries.size() / 4);
+    return {};
+  }
+  if (!has_records) return done;
+  left_out_ = std::move(done);
+  return {};
 }
 
 }  // namespace coterie

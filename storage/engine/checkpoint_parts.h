@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/bytes.h"
@@ -32,6 +33,10 @@ struct Frozen {
 /// is synced through the new position, each write is independent of the others, and a partition's
 /// tree always matches its records.
 ///
+/// LMDB copies each page that it changes, so even deletes need room. A part that finds none is
+/// tried again in smaller parts. A single partition that finds none is left out, because deletes in
+/// the others may make room. The checkpoint then fails at its end, and must be repeated.
+///
 /// commit_next() runs on the checkpoint thread. Meanwhile no other method may be called.
 class CheckpointParts {
  public:
@@ -46,6 +51,8 @@ class CheckpointParts {
     /// A checkpoint's transaction is full at this many bytes, even if it has fewer than
     /// `part_entries` entries.
     std::size_t part_bytes = limits::checkpoint_part_bytes;
+    /// True if everything must go into one transaction, whatever its size.
+    bool is_one_part = false;
   };
   CheckpointParts(std::shared_ptr<const Frozen> frozen, const Options& options)
       : frozen_(std::move(frozen)), options_(options) {}
@@ -65,7 +72,8 @@ class CheckpointParts {
   struct Part {
     std::vector<Table::Entry> entries;
     std::vector<LeafBytes> leaves;
-    std::size_t bytes = 0;  // size of all keys and values in `entries`
+    std::size_t pieces = 0;  // the number of partitions, plus that of the other entries
+    std::size_t bytes = 0;   // size of all keys and values in `entries`
 
     void add(const Table::Entry& entry);
   };
@@ -80,13 +88,18 @@ class CheckpointParts {
   Options options_;
   bool has_begun_ = false;
   bool is_done_ = false;
-  std::size_t moved_ = 0;  // number of overlay records added to the table's transactions so far
-  EntryTree::Cursor record_;
   // The changed Merkle tree leaves that this checkpoint stores, sorted by key, without duplicates.
   std::vector<StoredLeaf> leaves_;
-  std::size_t leaf_ = 0;
-  std::size_t other_space_ = 0;
-  EntryTree::Cursor other_;
+  /// Where the next part begins.
+  struct Place {
+    std::size_t moved = 0;  // the number of overlay records before this place
+    EntryTree::Cursor record;
+    std::size_t leaf = 0;
+    std::size_t other_space = 0;
+    EntryTree::Cursor other;
+  };
+  Place next_;
+  Result<void> left_out_;  // the error of the last partition that was left out
 };
 
 }  // namespace coterie

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <utility>
 
@@ -25,6 +26,7 @@ class CheckpointSchedule {
     /// A checkpoint is due this long after the overlay's first write, even if the overlay is not
     /// full.
     Duration overlay_age{};
+    std::size_t segment_bytes = 0;
   };
   /// `on_age` is called when a checkpoint has become due because of the overlay's age.
   CheckpointSchedule(const ShardData& data, const Checkpointer& checkpointer, Timers& timers,
@@ -42,6 +44,10 @@ class CheckpointSchedule {
   [[nodiscard]] bool is_due() const { return is_overdue_ || is_full(); }
   /// Makes a checkpoint due now, unless the overlay is empty.
   void make_due() { is_overdue_ = !data_.active().is_empty(); }
+
+  /// Lowers the limits of the overlay when room is short, so that its checkpoint fits into the
+  /// table and the log needs no new segments.
+  void fit_to_room(std::uint64_t table_free_bytes, std::uint64_t disk_free_bytes);
 
   [[nodiscard]] Backlog backlog() const;
   /// Returns true if the store should pause its log writes so that the running checkpoint can catch
@@ -68,13 +74,16 @@ class CheckpointSchedule {
     const auto part = [](std::size_t of, std::size_t whole) {
       return static_cast<double>(of) / static_cast<double>(whole);
     };
-    return std::max(part(data_.active().bytes(), options_.overlay_bytes),
-                    part(data_.active().records(), options_.overlay_records));
+    return std::max(part(data_.active().bytes(), most_bytes_),
+                    part(data_.active().records(), most_records_));
   }
 
   const ShardData& data_;
   const Checkpointer& checkpointer_;
   const Options options_;
+  // The limits of an overlay, as fit_to_room() has set them.
+  std::size_t most_bytes_ = options_.overlay_bytes;
+  std::size_t most_records_ = options_.overlay_records;
   SingleTimer age_timer_;
   bool is_overdue_ = false;
   bool held_writers_ = false;

@@ -1,6 +1,5 @@
 #include "storage/engine/checkpointer.h"
 
-#include <limits>
 #include <utility>
 
 #include "base/check.h"
@@ -23,13 +22,13 @@ Checkpointer::~Checkpointer() {
 
 void Checkpointer::freeze(Frozen frozen) {
   check(!frozen_ || can_join(), "one checkpoint at a time");
+  frozen_through_ = frozen.position;
   if (!frozen_) {
     frozen_ = std::make_shared<Frozen>(std::move(frozen));
     return;
   }
   frozen_->overlay.merge(frozen.overlay);
   frozen_->leaves.insert(frozen_->leaves.end(), frozen.leaves.begin(), frozen.leaves.end());
-  frozen_->position = frozen.position;
 }
 
 bool Checkpointer::may_begin() const {
@@ -38,9 +37,9 @@ bool Checkpointer::may_begin() const {
 
 void Checkpointer::log_synced(LogPosition synced) {
   synced_ = synced;
-  // If the last commit failed because the table was full, commit the rest of the checkpoint in one
-  // transaction. Its deletes may free enough space for its writes.
-  if (may_begin() && frozen_->position <= synced_) begin(full_.has_value());
+  if (!may_begin() || frozen_through_ > synced_) return;
+  frozen_->position = frozen_through_;
+  begin(false);
 }
 
 void Checkpointer::log_waits_for_room(LogPosition synced) {
@@ -54,9 +53,7 @@ void Checkpointer::begin(bool in_one_part) {
   in_flight_ = true;
   progress_ = 0;
   auto options = options_.parts;
-  if (in_one_part) {
-    options.part_entries = options.part_bytes = std::numeric_limits<std::size_t>::max();
-  }
+  options.is_one_part = in_one_part;
   submit(std::make_shared<CheckpointParts>(frozen_, options));
 }
 
@@ -97,6 +94,7 @@ void Checkpointer::finish(const Result<void>& result) {
     retry_timer_ = timers_.start(options_.full_retry, [this]() {
       retry_timer_.reset();
       log_synced(synced_);
+      on_progress_();
     });
   } else {
     failure_ = result.error();

@@ -78,6 +78,7 @@ class Checkpointer {
   const Options options_;
   const Handler on_progress_;
   std::shared_ptr<Frozen> frozen_;
+  LogPosition frozen_through_;  // the position of the last append in frozen_
   double progress_ = 0;
   bool in_flight_ = false;
   std::optional<TimerId> retry_timer_;

@@ -33,7 +33,8 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options)
       schedule_(data_, checkpointer_, parts.timers,
                 {.overlay_bytes = options_.overlay_bytes,
                  .overlay_records = options_.overlay_records,
-                 .overlay_age = options_.overlay_age},
+                 .overlay_age = options_.overlay_age,
+                 .segment_bytes = options_.segment_bytes},
                 [this]() { freeze(); }),
       deepening_(
           data_.trees(),
@@ -41,10 +42,21 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options)
             return scan(Space::records, from, to, visit);
           },
           parts.pages, parts.clock, parts.timers),
-      health_(parts.table, data_, options.table_reserve_bytes),
+      health_(parts, data_, options_),
+      room_(parts.table, parts.checkpoint, options.delete_room_bytes),
+      compactor_({.table = parts.table,
+                  .checkpoint = parts.checkpoint,
+                  .timers = parts.timers,
+                  .is_table_current = [this]() { return prepare_compaction(); },
+                  .on_end =
+                      [this]() {
+                        room_.renew();
+                        on_progress();
+                      }}),
       turn_end_(parts.timers, [this]() { flush(); }),
       room_timer_(parts.timers,
                   [this]() {
+                    room_.renew();
                     schedule_.make_due();
                     on_progress();
                   }),
@@ -121,10 +133,7 @@ Result<void> LogStore::check_writes(std::span<const Write> writes) const {
   if (is_closing_) return fail(ErrorCode::closed, "the store is closing");
   if (health_.state() == StoreState::stopped) return fail(ErrorCode::closed, health_.reason());
   if (auto checked = check_keys(writes); !checked) return checked;
-  if (health_.state() == StoreState::read_only && std::ranges::any_of(writes, needs_room)) {
-    return fail(ErrorCode::read_only, health_.reason());
-  }
-  return {};
+  return health_.check_room(writes);
 }
 
 Result<LogPosition> LogStore::append(std::span<Write> writes) {
@@ -176,6 +185,7 @@ bool LogStore::mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf
 }
 
 StoreStatus LogStore::status() const {
+  const auto sizes = parts_.table.sizes();
   return {.state = health_.state(),
           .reason = health_.reason(),
           .records = data_.trees().records(),
@@ -189,7 +199,10 @@ StoreStatus LogStore::status() const {
           .fetches = parts_.pages != nullptr ? parts_.pages->fetches() : 0,
           .fetching = parts_.pages != nullptr ? parts_.pages->fetching() : 0,
           .backlog = backlog(),
-          .damaged = damaged_.all()};
+          .damaged = damaged_.all(),
+          .file_bytes = sizes.file_bytes,
+          .reclaimable_bytes = sizes.reclaimable_bytes,
+          .compaction = compactor_.status()};
 }
 
 Backlog LogStore::backlog() const {
@@ -242,6 +255,7 @@ void LogStore::continue_checkpoint() {
 void LogStore::on_progress() {
   continue_checkpoint();
   recycle_log();
+  schedule_.fit_to_room(parts_.table.free_bytes(), parts_.table.disk_free_bytes());
   if (schedule_.is_due()) freeze();
   // Writes to the log were paused so that a checkpoint could catch up. Flush them once the pause
   // ends.
@@ -258,17 +272,37 @@ void LogStore::on_progress() {
 void LogStore::recycle_log() {
   if (checkpointer_.committed() <= recycled_) return;
   recycled_ = checkpointer_.committed();
+  room_.renew();
   committer_->recycle(recycled_);
   if (recycled_ == last() && !is_closing_) data_.memory().release(options_.at_rest);
 }
 
 void LogStore::update_health() {
-  const bool waits_for_table = health_.update(*committer_, checkpointer_);
+  health_.update(*committer_, checkpointer_);
+  if (is_closing_) return;
+  room_.update(data_.overlay_bytes());
   // If the disk or the table is full, check for free space again after `full_retry`. The timer also
-  // starts a checkpoint, which frees log segments for reuse.
-  if ((waits_for_table || committer_->waits_for_room()) && !is_closing_) {
-    room_timer_.start(options_.full_retry);
-  }
+  // starts a checkpoint, which applies deletes and frees log segments for reuse.
+  if (health_.state() == StoreState::read_only) room_timer_.start(options_.full_retry);
+}
+
+void LogStore::compact(const CompactionTurn& turn) {
+  if (is_closing_ || compactor_.is_under_way()) return;
+  compact_from_ = last();
+  compactor_.start(turn);
+}
+
+bool LogStore::cancel_compaction() {
+  return compactor_.cancel();
+}
+
+/// Moves the latest deletes into the table, so that a compaction does not copy their records.
+/// Returns true once they are there, or if the table cannot take them.
+bool LogStore::prepare_compaction() {
+  if (checkpointer_.committed() >= compact_from_ || data_.overlay_records() == 0) return true;
+  if (checkpointer_.full() || health_.state() == StoreState::stopped) return true;
+  freeze();
+  return false;
 }
 
 LogStore::News LogStore::news() const {
@@ -279,6 +313,7 @@ void LogStore::close(std::move_only_function<void()> done) {
   check(!is_closing_, "a store is closed once");
   is_closing_ = true;
   schedule_.stop_holding();
+  compactor_.cancel();
   close_done_ = std::move(done);
   close_timer_.start(Duration::zero());
 }

@@ -9,11 +9,13 @@
 
 #include "storage/engine/checkpoint_schedule.h"
 #include "storage/engine/checkpointer.h"
+#include "storage/engine/compactor.h"
 #include "storage/engine/damaged_partitions.h"
 #include "storage/engine/log_store_options.h"
 #include "storage/engine/shard_data.h"
 #include "storage/engine/store_health.h"
 #include "storage/engine/store_recovery.h"
+#include "storage/engine/table_room.h"
 #include "storage/engine/tree_deepening.h"
 #include "storage/log/committer.h"
 #include "storage/single_timer.h"
@@ -57,6 +59,8 @@ class LogStore final : public Store {
   [[nodiscard]] StoreStatus status() const override;
   [[nodiscard]] Backlog backlog() const override;
   [[nodiscard]] Result<LogPosition> clear_damage(PartitionId partition) override;
+  void compact(const CompactionTurn& turn) override;
+  bool cancel_compaction() override;
   void close(std::move_only_function<void()> done) override;
 
   /// Writes this turn's appends to the log, or hands them to the commit thread, and ends the
@@ -85,6 +89,7 @@ class LogStore final : public Store {
   void on_progress();
   void recycle_log();
   void update_health();
+  [[nodiscard]] bool prepare_compaction();
   void continue_close();
 
   /// The log positions and the health of the store. The store calls the progress handler whenever
@@ -105,6 +110,9 @@ class LogStore final : public Store {
   TreeDeepening deepening_;
   DamagedPartitions damaged_;
   StoreHealth health_;
+  TableRoom room_;
+  Compactor compactor_;
+  LogPosition compact_from_;  // a compaction begins when the table has the log up to here
   std::unique_ptr<Committer> committer_;  // writes and syncs the log; null until it is recovered
   std::string recovery_note_;
   std::function<void()> handler_;

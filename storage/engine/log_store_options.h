@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -65,8 +66,24 @@ struct LogStoreOptions {
   /// The space to keep free in the table. With less than this, the store accepts only erasures. Two
   /// rules adjust this reserve, in this order:
   /// - It is lowered to at most an eighth of the table's capacity.
-  /// - It is raised to at least what the overlays' data will need, so that all accepted writes fit.
+  /// - It is raised to at least `delete_room_bytes` and what the overlays' data will need, so that
+  ///   all accepted writes fit.
   std::uint64_t table_reserve_bytes = limits::map_reserve_bytes;
+  /// The disk space that the table takes in advance, so that deletes work when another program
+  /// fills the disk. It also takes what the overlays will need. If this is 0, it takes nothing.
+  std::uint64_t delete_room_bytes = 0;
+  /// Begins the message of a write that is refused for lack of room, and names the node.
+  std::string refusal_prefix{};
+
+  /// Sets the sizes of the log and of the room for deletes. `disk_bytes` is this shard's share of
+  /// the disk's capacity.
+  void fit_to_disk(std::uint64_t disk_bytes) {
+    constexpr std::uint64_t mib = 1U << 20;
+    segment_bytes =
+        std::clamp<std::uint64_t>(disk_bytes / 20 / mib * mib, 2 * mib, limits::log_segment_bytes);
+    batch_bytes = std::min(batch_bytes, segment_bytes / 4);
+    delete_room_bytes = std::clamp<std::uint64_t>(disk_bytes / 20 / mib * mib, 3 * mib, 8 * mib);
+  }
 };
 
 }  // namespace coterie

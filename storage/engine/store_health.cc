@@ -9,8 +9,8 @@ void StoreHealth::enter(StoreState state, std::string reason) {
   reason_ = std::move(reason);
 }
 
-bool StoreHealth::update(const Committer& committer, const Checkpointer& checkpointer) {
-  if (state_ == StoreState::stopped) return false;
+void StoreHealth::update(const Committer& committer, const Checkpointer& checkpointer) {
+  if (state_ == StoreState::stopped) return;
   if (const auto& failure = committer.failure()) {
     stop("the log could not be written, so the shard has stopped: " + failure->message);
   } else if (const auto& failed = checkpointer.failure()) {
@@ -18,15 +18,55 @@ bool StoreHealth::update(const Committer& committer, const Checkpointer& checkpo
   } else if (const auto& full = committer.full()) {
     enter(StoreState::read_only, "the disk is full: " + full->message);
   } else if (const auto& no_room = checkpointer.full()) {
-    enter(StoreState::read_only, "there is no room for a checkpoint: " + no_room->message);
+    enter(StoreState::read_only, "the disk has no room for a checkpoint: " + no_room->message);
   } else if (is_table_nearly_full()) {
     enter(StoreState::read_only,
           "the disk or the LMDB map is full, except for the space that is reserved for deletes");
-    return true;
   } else {
     enter(StoreState::healthy, "");
   }
-  return false;
+}
+
+Result<void> StoreHealth::check_room(std::span<const Write> writes) const {
+  for (const Write& write : writes) {
+    if (!write.value) continue;
+    if (state_ == StoreState::read_only) {
+      if (needs_room(write)) return refuse(reason_);
+      // The last part of the reserve is for the writes that certainly free space.
+      if (write.uses_reserve && table_.free_bytes() < options_.delete_room_bytes / 3) {
+        return refuse("the disk is full, including most of the space that is reserved for deletes");
+      }
+    }
+    if (!has_room_for(write)) {
+      return refuse("the disk is too full for a record of " + std::to_string(write.value->size()) +
+                    " bytes");
+    }
+  }
+  return {};
+}
+
+std::unexpected<Error> StoreHealth::refuse(const std::string& why) const {
+  return fail(ErrorCode::read_only, options_.refusal_prefix + why);
+}
+
+bool StoreHealth::has_room_for(const Write& write) const {
+  constexpr std::size_t page_bytes = 4096;
+  const std::size_t bytes = write.value ? write.value->size() : 0;
+  if (bytes < page_bytes || options_.delete_room_bytes == 0) return true;
+  // A batch that exceeds a segment needs a file of its own. If the disk had no room for that file,
+  // all later writes would wait behind the batch, even deletes.
+  const std::size_t batch_bytes = bytes + options_.batch_bytes + page_bytes;
+  if (batch_bytes > options_.segment_bytes &&
+      files_.free_bytes().value_or(UINT64_MAX) < batch_bytes) {
+    return false;
+  }
+  return !needs_room(write) || table_.free_bytes_for(bytes) >= promised_bytes(bytes);
+}
+
+/// Returns the room that the table needs for deletes, for the overlays, and for `more_bytes` of new
+/// data. LMDB's pages are about two thirds full, so data takes one and a half times its size.
+std::uint64_t StoreHealth::promised_bytes(std::size_t more_bytes) const {
+  return options_.delete_room_bytes + (data_.overlay_bytes() + more_bytes) * 3 / 2;
 }
 
 bool StoreHealth::is_table_nearly_full() const {
@@ -35,9 +75,12 @@ bool StoreHealth::is_table_nearly_full() const {
   // An eighth of the table's capacity (used plus free bytes). Dividing before adding avoids an
   // overflow.
   const auto whole = free / part + table_.used_bytes() / part;
-  // Leave room for checkpointing the overlay. LMDB's pages are about two thirds full, so new data
-  // takes one and a half times its size.
-  return free < std::max(std::min(table_reserve_bytes_, whole), data_.overlay_bytes() * 3 / 2);
+  // The store counts as full before it must refuse values of a usual size.
+  const auto reserve = std::max(std::min(options_.table_reserve_bytes, whole),
+                                promised_bytes(options_.delete_room_bytes / 16));
+  // Deleting small values frees hardly any page, but leaves gaps that new records can fill. These
+  // may also land elsewhere, so the gaps stand in for only a third of the reserve.
+  return free < reserve - std::min(table_.sizes().gap_bytes, reserve / 3);
 }
 
 }  // namespace coterie

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <utility>
 
 #include "storage/engine/checkpointer.h"
+#include "storage/engine/log_store_options.h"
 #include "storage/engine/shard_data.h"
 #include "storage/log/committer.h"
 #include "storage/store.h"
@@ -15,15 +17,17 @@ namespace coterie {
 /// Decides whether a store accepts writes and, if it does not, gives the reason.
 class StoreHealth {
  public:
-  /// `table_reserve_bytes` is the space to keep free in the table. With less free space, the store
-  /// accepts only erasures (see LogStoreOptions).
-  StoreHealth(const Table& table, const ShardData& data, std::uint64_t table_reserve_bytes)
-      : table_(table), data_(data), table_reserve_bytes_(table_reserve_bytes) {}
+  /// The arguments must outlive this object.
+  StoreHealth(const LogStoreParts& parts, const ShardData& data, const LogStoreOptions& options)
+      : files_(parts.files), table_(parts.table), data_(data), options_(options) {}
 
-  /// Updates state() and reason(). Returns true if the store is read_only solely because the table
-  /// is out of space. The caller must then call update() again later: a read-only store attempts no
-  /// writes, so it would not otherwise notice that space has been freed.
-  bool update(const Committer& committer, const Checkpointer& checkpointer);
+  /// Updates state() and reason(). While the store is read_only, the caller must call this again
+  /// from time to time: such a store attempts no writes, so it would not notice that space has been
+  /// freed.
+  void update(const Committer& committer, const Checkpointer& checkpointer);
+  /// Fails with read_only if there is no room for the writes. Even a healthy store may have none
+  /// for a large value.
+  [[nodiscard]] Result<void> check_room(std::span<const Write> writes) const;
   /// Stops the store permanently.
   void stop(std::string reason) { enter(StoreState::stopped, std::move(reason)); }
 
@@ -34,10 +38,14 @@ class StoreHealth {
  private:
   void enter(StoreState state, std::string reason);
   [[nodiscard]] bool is_table_nearly_full() const;
+  [[nodiscard]] bool has_room_for(const Write& write) const;
+  [[nodiscard]] std::uint64_t promised_bytes(std::size_t more_bytes) const;
+  [[nodiscard]] std::unexpected<Error> refuse(const std::string& why) const;
 
+  const FileSystem& files_;
   const Table& table_;
   const ShardData& data_;
-  const std::uint64_t table_reserve_bytes_;
+  const LogStoreOptions& options_;
   StoreState state_ = StoreState::healthy;
   std::string reason_;
 };

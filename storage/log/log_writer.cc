@@ -264,6 +264,11 @@ Result<void> LogWriter::drop_odd_spares() {
 
 Result<void> LogWriter::replenish() {
   while (spares_.size() < reserve_segments) {
+    // A spare must not take the last bytes, because deleting a bucket needs a small file.
+    const std::uint64_t needed_bytes = options_.segment_bytes + options_.segment_bytes / 8;
+    if (files_.free_bytes().value_or(UINT64_MAX) < needed_bytes) {
+      return fail(ErrorCode::read_only, "there is no room for another log segment");
+    }
     auto created = create_segment(options_.segment_bytes);
     if (!created) return std::unexpected(std::move(created).error());
     spares_.push_back(std::move(*created));

@@ -1,17 +1,16 @@
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <utility>
 
+#include "storage/table/lmdb_copy.h"
+#include "storage/table/lmdb_file.h"
 #include "storage/table/table.h"
-
-// Declared here so that our headers need not include lmdb.h.
-struct MDB_env;
-struct MDB_txn;
 
 namespace coterie {
 
@@ -30,7 +29,7 @@ class LmdbTable final : public Table {
     /// map_bytes limits the table.
     std::function<std::uint64_t()> disk_free = nullptr;
   };
-  static constexpr std::uint16_t format_version = 1;
+  static constexpr std::uint16_t format_version = lmdb::format_version;
 
   /// Opens the table, or creates it. Errors: io, corrupt, unsupported_version (a newer build wrote
   /// the table).
@@ -47,36 +46,50 @@ class LmdbTable final : public Table {
                                   const Store::Visitor& visit) const override;
   [[nodiscard]] bool touch(Wanted& wanted) const override;
   void end_read() override;
-  [[nodiscard]] std::uint64_t used_bytes() const override { return used_bytes_; }
-  [[nodiscard]] std::uint64_t free_bytes() const override;
+  [[nodiscard]] std::uint64_t used_bytes() const override;
+  [[nodiscard]] std::uint64_t free_bytes() const override { return free_bytes_for(0); }
   [[nodiscard]] std::uint64_t entries(Space space) const override;
+  [[nodiscard]] Sizes sizes() const override;
+  [[nodiscard]] std::uint64_t free_bytes_for(std::size_t value_bytes) const override;
+  [[nodiscard]] std::uint64_t disk_free_bytes() const override;
+  void set_aside(std::uint64_t bytes, bool gives_back) override;
+  /// The last step needs an end_read() since the step before.
+  [[nodiscard]] Result<double> compact_step() override;
+  void cancel_compaction() override;
 
  private:
-  LmdbTable(MDB_env* environment, const Options& options);
-  /// Returns the table's path as a pointer that LMDB can keep. If an assertion of LMDB fails, our
-  /// handler gets the path from LMDB and prints it.
-  [[nodiscard]] void* directory() { return const_cast<std::string*>(&options_.directory); }
-  [[nodiscard]] Result<void> open_databases();
-  [[nodiscard]] Result<void> apply(MDB_txn* transaction, std::span<const Entry> entries) const;
-  [[nodiscard]] Result<void> apply_space(MDB_txn* transaction, Space space,
-                                         std::span<const Entry> entries) const;
+  explicit LmdbTable(Options options) : options_(std::move(options)) {}
+  [[nodiscard]] bool make_room(const Error& why);
   [[nodiscard]] Result<void> measure();
+  [[nodiscard]] Result<void> begin_copy();
+  [[nodiscard]] Result<void> take_copy();
+  void lose_copy(const Error& why);
+  [[nodiscard]] std::shared_ptr<lmdb::File> current_file() const;
+  void follow_file() const;
+  void drop_reader() const;
   [[nodiscard]] Result<MDB_txn*> reader() const;
   [[nodiscard]] std::unexpected<Error> refuse_read(int code, const char* doing) const;
 
-  MDB_env* environment_;
   const Options options_;
-  std::array<unsigned, spaces> databases_{};
-  unsigned own_database_ = 0;
+  // Only the thread that commits changes these two fields, so it reads them without the mutex.
+  mutable std::mutex mutex_;
+  std::shared_ptr<lmdb::File> file_;
+  lmdb::Measures measures_;
+  std::atomic<std::uint64_t> commits_ = 0;
+
   // The event loop's read transaction. It is reused across calls, and renewed after a commit.
+  mutable std::shared_ptr<lmdb::File> read_file_;
   mutable MDB_txn* reader_ = nullptr;
   mutable bool is_reading_ = false;
   mutable std::uint64_t reader_commits_ = 0;
-  std::atomic<std::uint64_t> commits_ = 0;
-  std::atomic<std::uint64_t> used_bytes_ = 0;
-  // The total size of the file's free pages, which later commits can reuse.
-  std::atomic<std::uint64_t> unused_bytes_ = 0;
-  std::array<std::atomic<std::uint64_t>, spaces> entries_{};
+
+  // Only the thread that commits uses the fields below.
+  bool has_fresh_free_pages_ = true;  // the last commit may have freed pages
+  std::unique_ptr<lmdb::Copy> copy_;
+  bool has_lent_aside_ = false;  // the copy uses the space that the file had set aside
+  Result<void> copy_trouble_;
+  std::shared_ptr<lmdb::File> old_file_;  // replaced by its copy, but perhaps still being read
+  Result<void> lasting_;                  // an error after which no commit would be durable
 };
 
 }  // namespace coterie

@@ -51,6 +51,36 @@ class Table {
   /// Returns how many more bytes can be used before commits fail.
   [[nodiscard]] virtual std::uint64_t free_bytes() const = 0;
   [[nodiscard]] virtual std::uint64_t entries(Space space) const = 0;
+
+  // The methods below concern the table's file. Their defaults fit a table that has none.
+
+  struct Sizes {
+    std::uint64_t file_bytes = 0;
+    /// An estimate of how much smaller a compaction makes the file.
+    std::uint64_t reclaimable_bytes = 0;
+    /// The room that deletes have left in pages that are still in use. free_bytes() does not count
+    /// it, because only keys that belong into these pages can use it.
+    std::uint64_t gap_bytes = 0;
+  };
+  [[nodiscard]] virtual Sizes sizes() const { return {.file_bytes = used_bytes()}; }
+  /// Returns the part of free_bytes() that values of this size can use. A large value needs
+  /// consecutive free pages.
+  [[nodiscard]] virtual std::uint64_t free_bytes_for(std::size_t /*value_bytes*/) const {
+    return free_bytes();
+  }
+  /// Returns the free space on the disk, which the table shares with the log.
+  [[nodiscard]] virtual std::uint64_t disk_free_bytes() const { return UINT64_MAX; }
+
+  // Call the following methods on the checkpoint thread.
+
+  /// Takes disk space for `bytes` of growth, or as much of it as there is, so that no other program
+  /// can use it up. If `gives_back`, space far beyond that goes back to the file system.
+  virtual void set_aside(std::uint64_t /*bytes*/, bool /*gives_back*/) {}
+  /// Does a short step of a compaction, and begins one if none is under way. Commits may come
+  /// between the steps. Returns the progress, which is 1 at the end. An error ends the compaction,
+  /// and the table keeps all its data. Errors: read_only (no room for a copy), corrupt, io.
+  [[nodiscard]] virtual Result<double> compact_step() { return 1.0; }
+  virtual void cancel_compaction() {}
 };
 
 }  // namespace coterie

@@ -1,5 +1,6 @@
 test('unit storage', executable('unit_storage',
   'forgetful_disk.cc', 'rig.cc', 'store_contract_test.cc',
+  'engine/compaction_test.cc',
   'engine/log_damage_test.cc', 'engine/log_store_commit_test.cc', 'engine/log_store_crash_test.cc',
   'engine/log_store_full_test.cc', 'engine/log_store_open_test.cc', 'engine/log_store_test.cc',
   'log/log_format_test.cc', 'log/log_writer_test.cc',

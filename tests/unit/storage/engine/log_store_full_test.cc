@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 
+#include "storage/table/lmdb_table.h"
 #include "tests/unit/storage/rig.h"
+#include "tests/unit/storage/temporary_directory.h"
 
 // Tests of a LogStore whose disk or table is full.
 
@@ -52,7 +54,8 @@ TEST_CASE("a full disk refuses puts, takes erasures, loses nothing and clears by
   CHECK(rig.store->synced() == rig.store->last());
   CHECK(rig.state() == StoreState::read_only);
 
-  // The disk is still full, so another try changes nothing.
+  // The disk is still full, also for a checkpoint, so another try changes nothing.
+  rig.memory_table.set_capacity(0);
   rig.timers.advance(rig.options.full_retry);
   rig.settle();
   CHECK(rig.state() == StoreState::read_only);
@@ -60,6 +63,7 @@ TEST_CASE("a full disk refuses puts, takes erasures, loses nothing and clears by
   bool told = false;
   rig.store->set_progress_handler([&]() { told = true; });
   rig.disk.set_capacity(UINT64_MAX);
+  rig.memory_table.set_capacity(UINT64_MAX);
   rig.timers.advance(rig.options.full_retry);
   rig.settle();
   CHECK(told);
@@ -194,7 +198,7 @@ TEST_CASE("a checkpoint makes room on a full disk") {
   rig.open();
   rig.disk.set_capacity(10 * rig.options.segment_bytes);
   const auto taken = fill(rig, 0);
-  rig.timers.advance(rig.options.overlay_age);
+  rig.timers.advance(rig.options.full_retry);
   rig.settle();
   CHECK(rig.state() == StoreState::healthy);
   CHECK(fill(rig, taken) > 10);
@@ -312,6 +316,67 @@ TEST_CASE("puts stop before the overlay has more than the table has room for") {
   CHECK(rig.store->status().overlay_records == 0);
   CHECK(rig.memory_table.used_bytes() > 10000);
   CHECK(try_put(rig, taken));
+}
+
+TEST_CASE("deletes get into a full LMDB table, although each of them copies a page") {
+  const TemporaryDirectory directory;
+  auto table = LmdbTable::open({.directory = directory.path, .map_bytes = 1U << 20});
+  REQUIRE(table);
+  Rig rig;
+  rig.table = table->get();
+  rig.options.overlay_records = 1000000;
+  rig.options.checkpoint_part = 1000000;
+  rig.open();
+  const auto wait = [&rig] {
+    rig.timers.advance(rig.options.full_retry);
+    rig.settle();
+  };
+  std::uint64_t taken = 0;
+  for (; rig.state() == StoreState::healthy; wait()) taken += fill(rig, taken);
+  CHECK(taken > 2000);
+  for (std::uint64_t number = 0; number < taken; ++number) {
+    if (number % 8 != 0) rig.erase(number);
+  }
+  for (int seconds = 0; seconds < 3; ++seconds) wait();
+  CHECK(rig.state() == StoreState::healthy);
+  CHECK(rig.store->status().overlay_records == 0);
+  rig.kill();
+  rig.open();
+  CHECK(everything(*rig.store, Space::records).size() == (taken + 7) / 8);
+  check_trees(*rig.store);
+  rig.kill();
+}
+
+TEST_CASE("the last of the reserve is only for writes that free space") {
+  Rig rig;
+  rig.options.delete_room_bytes = 30000;
+  rig.options.refusal_prefix = "node a: ";
+  rig.memory_table.set_capacity(20000);
+  rig.open();
+  CHECK(try_put(rig, 1).error().message.starts_with("node a: the disk"));
+  auto write = record_write(*rig.store, 1, std::pair(1, std::string("value")));
+  write.uses_reserve = true;
+  CHECK(rig.store->append({&write, 1}));
+  rig.memory_table.set_capacity(5000);
+  write = record_write(*rig.store, 2, std::pair(1, std::string("value")));
+  write.uses_reserve = true;
+  CHECK(rig.store->append({&write, 1}).error().code == ErrorCode::read_only);
+  rig.erase(1);
+}
+
+TEST_CASE("a value that the table or the log has no room for is refused, and blocks nothing") {
+  Rig rig;
+  rig.options.delete_room_bytes = 1000;
+  rig.open();
+  SUBCASE("the table") {
+    rig.memory_table.set_capacity(10000);
+  }
+  SUBCASE("the log") {
+    rig.disk.set_capacity(0);
+  }
+  auto write = record_write(*rig.store, 1, std::pair(1, std::string(9000, 'v')));
+  CHECK(rig.store->append({&write, 1}).error().code == ErrorCode::read_only);
+  rig.put_synced(2, 1);
 }
 
 TEST_CASE("room in the table is noticed though no write is taken") {

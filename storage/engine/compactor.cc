@@ -1,0 +1,76 @@
+#include "storage/engine/compactor.h"
+
+#include <chrono>
+#include <utility>
+
+namespace coterie {
+namespace {
+
+constexpr auto compaction_look_again = std::chrono::milliseconds(20);
+
+std::unexpected<Error> compaction_cancelled() {
+  return fail(ErrorCode::closed, "the compaction was cancelled");
+}
+
+}  // namespace
+
+Compactor::Compactor(Parts parts)
+    : parts_(std::move(parts)), timer_(parts_.timers, [this] { try_to_begin(); }) {}
+
+Compactor::~Compactor() {
+  *alive_ = false;
+  if (status_.state == Compaction::State::running) *turn_ = false;
+}
+
+void Compactor::start(const CompactionTurn& turn) {
+  turn_ = turn;
+  is_cancelled_ = false;
+  status_ = {.state = Compaction::State::waiting, .bytes_before = parts_.table.sizes().file_bytes};
+  timer_.start(Duration::zero());
+}
+
+bool Compactor::cancel() {
+  if (!is_under_way()) return false;
+  is_cancelled_ = true;
+  return true;
+}
+
+void Compactor::try_to_begin() {
+  if (is_cancelled_) return end(compaction_cancelled());
+  if (!parts_.is_table_current() || turn_->exchange(true)) {
+    return timer_.start(compaction_look_again);
+  }
+  status_ = {.state = Compaction::State::running, .bytes_before = parts_.table.sizes().file_bytes};
+  submit_step();
+}
+
+void Compactor::submit_step() {
+  auto result = std::make_shared<Result<double>>(compaction_cancelled());
+  parts_.checkpoint.submit(
+      [&table = parts_.table, result, is_cancelled = is_cancelled_] {
+        if (is_cancelled) return table.cancel_compaction();
+        *result = table.compact_step();
+      },
+      [this, alive = alive_, result] {
+        if (!*alive) return;
+        // The table can close its old file only when the loop no longer reads it.
+        parts_.table.end_read();
+        if (!*result || **result >= 1) return end(*result);
+        status_.progress = **result;
+        submit_step();
+      });
+}
+
+void Compactor::end(const Result<double>& result) {
+  if (status_.state == Compaction::State::running) *turn_ = false;
+  status_.bytes_after = parts_.table.sizes().file_bytes;
+  status_.state = result ? Compaction::State::done : Compaction::State::failed;
+  if (result) {
+    status_.progress = 1;
+  } else {
+    status_.failure = result.error().message;
+  }
+  parts_.on_end();
+}
+
+}  // namespace coterie
