@@ -218,6 +218,8 @@ struct ReplicaWrite {
   NodeId intended;
   /// How many owners must hold the record before the hint may be erased. Used only with `intended`.
   std::uint8_t owners = 0;
+  /// Only for registers and their pages; see RegisterPrepare::uses_reserve.
+  bool uses_reserve = false;
 };
 
 struct ReplicaWriteReply {

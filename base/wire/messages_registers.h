@@ -46,6 +46,8 @@ struct RegisterPrepare {
   ReplicaScope scope;
   BytesView key;
   Attempt attempt;
+  /// True if the attempt adds no data of clients, so that an owner with a full disk takes part.
+  bool uses_reserve = false;
 };
 
 struct RegisterPrepareReply {

@@ -17,6 +17,7 @@ constexpr SealedFile identity_file{
     .advice = "restore it from a backup of this node, or replace the node with an empty one"};
 constexpr std::string_view ballast_path = "ballast";
 constexpr std::uint64_t ballast_bytes = 4ULL << 20;
+constexpr std::uint64_t least_ballast_bytes = 64ULL << 10;
 /// If the disk is full, the node stores its incarnation in the name of an empty file, which begins
 /// with this prefix. Even a full disk has room for an empty file, but not for a new identity file.
 constexpr std::string_view noted_prefix = "incarnation-";
@@ -89,10 +90,17 @@ void settle_incarnation(FileSystem& files) {
 void keep_ballast(FileSystem& files) {
   const std::string path(ballast_path);
   const auto room = files.free_bytes();
-  if (files.open(path, FileSystem::Mode::read) || !room || *room < 4 * ballast_bytes) return;
+  if (!room || *room < least_ballast_bytes * 2) return;
+  const bool is_room_short = *room < 4 * ballast_bytes;
+  if (const auto old = files.open(path, FileSystem::Mode::read)) {
+    if (is_room_short || (*old)->size().value_or(0) >= ballast_bytes) return;
+  }
   settle_incarnation(files);
+  // On a nearly full disk, half of the room stays free, so that the ballast is not given up at
+  // once.
+  const std::uint64_t bytes = std::min(ballast_bytes, *room / 2);
   auto file = files.open(path, FileSystem::Mode::create);
-  if (!file || !(*file)->preallocate(ballast_bytes)) give_up_ballast(files);
+  if (!file || !(*file)->preallocate(bytes)) give_up_ballast(files);
 }
 
 void give_up_ballast(FileSystem& files) {

@@ -21,6 +21,7 @@ Draft::Draft(Register base, const Options& options)
     : now_(options.now),
       floor_(options.floor),
       default_time_to_live_ms_(options.default_time_to_live_ms),
+      no_room_(options.no_room),
       register_(std::move(base)),
       pages_(register_, {.key = options.key,
                          .floor = options.floor,
@@ -116,6 +117,7 @@ bool Draft::is_changed() const {
 
 Result<void> Draft::check_change(std::size_t reply_bytes) const {
   if (pages_.error()) return std::unexpected(*pages_.error());
+  if (no_room_ != nullptr && pages_.has_grown()) return std::unexpected(*no_room_);
   if (pages_.change_bytes() + reply_bytes <= limits::register_change_bytes) return {};
   return fail(ErrorCode::too_large, "one change may touch at most " +
                                         std::to_string(limits::register_change_bytes) +

@@ -31,6 +31,8 @@ class Draft {
     BytesView key;
     std::uint64_t stored_through = 0;
     PageSource source;
+    /// If set, a change that adds data fails with this error. It must outlive the draft.
+    const Error* no_room = nullptr;
   };
 
   /// Starts the draft from the contents of `base` and removes up to limits::register_step expired
@@ -93,8 +95,8 @@ class Draft {
   /// Returns true if the current change has written anything.
   [[nodiscard]] bool has_written() const { return has_written_; }
   /// Checks whether the current change can be completed with finish(). `reply_bytes` is the size of
-  /// the reply that is stored with the change. Errors: too_large, corrupt (a required page is
-  /// missing on every owner).
+  /// the reply that is stored with the change. Errors: too_large, Options::no_room, corrupt (a
+  /// required page is missing on every owner).
   [[nodiscard]] Result<void> check_change(std::size_t reply_bytes) const;
   /// Ends the current change. All its writes get one revision.
   void finish();
@@ -115,6 +117,7 @@ class Draft {
   std::uint64_t floor_;
   std::uint64_t revision_base_ = 0;
   std::uint64_t default_time_to_live_ms_;
+  const Error* no_room_;
   Register register_;  // the register without its B-tree, which is in pages_ until close()
   Pages pages_;
   PageTree tree_;

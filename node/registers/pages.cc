@@ -157,6 +157,24 @@ void Pages::undo() {
   finish();
 }
 
+bool Pages::has_grown() const {
+  // Dropped pages were not read, so their size is unknown. Assume that they outweigh the rest.
+  if (dropped_.size() > finished_drops_) return false;
+  // A time to live does not count, because it helps to free space.
+  const auto record_bytes = [](const Page& page) {
+    std::size_t bytes = 0;
+    for (const RegisterEntry& entry : page.entries) bytes += bytes_of(entry) - entry.owns.size();
+    return bytes;
+  };
+  std::size_t bytes_before = 0;
+  std::size_t bytes_now = 0;
+  for (const auto& [changed, before] : saved_) {
+    bytes_before += record_bytes(before.page);
+    bytes_now += record_bytes(changed->page);
+  }
+  return bytes_now > bytes_before;
+}
+
 std::size_t Pages::change_bytes() const {
   std::size_t bytes = 0;
   for (const auto& [changed, before] : saved_) bytes += bytes_of(changed->page);

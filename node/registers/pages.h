@@ -82,6 +82,8 @@ class Pages {
 
   /// Returns the size of the pages that the current change has touched.
   [[nodiscard]] std::size_t change_bytes() const;
+  /// Returns true if the current change has added more bytes of records than it has removed.
+  [[nodiscard]] bool has_grown() const;
   /// Returns the total size of the changed pages that must stay inside the register's own record
   /// (Register::held). Only finished changes count.
   [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }

@@ -122,7 +122,8 @@ Orders Proposer::decide(Basis basis) {
                .page_bytes = situation_.page_bytes,
                .key = key_,
                .stored_through = stored_through_,
-               .source = [this](const PageName& name) { return page(name); }});
+               .source = [this](const PageName& name) { return page(name); },
+               .no_room = situation_.no_room ? &*situation_.no_room : nullptr});
   const bool must_propose = calls_.run(draft) || is_tidying_ || basis == Basis::promised;
   if (must_propose) draft.pages().erase_dropped();
   const bool may_be_old = basis == Basis::guessed || basis == Basis::leased;

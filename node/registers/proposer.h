@@ -36,6 +36,8 @@ struct Situation {
   std::size_t held_bytes = limits::register_held_bytes;
   /// How many counters a new ballot skips.
   std::uint64_t lead = 0;
+  /// If set, the owners' disks are full. Calls that would add data then fail with this error.
+  std::optional<Error> no_room{};
 };
 
 /// What the caller must do after an event.
@@ -99,6 +101,12 @@ class Proposer {
   /// Aborts the current attempt. Its client calls are retried in the next attempt. Call this when
   /// the ring has changed or the attempt has timed out.
   [[nodiscard]] Orders give_up();
+  /// Makes the next attempt go on with the cleanup that give_up() has ended.
+  void resume_tidying() { is_tidying_ = true; }
+  /// Returns true if the other owners of the last attempt are a quorum.
+  [[nodiscard]] bool can_do_without(transition::Places owners) const {
+    return quorum_.is_reachable_without(owners);
+  }
 
   /// Returns true if no attempt to read or change the register is in progress.
   [[nodiscard]] bool is_idle() const { return phase_ == Phase::idle; }

@@ -252,6 +252,7 @@ void Shard::on_store_progress() {
   const auto status = env_.store.status();
   if (status.state != reported_state_) {
     reported_state_ = status.state;
+    upkeep_.purge().set_disk_full(status.state == StoreState::read_only);
     const std::string which = "shard " + std::to_string(options_.shard.value);
     if (status.state == StoreState::healthy) {
       env_.log.info("storage", which + " accepts writes again");

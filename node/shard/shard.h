@@ -107,6 +107,8 @@ class Shard final : public TransportHandler {
 
   /// Returns the purge component, so that admin commands can start, pause or resume it.
   [[nodiscard]] transfer::Purge& purge() { return upkeep_.purge(); }
+  /// Returns the store, so that admin commands can compact it.
+  [[nodiscard]] Store& store() { return env_.store; }
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
   [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }
   /// Returns this shard's incoming streams, so that their rate limit can be set.

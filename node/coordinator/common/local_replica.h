@@ -117,8 +117,7 @@ class LocalReplica {
                                                  Tag /*tag*/) {
     return fail(ErrorCode::refused, "this node keeps no registers");
   }
-  [[nodiscard]] virtual Result<LocalMerged> accept(const wire::ReplicaScope& /*scope*/,
-                                                   BytesView /*key*/, BytesView /*record*/,
+  [[nodiscard]] virtual Result<LocalMerged> accept(const wire::ReplicaWrite& /*message*/,
                                                    Tag /*tag*/) {
     return fail(ErrorCode::refused, "this node keeps no registers");
   }

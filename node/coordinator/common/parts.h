@@ -62,6 +62,9 @@ using Carried = std::function<bool(PartitionId)>;
 
 /// If too few owners can be reached, the client is told to retry after this time.
 inline constexpr std::uint32_t unavailable_retry_ms = 100;
+/// If the disks of too many owners are full, the client is told to retry after this time. It is so
+/// long that clients report the error at once, instead of retrying until their deadline.
+inline constexpr std::uint32_t full_disk_retry_ms = 10000;
 
 struct Later;
 struct TagParts;

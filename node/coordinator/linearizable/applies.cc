@@ -58,13 +58,20 @@ Result<const registers::Function*> function_of(const wire::Apply& apply, const B
 }
 
 wire::RegisterPrepare prepare_of(const wire::ReplicaScope& scope, BytesView key,
-                                 const registers::Orders& orders) {
-  return {
-      .scope = scope, .key = key, .attempt = {orders.ballot.counter, orders.ballot.coordinator}};
+                                 const registers::Orders& orders, const FullOwners& full) {
+  return {.scope = scope,
+          .key = key,
+          .attempt = {orders.ballot.counter, orders.ballot.coordinator},
+          .uses_reserve = full.uses_reserve()};
 }
 
-BytesView record_of(const registers::Orders& orders, std::size_t page) {
-  return orders.pages.empty() ? orders.record : orders.pages[page].record;
+wire::ReplicaWrite write_of(const wire::ReplicaScope& scope, BytesView key,
+                            const registers::Orders& orders, std::size_t page,
+                            const FullOwners& full) {
+  return {.scope = scope,
+          .key = key,
+          .record = orders.pages.empty() ? orders.record : orders.pages[page].record,
+          .uses_reserve = full.uses_reserve()};
 }
 
 }  // namespace
@@ -194,9 +201,10 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
               .floor = replica::register_floor(active.generation),
               .now = now.wall,
               .local = local ? std::move(local->record) : Bytes(),
-              .last = last_ballots_.of(active.key),
+              .last = now.time < wary_until_ ? Ballot{} : last_ballots_.of(active.key),
               .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); },
-              .lead = lead_after(active.rounds_lost)}),
+              .lead = lead_after(active.rounds_lost),
+              .no_room = active.full.no_room()}),
          now);
 }
 
@@ -213,6 +221,7 @@ void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   if (!active.proposer.is_idle()) return;
   if (!active.proposer.chosen().is_none()) last_ballots_.note(active.key, active.proposer.chosen());
   active.rounds_lost = 0;
+  active.full.use_reserve(false);
   active.asked = Ask::nothing;
   if (!active.proposer.has_work()) return release(id, active);
   begin(id, active, now);
@@ -226,6 +235,7 @@ Applies::Orders Applies::pass_over_silent(Active& active) {
   for (std::uint8_t place = 0; place < active.owners.count; ++place) {
     if (((active.silent & active.awaited) >> place & 1) == 0) continue;
     active.awaited &= ~(1U << place);
+    active.full.on_absent(1U << place);
     if (auto next = active.proposer.on_refused(place); next.ask != Ask::nothing) return next;
   }
   return {};
@@ -238,6 +248,7 @@ Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Order
   forget_orders(active);
   active.asked = orders.ask;
   active.is_refused = false;
+  active.full.on_asked();
   if (orders.ask == Ask::accept) last_ballots_.forget(active.key);
   active.late_at = now.time + patience;
   parts_.timers.add(active.late_at,
@@ -249,6 +260,7 @@ Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Order
     active.orders.push_back(*order);
     if (orders.ask == Ask::accept) parts_.owner_times.on_proposed(*order, now.time);
     const std::uint32_t not_asked = ask_others(active, orders, page);
+    active.full.on_absent(not_asked);
     active.awaited = ((1U << active.owners.count) - 1) & ~not_asked & ~(1U << active.owners.self);
     for (std::uint8_t place = 0; place < active.owners.count; ++place) {
       auto next = (not_asked >> place & 1) != 0 ? active.proposer.on_refused(place) : Orders{};
@@ -282,8 +294,8 @@ std::uint32_t Applies::ask_others(Active& active, const Orders& orders, std::siz
     return send(
         wire::ReplicaRead{.scope = scope, .key = key, .digest_only = orders.ask == Ask::read});
   }
-  if (orders.ask == Ask::prepare) return send(prepare_of(scope, key, orders));
-  return send(wire::ReplicaWrite{.scope = scope, .key = key, .record = record_of(orders, page)});
+  if (orders.ask == Ask::prepare) return send(prepare_of(scope, key, orders, active.full));
+  return send(write_of(scope, key, orders, page, active.full));
 }
 
 /// Lets this node's own copy answer the Proposer's request. If the answer depends on data that is
@@ -306,15 +318,17 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
     return read->is_durable ? proposer.on_read(self, read->digest) : await_disk();
   }
   if (orders.ask == Ask::prepare) {
-    auto promised = parts_.local.promise(prepare_of(scope, key, orders), tag);
+    auto promised = parts_.local.promise(prepare_of(scope, key, orders, active.full), tag);
+    if (!promised) active.full.on_error(self, promised.error());
     if (!promised || !promised->is_granted) {
       return proposer.on_refused(self, {.counter = promised ? promised->promised : 0});
     }
     active.own_record = std::move(promised->record);
     return promised->is_durable ? proposer.on_promise(self, active.own_record) : await_disk();
   }
-  const auto accepted = parts_.local.accept(scope, key, record_of(orders, page), tag);
+  const auto accepted = parts_.local.accept(write_of(scope, key, orders, page, active.full), tag);
   if (!accepted) {
+    active.full.on_error(self, accepted.error());
     active.last_error = accepted.error().message;
     active.is_refused = true;
     return proposer.on_refused(self);
@@ -383,6 +397,7 @@ void Applies::on_error(const TagParts& tag, NodeId from, const Error& error, con
   if (active == nullptr) return;
   active->last_error = error.message;
   active->is_refused = true;
+  active->full.on_error(tag.owner, error);
   active->note_answer(tag.owner, now.time);
   if (error.code == ErrorCode::stale_configuration && error.generation == 0) {
     parts_.outbox.seek_epoch(from, error.epoch);
@@ -456,6 +471,7 @@ void Applies::on_late(std::uint64_t id, const Now& now) {
     active->asked = Ask::nothing;
     return begin(id, *active, now);
   }
+  active->full.on_absent(active->awaited);
   follow(id, active->proposer.give_up(), now);
 }
 
@@ -474,6 +490,7 @@ void Applies::on_ring(const Now& now) {
 
 /// Pauses before the next Paxos round, because the last one did not get enough votes.
 void Applies::rest(std::uint64_t id, Active& active, const Now& now) {
+  if (active.full.are_needed(active.proposer)) return meet_full_disks(id, active, now);
   ++parts_.counters.rounds_lost;
   ++active.rounds_lost;
   forget_orders(active);
@@ -483,11 +500,35 @@ void Applies::rest(std::uint64_t id, Active& active, const Now& now) {
                     make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::hedge}));
 }
 
+/// Repeats a round that owners with full disks have refused, this time without the calls that add
+/// data. If they refuse that as well, all calls fail at once.
+void Applies::meet_full_disks(std::uint64_t id, Active& active, const Now& now) {
+  wary_until_ = now.time + std::chrono::milliseconds(full_disk_retry_ms);
+  if (!active.full.uses_reserve()) {
+    active.full.use_reserve(true);
+    if (active.calls.empty()) active.proposer.resume_tidying();
+    forget_orders(active);
+    active.asked = Ask::nothing;
+    return begin(id, active, now);
+  }
+  for (const Waiting& call : std::exchange(active.calls, {})) {
+    const bool may_have_run = active.proposer.drop(call.request);
+    if (may_have_run) ++parts_.counters.unknown;
+    end(call, {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::read_only,
+               .message = active.full.refusal().message,
+               .retry_after_ms = full_disk_retry_ms});
+  }
+  release(id, active);
+}
+
 void Applies::answer(Active& active, Answer answer, const Now& now) {
   const auto found = std::ranges::find(active.calls, answer.request, &Waiting::request);
   if (found == active.calls.end()) return;
   Waiting call = std::move(*found);
   active.calls.erase(found);
+  if (!answer.result && answer.result.error().code == ErrorCode::read_only) {
+    answer.result.error().retry_after_ms = full_disk_retry_ms;
+  }
   if (!answer.result) return end(call, answer.result.error());
   --(call.client ? calls_ : repairs_);
   if (!call.client) return;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/coordinator/common/parts.h"
+#include "node/coordinator/linearizable/full_owners.h"
 #include "node/coordinator/linearizable/last_ballots.h"
 #include "node/coordinator/linearizable/watches.h"
 #include "node/registers/proposer.h"
@@ -99,6 +100,7 @@ class Applies {
     Instant late_at;
     unsigned rounds_lost = 0;  // how many Paxos rounds have failed since the last success
     std::string last_error;
+    FullOwners full;
 
     /// Notes that the owner with index `place` has answered. In the timing statistics (Waits) of
     /// each request on this register, the wait up to `now` is blamed on that owner.
@@ -138,6 +140,7 @@ class Applies {
   void forget_orders(Active& active);
   void end(const Waiting& call, const Error& error);
   void rest(std::uint64_t id, Active& active, const Now& now);
+  void meet_full_disks(std::uint64_t id, Active& active, const Now& now);
   void answer(Active& active, registers::Answer answer, const Now& now);
   void refuse(ClientHandle client, const Error& error);
   void release(std::uint64_t id, Active& active);
@@ -148,6 +151,9 @@ class Applies {
   Slab<Order> orders_;
   std::unordered_map<Bytes, std::uint64_t> by_key_;
   LastBallots last_ballots_;
+  // Until then, each change asks for promises first. So it learns of full disks before any owner
+  // has accepted it.
+  Instant wary_until_ = Instant::min();
   Watches watches_;
   registers::RequestNumber next_request_ = 1;
   std::size_t calls_ = 0;

@@ -92,6 +92,7 @@ void Puts::Operation::reset() {
   hints = 0;
   is_answered = false;
   last_error.clear();
+  full_disk.clear();
 }
 
 void Puts::Operation::note_silence(Instant now) {
@@ -391,6 +392,7 @@ void Puts::on_refusal(const TagParts& tag, NodeId from, const Error& error, cons
   }
   if (wait_for_ring(tag, *operation, error, now)) return;
   operation->last_error = error.message;
+  if (error.code == ErrorCode::read_only) operation->full_disk = error.message;
   vote(*operation, tag.owner, Vote::no);
   settle(tag.operation, *operation);
 }
@@ -490,7 +492,9 @@ void Puts::answer(const Operation& operation, ClientHandle client, bool is_weak)
 }
 
 void Puts::give_up(Operation& operation, std::string_view why) {
-  const Error error = unknown(why);
+  const bool is_disk_full = !operation.full_disk.empty();
+  Error error = unknown(is_disk_full ? operation.full_disk : why);
+  if (is_disk_full) error.retry_after_ms = full_disk_retry_ms;
   const Answering answering(parts_, operation.waits);
   for (const ClientHandle client : operation.clients) refuse(client, error);
   operation.is_answered = true;

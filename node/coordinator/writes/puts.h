@@ -86,6 +86,7 @@ class Puts {
     std::uint16_t hints = 0;
     bool is_answered = false;
     std::string last_error;
+    std::string full_disk;  // the refusal of an owner whose disk is full; empty if there is none
 
     void reset();
     /// For the put's latency statistics, counts the time up to `now` as spent waiting for a node

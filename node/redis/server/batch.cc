@@ -121,17 +121,20 @@ void Batch::send(Lane& lane) {
 }
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
+  const bool is_disk_full = !answer && answer.error().code == ErrorCode::read_only;
   if (answer && !answer->published.empty()) context_.publish(answer->published);
   if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
     for (const BytesView reply : answer->replies) answer_first(lane, reply);
     lane.most = 2 * answer->replies.size();
-  } else if (!answer && answer.error().code == ErrorCode::too_large && lane.sent > 1) {
-    // The request was too large and nothing was executed, so retry with half as many commands.
+  } else if (!answer && lane.sent > 1 &&
+             (answer.error().code == ErrorCode::too_large || is_disk_full)) {
+    // The request was too large, for a limit or for the disk, and nothing was executed. So retry
+    // with half as many commands.
     lane.most = lane.sent / 2;
   } else {
     const Bytes error =
         error_reply(answer ? Error{.message = "the owner's answer is malformed"} : answer.error());
-    if (!answer && retryable(answer.error().code)) has_given_up_ = true;
+    if (!answer && retryable(answer.error().code) && !is_disk_full) has_given_up_ = true;
     for (std::size_t i = 0; i < lane.sent; ++i) answer_first(lane, error);
   }
 }

@@ -120,6 +120,8 @@ Bytes error_reply(const Error& error) {
   switch (error.code) {
     case ErrorCode::unavailable:
       return error_reply("CLUSTERDOWN " + error.message);
+    case ErrorCode::read_only:
+      return error_reply("OOM command not allowed when the disk is full: " + error.message);
     case ErrorCode::overloaded:
     case ErrorCode::expired:
       return error_reply("TRYAGAIN " + error.message);

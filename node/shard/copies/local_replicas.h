@@ -73,10 +73,9 @@ class LocalReplicas final : public coordinator::LocalReplica {
                                          coordinator::Tag tag) override {
     return registers_.promise(message, tag);
   }
-  [[nodiscard]] Result<coordinator::LocalMerged> accept(const wire::ReplicaScope& scope,
-                                                        BytesView key, BytesView record,
+  [[nodiscard]] Result<coordinator::LocalMerged> accept(const wire::ReplicaWrite& message,
                                                         coordinator::Tag tag) override {
-    return registers_.accept(wire::ReplicaWrite{.scope = scope, .key = key, .record = record}, tag);
+    return registers_.accept(message, tag);
   }
   [[nodiscard]] Bytes stored_page(BytesView key) override { return registers_.stored_page(key); }
   void heard_of_purge(PartitionId partition, Generation purged) override {

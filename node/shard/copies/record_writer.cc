@@ -4,8 +4,22 @@
 
 #include "base/limits.h"
 #include "storage/records/record.h"
+#include "storage/records/register.h"
 
 namespace coterie {
+namespace {
+
+/// Returns true if the record is a tombstone, or a register or page whose records were all removed.
+bool holds_no_data(BytesView key, BytesView record) {
+  if (is_register(record)) {
+    const auto contents = decode_register(key, record);
+    return contents && !contents->accepted.is_none() && records_in(*contents) == 0;
+  }
+  const auto decoded = decode_record(key, record);
+  return decoded && std::ranges::all_of(decoded->siblings, &Sibling::is_delete);
+}
+
+}  // namespace
 
 Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
   write_.key.assign(replacement.key);
@@ -15,22 +29,26 @@ Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
   write_.new_leaf_hash = replacement.new_leaf_hash;
   write_.replaces_damaged = replacement.replaces_damaged;
   auto position = write(std::span(&write_, 1));
-  if (!position && position.error().code == ErrorCode::read_only &&
-      frees_room(replacement.key, replacement.record)) {
-    write_.frees_room = true;
-    position = write(std::span(&write_, 1));
-    write_.frees_room = false;
+  if (!position && position.error().code == ErrorCode::read_only) {
+    write_.frees_room = is_smaller(replacement);
+    write_.uses_reserve =
+        !write_.frees_room &&
+        (replacement.uses_reserve || holds_no_data(replacement.key, replacement.record));
+    if (!needs_room(write_)) position = write(std::span(&write_, 1));
+    write_.frees_room = write_.uses_reserve = false;
   }
   if (write_.value && write_.value->capacity() > limits::spare_buffer_bytes) write_.value.reset();
   return position;
 }
 
-/// Returns true if `record` is a tombstone, or is smaller than the record now stored under `key`.
-bool RecordWriter::frees_room(BytesView key, BytesView record) const {
-  const auto stored = store_.read(Space::records, key);
-  if (stored && stored->value && record.size() < stored->value->size()) return true;
-  const auto decoded = decode_record(key, record);
-  return decoded && std::ranges::all_of(decoded->siblings, &Sibling::is_delete);
+/// Returns true if the new record is smaller than the stored one. The promise for a delete counts
+/// as smaller: it adds only a ballot, and the delete must work when the reserve is spent.
+bool RecordWriter::is_smaller(const Replacement& replacement) const {
+  const auto stored = store_.read(Space::records, replacement.key);
+  if (!stored || !stored->value) return false;
+  const bool is_promise = replacement.old_leaf_hash == replacement.new_leaf_hash;
+  return replacement.record.size() < stored->value->size() ||
+         (is_promise && replacement.uses_reserve);
 }
 
 }  // namespace coterie

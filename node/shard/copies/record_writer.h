@@ -20,6 +20,7 @@ class RecordWriter {
     std::uint64_t old_leaf_hash = 0;
     std::uint64_t new_leaf_hash = 0;
     bool replaces_damaged = false;
+    bool uses_reserve = false;
   };
 
   explicit RecordWriter(Store& store) : store_(store) {}
@@ -28,12 +29,12 @@ class RecordWriter {
   /// Space::records. The batch may also change other spaces, for example to note the progress of an
   /// erasure. Errors: those of Store::append().
   [[nodiscard]] Result<LogPosition> write(std::span<Write> writes) { return store_.append(writes); }
-  /// Writes one record. A full store still takes a tombstone, or a record that is smaller than the
-  /// old one.
+  /// Writes one record. A full store still takes a record that is smaller than the old one. It also
+  /// takes tombstones and writes with `uses_reserve`, as long as its reserve lasts.
   [[nodiscard]] Result<LogPosition> replace(const Replacement& replacement);
 
  private:
-  [[nodiscard]] bool frees_room(BytesView key, BytesView record) const;
+  [[nodiscard]] bool is_smaller(const Replacement& replacement) const;
 
   Store& store_;
   Write write_;  // A member, so that replace() reuses its buffers.

@@ -31,7 +31,8 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
     const auto appended = held_.writer().replace({.key = message.key,
                                                   .record = promise->record,
                                                   .old_leaf_hash = hash,
-                                                  .new_leaf_hash = hash});
+                                                  .new_leaf_hash = hash,
+                                                  .uses_reserve = message.uses_reserve});
     if (!appended) return std::unexpected(appended.error());
     position = *appended;
   }
@@ -42,12 +43,15 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
 
 Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
   if (is_of_deleted_bucket(held_.epoch(), message.key)) return bucket_is_deleted();
-  if (auto ready = check_backlog(store_); !ready) return std::unexpected(ready.error());
+  const auto ready = check_backlog(store_);
   const auto found = held_.find_voter(message.scope, replica::Use::write);
   if (!found) return std::unexpected(found.error());
   auto& copy = **found;
   const auto stored = store_.read(Space::records, message.key);
   if (!stored) return std::unexpected(stored.error());
+  // The promise of a large register can fill the overlay by itself. Its delete must still get in.
+  const bool shrinks = stored->value && message.record.size() < stored->value->size() / 2;
+  if (!ready && !shrinks) return std::unexpected(ready.error());
   auto taken = replica::take_register(copy, message.key, stored->value, message.record,
                                       replica::Source::proposal);
   if (!taken && taken.error().code == ErrorCode::unsure) {
@@ -62,7 +66,8 @@ Result<RestsOn> RegisterCopies::accept(const wire::ReplicaWrite& message) {
       held_.writer().replace({.key = message.key,
                               .record = is_theirs ? message.record : taken->record,
                               .old_leaf_hash = taken->old_leaf_hash,
-                              .new_leaf_hash = taken->new_leaf_hash});
+                              .new_leaf_hash = taken->new_leaf_hash,
+                              .uses_reserve = message.uses_reserve});
   if (!appended) return std::unexpected(appended.error());
   rests.position = *appended;
   if (on_changed_) on_changed_(message.key);

@@ -71,6 +71,7 @@ void BucketSweep::run() {
   parts_.parked.when_at_hand(
       {.space = space(), .key = progress_.next_key, .records = limits::batch_writes}, [this] {
         if (progress_.phase == Phase::done) return;
+        if (parts_.store.backlog() >= Backlog::clients_wait) return wake_after(sweep_yield_pause);
         if (!erase_batch()) return wake_after(limits::full_retry);
         wake_after(should_yield_() ? sweep_yield_pause : limits::copy_tend_pause);
       });
@@ -79,7 +80,6 @@ void BucketSweep::run() {
 /// Erases the next batch of keys of deleted buckets. Returns false if the batch must be retried
 /// later.
 bool BucketSweep::erase_batch() {
-  if (parts_.store.backlog() >= Backlog::clients_wait) return false;
   Progress next{.deleted = progress_.deleted, .phase = progress_.phase};
   std::vector<Write> writes;
   std::vector<Bytes> hints;

@@ -4,6 +4,11 @@
 #include <utility>
 
 namespace coterie::transfer {
+namespace {
+
+constexpr Duration full_disk_purge_interval = std::chrono::seconds(2);
+
+}  // namespace
 
 Purge::Purge(Timers& timers, PurgePort& port, const Options& options)
     : timers_(timers), port_(port), options_(options) {
@@ -51,7 +56,18 @@ void Purge::start_now() {
 
 void Purge::resume() {
   if (!std::exchange(status_.is_paused, false) || status_.is_running) return;
-  if (options_.is_enabled) arm(options_.interval);
+  arm_next_pass();
+}
+
+void Purge::set_disk_full(bool is_full) {
+  is_disk_full_ = is_full;
+  if (is_full && !is_armed_early_ && !status_.is_running) arm_next_pass();
+}
+
+void Purge::arm_next_pass() {
+  if (!options_.is_enabled || status_.is_paused) return;
+  is_armed_early_ = is_disk_full_;
+  arm(is_disk_full_ ? std::min(options_.interval, full_disk_purge_interval) : options_.interval);
 }
 
 void Purge::begin_pass() {
@@ -80,7 +96,7 @@ void Purge::next_partition() {
   ++status_.passes;
   end_count();
   status_.differing = std::exchange(differing_, 0);
-  if (options_.is_enabled && !status_.is_paused) arm(options_.interval);
+  arm_next_pass();
 }
 
 void Purge::end_count() {

@@ -98,10 +98,14 @@ class Purge {
   /// Finishes the partition that is being purged, but begins no other until resume() is called.
   void pause() { status_.is_paused = true; }
   void resume();
+  /// While the disk is full, purges follow each other quickly, because they free the space of
+  /// expired and deleted records.
+  void set_disk_full(bool is_full);
   [[nodiscard]] PurgeStatus status() const;
 
  private:
   void arm(Duration after);
+  void arm_next_pass();
   void begin_pass();
   void next_partition();
   [[nodiscard]] bool begin_partition(PartitionId partition);
@@ -130,6 +134,8 @@ class Purge {
   std::uint64_t serial_ = 0;
   TimerId timer_;
   PurgeStatus status_;
+  bool is_disk_full_ = false;
+  bool is_armed_early_ = false;  // the next pass was scheduled while the disk was full
   // For each absent owner, the number of records that cannot be purged until it returns. Covers the
   // partitions that the running purge has visited so far.
   std::map<NodeId, std::uint64_t> waiting_;

@@ -48,6 +48,15 @@ struct World : Cluster {
     deliver_all();
     return answer(client);
   }
+  /// Like now_at(), but leaves time for the pause after a ballot that was too low.
+  const ClientAnswer& soon_at(std::size_t at, const wire::Batch& steps, std::uint64_t number = 0) {
+    const ClientAnswer& out = now_at(at, steps, number);
+    for (int i = 0; i < 3 && out.times == 0; ++i) {
+      pass(10ms);
+      deliver_all();
+    }
+    return out;
+  }
 };
 
 }  // namespace
@@ -142,6 +151,61 @@ TEST_CASE("a coordinator with a full disk never uses one ballot for two changes"
   const auto read = world.apply(1, "k", reading, {.deadline = 5s});
   let_rounds_pass();
   CHECK(reply_of(world.answer(read)).results.at(0).value == "three");
+}
+
+TEST_CASE("owners with full disks refuse growth at once, but serve reads and deletes") {
+  World world;
+  world.nodes[1]->cut_from = {0};  // so a read at node 0 needs promises
+  (void)world.now_at(1, put("one"), 1);
+  world.nodes[1]->cut_from.clear();
+  world.nodes[1]->is_disk_full = true;
+  SUBCASE("all of them") {
+    world.nodes[0]->is_disk_full = world.nodes[2]->is_disk_full = true;
+  }
+  SUBCASE("only the others") {
+    world.nodes[2]->is_disk_full = true;
+  }
+  SUBCASE("one, while another is away") {
+    world.nodes[0]->cut_from = {2};
+  }
+  CHECK(reply_of(world.soon_at(0, reading)).results.at(0).value == "one");
+  const auto& refused = world.now_at(0, put("a longer one"), 1);
+  REQUIRE(refused.code() == ErrorCode::read_only);
+  CHECK(refused.error->message.ends_with("is full"));
+  CHECK(refused.error->retry_after_ms == coordinator::full_disk_retry_ms);
+  CHECK(reply_of(world.now_at(0, reading)).results.at(0).value == "one");
+  CHECK(reply_of(world.now_at(0, one({.action = Action::remove}), 2)).is_applied);
+  CHECK_FALSE(reply_of(world.now_at(0, reading)).results.at(0).is_present);
+  CHECK(world.now_at(0, put("two"), 3).code() == ErrorCode::read_only);
+  for (auto& node : world.nodes) node->is_disk_full = false;
+  CHECK(reply_of(world.now_at(0, put("two"), 4)).is_applied);
+}
+
+TEST_CASE("one full disk of three refuses nothing") {
+  for (std::size_t full = 0; full < 3; ++full) {
+    World world;
+    world.nodes[full]->is_disk_full = true;
+    CHECK(reply_of(world.now_at(0, put("one"), 1)).is_applied);
+    CHECK(reply_of(world.soon_at(0, put("a longer one"), 2)).is_applied);
+  }
+}
+
+TEST_CASE("a change that one owner has accepted before the others were full is not refused") {
+  World world;
+  (void)world.now_at(0, put("one"), 1);
+  world.nodes[1]->is_disk_full = world.nodes[2]->is_disk_full = true;
+  SUBCASE("it is finished") {
+    CHECK(reply_of(world.now_at(0, put("a longer one"), 2)).is_applied);
+    CHECK(reply_of(world.now_at(1, reading)).results.at(0).value == "a longer one");
+    CHECK(world.now_at(0, put("an even longer one"), 3).code() == ErrorCode::read_only);
+  }
+  SUBCASE("its outcome is unknown if the others take nothing at all") {
+    for (const std::size_t other : {1U, 2U}) {
+      world.nodes[other]->replica_error = Error{.code = ErrorCode::read_only, .message = "full"};
+    }
+    CHECK(world.now_at(0, put("a longer one"), 2).code() == ErrorCode::unknown_outcome);
+    CHECK(world.now_at(0, put("another one"), 3).code() == ErrorCode::read_only);
+  }
 }
 
 TEST_CASE("a coordinator whose own copy does not answer goes on after a purge") {

@@ -182,7 +182,8 @@ std::uint32_t Node::send(std::span<const Target> targets, const wire::ReplicaWri
                               .record = Bytes(message.record),
                               .is_repair = message.is_repair,
                               .intended = message.intended,
-                              .owners = message.owners});
+                              .owners = message.owners,
+                              .uses_reserve = message.uses_reserve});
 }
 
 std::uint32_t Node::send(std::span<const Target> targets, const wire::ReplicaRead& message,
@@ -256,14 +257,20 @@ void Node::learn(const Ring& later) {
   coordinator_->on_ring(cluster_.now);
 }
 
+Error Node::full_disk() const {
+  return {.code = ErrorCode::read_only, .message = "disk " + std::to_string(index_) + " is full"};
+}
+
 decltype(Message::body) Node::answer_to(const Message& message) {
   if (replica_error) return *replica_error;
   if (const auto* prepare = message.as<PrepareMessage>()) {
+    if (is_disk_full && !prepare->uses_reserve) return full_disk();
     auto answer = promise_here(prepare->scope, prepare->key, prepare->attempt);
     if (!answer) return answer.error();
     return *std::move(answer);
   }
   const auto* accepted = message.as<WriteMessage>();
+  if (accepted != nullptr && is_disk_full && !accepted->uses_reserve) return full_disk();
   if (accepted != nullptr && is_register(accepted->record) && !accepted->is_repair) {
     const auto ok = accept_here(accepted->scope, accepted->key, accepted->record);
     if (!ok) return ok.error();
@@ -524,6 +531,7 @@ Result<void> Node::accept_here(const wire::ReplicaScope& scope, BytesView key, B
 
 Result<Node::Promised> Node::promise(const wire::RegisterPrepare& message, Tag tag) {
   if (local_error) return std::unexpected(*local_error);
+  if (is_disk_full && !message.uses_reserve) return std::unexpected(full_disk());
   auto answer = promise_here(message.scope, message.key, message.attempt);
   if (!answer) return std::unexpected(answer.error());
   return Promised{.is_granted = answer->is_granted,
@@ -532,20 +540,23 @@ Result<Node::Promised> Node::promise(const wire::RegisterPrepare& message, Tag t
                   .is_durable = vote(Durability::commit, tag)};
 }
 
-Result<LocalMerged> Node::accept(const wire::ReplicaScope& scope, BytesView key, BytesView record,
-                                 Tag tag) {
+Result<LocalMerged> Node::accept(const wire::ReplicaWrite& message, Tag tag) {
   if (local_error) return std::unexpected(*local_error);
   if (accept_error) return std::unexpected(*accept_error);
-  if (const auto ok = accept_here(scope, key, record); !ok) return std::unexpected(ok.error());
+  if (is_disk_full && !message.uses_reserve) return std::unexpected(full_disk());
+  if (const auto ok = accept_here(message.scope, message.key, message.record); !ok) {
+    return std::unexpected(ok.error());
+  }
   return LocalMerged{.is_durable = vote(Durability::commit, tag)};
 }
 
 std::uint32_t Node::send(std::span<const Target> targets, const wire::RegisterPrepare& message,
                          Instant deadline) {
-  return send_to(
-      targets, deadline,
-      PrepareMessage{
-          .scope = message.scope, .key = Bytes(message.key), .attempt = message.attempt});
+  return send_to(targets, deadline,
+                 PrepareMessage{.scope = message.scope,
+                                .key = Bytes(message.key),
+                                .attempt = message.attempt,
+                                .uses_reserve = message.uses_reserve});
 }
 
 void Node::reply(ClientHandle client, const wire::ApplyReply& reply) {

@@ -37,6 +37,7 @@ struct WriteMessage {
   bool is_repair = false;
   NodeId intended;
   std::uint8_t owners = 0;
+  bool uses_reserve = false;
 };
 struct ReadMessage {
   wire::ReplicaScope scope;
@@ -54,6 +55,7 @@ struct PrepareMessage {
   wire::ReplicaScope scope;
   Bytes key;
   wire::Attempt attempt;
+  bool uses_reserve = false;
 };
 struct WriteAnswer {};
 struct PromiseAnswer {
@@ -138,6 +140,7 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
   std::optional<Error> local_error;    // if set, every local request fails with it
   std::optional<Error> accept_error;   // if set, this node accepts no registers
   std::optional<Error> replica_error;  // if set, every request of a peer fails with it
+  bool is_disk_full = false;           // if set, this node votes only with `uses_reserve`
   std::set<std::size_t> cut_from;      // nodes to which this one cannot send
   Generation heard_of;                 // the latest purge passed to heard_of_purge()
   replica::PartitionCopy copy;
@@ -171,8 +174,8 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
                                       coordinator::Tag tag) override;
   void heard_of_purge(PartitionId of, Generation purged) override;
   Result<Promised> promise(const wire::RegisterPrepare& message, coordinator::Tag tag) override;
-  Result<coordinator::LocalMerged> accept(const wire::ReplicaScope& scope, BytesView key,
-                                          BytesView record, coordinator::Tag tag) override;
+  Result<coordinator::LocalMerged> accept(const wire::ReplicaWrite& message,
+                                          coordinator::Tag tag) override;
 
   std::uint32_t send(std::span<const coordinator::Target> targets,
                      const wire::ReplicaWrite& message, Instant deadline) override;
@@ -205,6 +208,7 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
                                                    const wire::Attempt& attempt);
   [[nodiscard]] Result<void> accept_here(const wire::ReplicaScope& scope, BytesView key,
                                          BytesView record);
+  [[nodiscard]] Error full_disk() const;
   [[nodiscard]] decltype(Message::body) answer_to(const Message& message);
   /// Returns true if a write with this durability counts at once. Otherwise the next sync() reports
   /// `tag`.

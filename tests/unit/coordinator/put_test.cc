@@ -105,7 +105,9 @@ TEST_CASE("once minted, too few owners make the outcome unknown, as soon as that
   CHECK(cluster.answer(client).times == 0);
   CHECK(cluster.deliver(request_to(2)));
   CHECK(cluster.deliver(answer_from(2)));
-  CHECK(cluster.answer(client).code() == ErrorCode::unknown_outcome);
+  REQUIRE(cluster.answer(client).code() == ErrorCode::unknown_outcome);
+  CHECK(cluster.answer(client).error->message.contains("executed: full"));
+  CHECK(cluster.answer(client).error->retry_after_ms == coordinator::full_disk_retry_ms);
   CHECK(cluster.nodes[0]->hints().size() == 2);
   CHECK(cluster.nodes[0]->coordinator().operations() == 0);
 }

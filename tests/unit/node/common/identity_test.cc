@@ -117,8 +117,10 @@ TEST_CASE("on a full disk small files take the room that was kept for them") {
   CHECK(world.disk.free_bytes() == 0);
   CHECK(replace_file(world.disk, "vote", "for it"));
   CHECK(read_file(world.disk, "vote") == Bytes("for it"));
-  keep_ballast(world.disk);  // does nothing, because the disk has almost no room
+  keep_ballast(world.disk);  // takes only a part, because the disk has almost no room
   CHECK(*world.disk.free_bytes() > 0);
+  capacity -= *world.disk.free_bytes();  // another program takes the rest
+  CHECK(replace_file(world.disk, "epoch", "without a bucket"));
 }
 
 }  // namespace coterie::identity_test
