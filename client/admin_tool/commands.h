@@ -23,6 +23,8 @@ namespace coterie::admin_tool {
 [[nodiscard]] Command verify_command();
 // Defined in commands/scrub_command.cc:
 [[nodiscard]] Command scrub_command();
+// Defined in commands/compact_command.cc:
+[[nodiscard]] Command compact_command();
 // Defined in commands/stage_commands.cc:
 [[nodiscard]] Command join_command();
 [[nodiscard]] Command leave_command();

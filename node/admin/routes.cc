@@ -10,6 +10,7 @@
 #include "node/admin/api/activity_admin.h"
 #include "node/admin/api/change_documents.h"
 #include "node/admin/api/changes_admin.h"
+#include "node/admin/api/compact_admin.h"
 #include "node/admin/api/documents.h"
 #include "node/admin/api/explain.h"
 #include "node/admin/api/handoff_admin.h"
@@ -175,6 +176,14 @@ HttpAnswer order_scrub(const NodeStatus&, const HttpRequest& request, const Sour
   return answer_of(act_on_scrub(request, source));
 }
 
+HttpAnswer compact(const NodeStatus& status, const HttpRequest&, const Source&) {
+  return {.body = compact_document(status)};
+}
+
+HttpAnswer order_compact(const NodeStatus&, const HttpRequest& request, const Source& source) {
+  return answer_of(act_on_compact(request, source));
+}
+
 HttpAnswer gossip_keys(const NodeStatus&, const HttpRequest& request, const Source& source) {
   return answer_of(answer_keys(request, source));
 }
@@ -229,6 +238,8 @@ constexpr Route all_routes[] = {
     {"/v1/repair", "comparison and repair of copies; POST: repair, verify, cancel, pause, resume",
      repair, order_repair},
     {"/v1/scrub", "the check of all records on disk; POST: scrub, cancel", scrub, order_scrub},
+    {"/v1/compact", "the size of the tables on disk; POST: compact, cancel", compact,
+     order_compact},
     {"/v1/changes",
      "staged changes, their plan, and changes under way; POST: stage, unstage, clear, commit, "
      "abort, pause, resume, create_bucket, set_bucket, force_lineage",

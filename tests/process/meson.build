@@ -52,7 +52,7 @@ foreach name, suites : {
     'accounts': ['process', 'tsan'],
     'certificate_faults': ['process'],
     'election_faults': ['process'], 'lock_guard': ['process'],
-    'links': ['process'],
+    'links': ['process'], 'disk': ['process'],
     'certificates': ['process'], 'gossip_keys': ['process'],
     'owners': ['process'], 'coordination': ['process'], 'soak': ['process'], 'first_session': ['process']}
   test('process ' + name, find_program('/usr/bin/python3', 'python3'),
@@ -60,7 +60,7 @@ foreach name, suites : {
     env: {'COTERIE_BUILD': meson.project_build_root()},
     depends: [coterie_node, coterie_tool, cluster_admin, client_example, coordination_example, power_loss, load],
     suite: suites, timeout: 400,
-    is_parallel: name in ['accounts', 'faults', 'monitoring', 'owners', 'soak', 'first_session'])
+    is_parallel: name in ['accounts', 'disk', 'faults', 'monitoring', 'owners', 'soak', 'first_session'])
 endforeach
 test('process surroundings', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'surroundings_test.py'],

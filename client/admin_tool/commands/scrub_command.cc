@@ -78,24 +78,6 @@ struct ScrubOptions {
   bool is_cancel = false;
 };
 
-/// Returns the nodes to ask: the node that `target` names, or all members if `target` is empty.
-std::expected<Members, int> asked_members(const Options& options, const std::string& target) {
-  auto members = members_of(options);
-  if (!members || target.empty()) return members;
-  const auto id = member_named(options, *members, target);
-  if (!id) return std::unexpected(id.error());
-  const auto at = std::ranges::find(members->ids, *id);
-  if (at == members->ids.end()) {
-    return std::unexpected(
-        complain(options, exit_unreachable,
-                 "node " + target + " is not alive, or is not a member of the cluster"));
-  }
-  const Address door = members->doors[static_cast<std::size_t>(at - members->ids.begin())];
-  members->ids = {*id};
-  members->doors = {door};
-  return members;
-}
-
 /// Makes nodes read all their records to find damaged ones, and waits until they finish.
 int run_scrub(const Options& options, const ScrubOptions& own) {
   if (own.is_status && own.is_cancel) {
@@ -119,6 +101,23 @@ int run_scrub(const Options& options, const ScrubOptions& own) {
 }
 
 }  // namespace
+
+std::expected<Members, int> asked_members(const Options& options, const std::string& target) {
+  auto members = members_of(options);
+  if (!members || target.empty()) return members;
+  const auto id = member_named(options, *members, target);
+  if (!id) return std::unexpected(id.error());
+  const auto at = std::ranges::find(members->ids, *id);
+  if (at == members->ids.end()) {
+    return std::unexpected(
+        complain(options, exit_unreachable,
+                 "node " + target + " is not alive, or is not a member of the cluster"));
+  }
+  const Address door = members->doors[static_cast<std::size_t>(at - members->ids.begin())];
+  members->ids = {*id};
+  members->doors = {door};
+  return members;
+}
 
 Result<Rendered> scrub_view(const std::string& merged, bool use_color) {
   return read_document<Json>(merged, [&](const Json& document) {

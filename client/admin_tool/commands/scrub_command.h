@@ -16,4 +16,8 @@ namespace coterie::admin_tool {
 /// answered, their latest scrubs found no damage, and no damaged record waits for a good copy.
 [[nodiscard]] Result<Rendered> scrub_view(const std::string& merged, bool use_color);
 
+/// Returns the nodes to ask: the node that `target` names, or all members if `target` is empty.
+[[nodiscard]] std::expected<Members, int> asked_members(const Options& options,
+                                                        const std::string& target);
+
 }  // namespace coterie::admin_tool

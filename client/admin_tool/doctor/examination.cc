@@ -99,6 +99,10 @@ Examination read_status(const Json& status) {
 void read_resources(const Json& activity, ExaminedNode& node) {
   const auto total = number(activity.at("disk"), "total_bytes");
   node.disk = {total - std::min(total, number(activity.at("disk"), "free_bytes")), total};
+  node.shards = number(activity, "shards");
+  if (const auto& disk = activity.at("disk"); disk.contains("table_bytes")) {
+    node.reclaimable = {number(disk, "reclaimable_bytes"), number(disk, "table_bytes")};
+  }
   const auto& memory = activity.at("memory");
   node.memory = {number(memory, "anonymous_bytes"), number(memory, "limit_bytes")};
   const auto& descriptors = activity.at("descriptors");

@@ -51,6 +51,8 @@ struct ExaminedNode {
   std::map<std::string, std::int64_t> certificates_left_s{};
   Usage disk{};  ///< the use of the node's disk, including the files of other programs
   Usage data{};
+  Usage reclaimable{};  ///< the part of the tables' files that a compaction would free
+  std::uint64_t shards = 0;
   Usage memory{};
   Usage descriptors{};
   Usage connections{};

@@ -135,6 +135,25 @@ void check_limits(const ExaminedNode& node, Diagnosis& out) {
   }
 }
 
+/// Says when a compaction pays. A table in normal use has pages that are two thirds full, and some
+/// free pages for its checkpoints. A compaction would free that space only for a short time.
+void check_unused_space(const ExaminedNode& node, Diagnosis& out) {
+  constexpr double unused_share = 0.6;
+  constexpr std::uint64_t usual_bytes_a_shard = 64U << 20;
+  const Usage& unused = node.reclaimable;
+  const auto least_bytes = std::min(node.shards * usual_bytes_a_shard, node.disk.most / 10);
+  if (unused.share() < unused_share || unused.used < least_bytes) return;
+  out.findings.push_back(
+      {.code = "unused_space",
+       .node = node.id,
+       .text = "node " + node.name() + " holds " + bytes_text(unused.used) +
+               " of disk space that its data does not need (" + percent_of(unused.share()) +
+               " of its tables)",
+       .remedy = "The node reuses this space for new data. If you need it for something else, give "
+                 "it back to the file system. The node serves meanwhile.",
+       .commands = {"cluster-admin compact " + node.name()}});
+}
+
 void check_buckets(const Examination& cluster, Diagnosis& out) {
   if (Usage{cluster.buckets, limits::buckets}.share() < limit_warning_share) return;
   out.findings.push_back({.code = "bucket_limit",
@@ -173,6 +192,7 @@ Diagnosis diagnose(const Examination& cluster) {
   for (const auto& node : cluster.nodes) {
     check_certificates(node, out);
     check_limits(node, out);
+    check_unused_space(node, out);
   }
   for (const auto rule : {check_buckets, check_clocks, check_versions, check_siblings, check_speed,
                           check_overload, check_balance}) {

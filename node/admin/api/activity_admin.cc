@@ -80,6 +80,14 @@ void add_resources(Json& out, const NodeStatus& status, const Totals& totals) {
                  {"total_bytes", status.disk_total_bytes},
                  {"read_bytes", process.disk_read_bytes},
                  {"written_bytes", process.disk_written_bytes}};
+  std::uint64_t table_bytes = 0;
+  std::uint64_t reclaimable_bytes = 0;
+  for (const auto& shard : status.shards) {
+    table_bytes += shard.store.file_bytes;
+    reclaimable_bytes += shard.store.reclaimable_bytes;
+  }
+  out["disk"]["table_bytes"] = table_bytes;
+  out["disk"]["reclaimable_bytes"] = reclaimable_bytes;
   out["network"] = {{"received_bytes", traffic.received_bytes}, {"sent_bytes", traffic.sent_bytes}};
   out["descriptors"] = {{"open", status.descriptors.open}, {"most", status.descriptors.most}};
   out["connections"] = totals.connections;

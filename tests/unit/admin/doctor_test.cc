@@ -60,6 +60,20 @@ Json idle_activity(const NodeStatus& status) {
 
 }  // namespace
 
+TEST_CASE("doctor proposes a compaction only if much space would come back") {
+  constexpr std::uint64_t mib = 1U << 20;
+  Examination cluster = healthy();
+  for (auto& node : cluster.nodes) {
+    node.shards = 2;
+    node.disk = {3000 * mib, 10000 * mib};
+  }
+  cluster.nodes[0].reclaimable = {90 * mib, 100 * mib};
+  cluster.nodes[1].reclaimable = {1000 * mib, 2500 * mib};
+  CHECK(is_quiet(cluster));
+  cluster.nodes[2].reclaimable = {2000 * mib, 2500 * mib};
+  CHECK(only_finding(cluster, "unused_space", "c").commands == Texts{"cluster-admin compact c"});
+}
+
 TEST_CASE("doctor finds nothing in a healthy cluster, busy or idle") {
   CHECK(is_quiet({}));
   for (const std::uint64_t nodes : {1U, 3U, 6U}) {

@@ -1,0 +1,180 @@
+"""Full disks can be emptied, and `cluster-admin compact` gives the space back."""
+
+import contextlib
+import json
+import os
+import threading
+import unittest
+
+import redis
+
+import namespaces
+from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
+
+VALUE = b"x" * 100_000
+MIB = 1 << 20
+
+
+class SmallDisks(RedisCluster):
+    """Each peer has a disk of its own."""
+
+    def __init__(self, disk_mib, **options):
+        if namespaces.outside:
+            raise unittest.SkipTest(namespaces.outside)
+        self.disk_mib = disk_mib
+        super().__init__(**options)
+
+    def make_peers(self, count, first=0):
+        peers = super().make_peers(count, first)
+        for peer in peers:
+            os.mkdir(peer.data)
+            namespaces.shell(f"mount -t tmpfs -o size={self.disk_mib}m tmpfs {peer.data}")
+            peer.data = os.path.join(peer.data, "data")
+        return peers
+
+    def __exit__(self, *details):
+        for peer in self.peers:
+            namespaces.shell(f"umount --lazy {os.path.dirname(peer.data)}")
+        super().__exit__(*details)
+
+    def client(self, database=PLAIN):
+        return redis.Redis("127.0.0.1", self.redis_ports[0], database, socket_timeout=PATIENCE)
+
+    def admin(self, *words):
+        return run([ADMIN, "--node", self.peers[0].address("admin"), *words])
+
+
+def fill_disk(peer):
+    """Fills the peer's disk, as another program would."""
+    path = os.path.join(os.path.dirname(peer.data), "other")
+    with open(path, "ab", buffering=0) as out, contextlib.suppress(OSError):
+        while True:
+            out.write(bytes(65536))
+
+
+def free_bytes(peer):
+    facts = os.statvfs(peer.data)
+    return facts.f_bavail * facts.f_frsize
+
+
+def refusal(client, key):
+    """Writes a value. Returns the error, or None if there is none."""
+    try:
+        client.set(key, VALUE)
+    except redis.ResponseError as error:
+        return str(error)
+    return None
+
+
+def write_until_refused(client):
+    for number in range(5000):
+        if error := refusal(client, f"key{number}"):
+            return number, error
+    raise AssertionError("the disk did not fill")
+
+
+class FullDisks(unittest.TestCase):
+    def assert_names_disk(self, error, peers):
+        self.assertIn("disk", error)
+        names = [peer.get("/v1/compact")["name"] for peer in peers]
+        self.assertTrue(any(f"node {name}" in error for name in names), error)
+
+    def test_a_node_fills_its_disk(self):
+        with SmallDisks(60, peers=1, shards=2) as cluster:
+            cluster.start()
+            peer, client = cluster.peers[0], cluster.client()
+            count, error = write_until_refused(client)
+            self.assertGreater(count, 100)
+            self.assertTrue(error.startswith(("OOM", "command not allowed")), error)
+            self.assert_names_disk(error, [peer])
+            code, out, _ = cluster.admin("compact")
+            self.assertEqual(code, 1)
+            self.assertIn("no room for a copy", out)
+
+            fill_disk(peer)
+            peer.kill()
+            cluster.start()
+            fill_disk(peer)
+            self.assertEqual(client.get("key0"), VALUE)
+            self.assertEqual(client.delete("key0"), 1)
+            client.flushall()
+            self.assertEqual(client.dbsize(), 0)
+            wait_until(lambda: refusal(client, "again") is None, "the node takes writes again")
+            self.assertEqual(cluster.admin("compact")[0], 0)
+            self.assertGreater(free_bytes(peer), count * len(VALUE) // 2)
+            self.assertEqual(client.get("again"), VALUE)
+
+    def test_another_program_fills_the_disks_of_the_other_owners(self):
+        with SmallDisks(100) as cluster:
+            cluster.start()
+            plain, atomic, eventual = map(cluster.client, (PLAIN, ATOMIC, EVENTUAL))
+            for number in range(40):
+                atomic.hset("hash", f"field{number}", VALUE)
+                eventual.set(f"old{number}", VALUE)
+            plain.rpush("list", *["element" * 20] * 2000)
+            others = cluster.peers[1:]
+            for peer in others:
+                fill_disk(peer)
+
+            def is_full(peer):
+                return peer.get("/v1/status") and "is full" in peer.log_text()
+
+            self.assert_names_disk(write_until_refused(plain)[1], others)
+            wait_until(lambda: refusal(eventual, "new") and all(map(is_full, others)), "all full")
+            code, _, errors = run([COTERIE, *cluster.seeds(), "put", "key", VALUE.decode()])
+            self.assertNotEqual(code, 0)
+            self.assert_names_disk(errors, others)
+
+            self.assertEqual(len(plain.lpop("list", 3)), 3)
+            self.assertTrue(plain.expire("list", 1000))
+            self.assertEqual(atomic.hdel("hash", "field0"), 1)
+            self.assertEqual(atomic.hget("hash", "field1"), VALUE)
+            self.assertEqual(atomic.unlink("hash"), 1)
+            self.assertEqual(eventual.delete("old0"), 1)
+            code, _, errors = cluster.admin("bucket", "delete", "redis-eventual", "--yes")
+            self.assertEqual(code, 0, errors)
+            wait_until(lambda: refusal(plain, "again") is None, "the nodes take writes again")
+
+
+class Compaction(unittest.TestCase):
+    def test_it_frees_space_and_keeps_the_writes_made_meanwhile(self):
+        with SmallDisks(300, peers=1, shards=2) as cluster:
+            cluster.start()
+            peer, client = cluster.peers[0], cluster.client()
+            for number in range(600):
+                client.set(f"key{number}", VALUE)
+            client.delete(*(f"key{number}" for number in range(100, 600)))
+            self.assertEqual(peer.terminate(), 0)
+            cluster.start()
+            self.assertIn("cluster-admin compact", cluster.admin("doctor", "--duration", "1s")[1])
+
+            written, is_over = [], threading.Event()
+
+            def write():
+                while not is_over.is_set() and len(written) < 20_000:
+                    client.set(f"new{len(written)}", len(written))
+                    written.append(str(len(written)).encode())
+
+            writer = threading.Thread(target=write)
+            writer.start()
+            free_before = free_bytes(peer)
+            code, out, errors = cluster.admin("compact", "--json")
+            is_over.set()
+            writer.join()
+            self.assertEqual(code, 0, out + errors)
+            node = json.loads(out)["nodes"][0]
+            self.assertEqual(node["state"], "done")
+            self.assertGreater(node["bytes_before"] - node["bytes_after"], 35 * MIB)
+            self.assertGreater(free_bytes(peer) - free_before, 30 * MIB)
+
+            peer.kill()
+            cluster.start()
+            self.assertEqual(client.mget(f"new{i}" for i in range(len(written))), written)
+            self.assertEqual(client.mget(f"key{i}" for i in range(100)), [VALUE] * 100)
+            self.assertNotIn("compact", cluster.admin("doctor", "--duration", "1s")[1])
+
+
+if __name__ == "__main__":
+    namespaces.enter()
+    unittest.main(verbosity=2)
