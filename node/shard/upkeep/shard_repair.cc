@@ -1,6 +1,7 @@
 #include "node/shard/upkeep/shard_repair.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "base/limits.h"
@@ -57,8 +58,42 @@ bool PeerOwners::send(NodeId to, const Message& message, Done<Reply> done) {
       &bytes_);
 }
 
+/// Before an unsure copy is compared, this asks the other owner about its last purge. A copy that
+/// has missed one must be emptied. If that came to light only after the refill, the copy would
+/// count for a while and then drop out again, perhaps when another owner has been stopped.
 bool PeerOwners::ask(NodeId to, const wire::TreeRoots& message, Done<wire::TreeRootsReply> done) {
-  return send<wire::TreeRootsReply>(to, message, std::move(done));
+  struct Waiting {
+    wire::TreeRoots message;
+    Done<wire::TreeRootsReply> done;
+    std::size_t questions = 0;
+    bool are_roots_old = false;
+  };
+  const auto waiting = std::make_shared<Waiting>(Waiting{message, std::move(done)});
+  const auto ask_roots = [this, to, waiting] {
+    return !waiting->are_roots_old &&
+           send<wire::TreeRootsReply>(to, waiting->message,
+                                      [waiting](auto reply) { waiting->done(std::move(reply)); });
+  };
+  for (const wire::TreeRoot& root : message.roots) {
+    const auto* copy = held_.copy(root.partition);
+    if (copy == nullptr || copy->state() != replica::CopyState::unsure) continue;
+    const auto take = [this, root, waiting, ask_roots](const Result<wire::PurgeListReply>& reply) {
+      const auto emptied = held_.counters().destroyed_copies;
+      if (reply) held_.heard_of_purge(root.partition, reply->purged);
+      if (held_.counters().destroyed_copies != emptied && root.hash != 0) {
+        waiting->are_roots_old = true;
+      }
+      if (--waiting->questions > 0 || ask_roots()) return;
+      waiting->done(fail(ErrorCode::unavailable, "the comparison must begin again"));
+    };
+    // The list begins at the end of the partition, because its entries are not needed.
+    const KeyRange range = range_of(root.partition, held_.epoch().partitions());
+    const wire::PurgeList question{
+        .scope = {.partition = root.partition, .configuration = root.configuration},
+        .from = range.to};
+    if (send<wire::PurgeListReply>(to, question, take)) ++waiting->questions;
+  }
+  return waiting->questions > 0 || ask_roots();
 }
 
 bool PeerOwners::ask(NodeId to, const wire::TreeCells& message, Done<wire::TreeCellsReply> done) {
@@ -96,7 +131,7 @@ ShardRepair::ShardRepair(const Environment& environment, const Options& options,
       repaired_(environment.repaired),
       held_(environment.held),
       copies_(environment.held, environment.copies, environment.store, environment.settle),
-      others_(environment.clock, environment.calls,
+      others_(environment.clock, environment.calls, environment.held,
               [this](Instant began) { anti_entropy_.on_answer(began); }),
       answers_(environment.store, copies_),
       anti_entropy_(

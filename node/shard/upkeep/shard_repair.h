@@ -51,8 +51,9 @@ class PeerOwners final : public transfer::OtherOwners {
  public:
   /// `answered` is called each time another owner's answer has been processed. Its argument is the
   /// time at which the processing began.
-  PeerOwners(const Clock& clock, PeerCalls& calls, std::function<void(Instant)> answered)
-      : clock_(clock), calls_(calls), answered_(std::move(answered)) {}
+  PeerOwners(const Clock& clock, PeerCalls& calls, HeldCopies& held,
+             std::function<void(Instant)> answered)
+      : clock_(clock), calls_(calls), held_(held), answered_(std::move(answered)) {}
   void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
 
   bool ask(NodeId to, const wire::TreeRoots& message, Done<wire::TreeRootsReply> done) override;
@@ -73,6 +74,7 @@ class PeerOwners final : public transfer::OtherOwners {
 
   const Clock& clock_;
   PeerCalls& calls_;
+  HeldCopies& held_;
   std::function<void(Instant)> answered_;
   std::shared_ptr<const RingView> view_;
   std::uint64_t bytes_ = 0;

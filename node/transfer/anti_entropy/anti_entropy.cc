@@ -128,6 +128,8 @@ RefillQuorum AntiEntropy::quorum(PartitionId partition) const {
 void AntiEntropy::on_damaged(PartitionId partition, BytesView key) {
   const Instant now = env_.clock.now();
   if (key.empty()) {
+    // The copy was emptied, so the comparisons of an earlier refill count no longer.
+    refills_.erase(partition);
     if (epoch_ != nullptr) find_unsure(now);
   } else {
     damaged_.add(partition, key);
