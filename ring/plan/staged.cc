@@ -151,6 +151,25 @@ class Check {
   std::span<const StagedChange> staged_;
 };
 
+const Member* new_member_in(const StagedChange& change) {
+  if (const auto* join = std::get_if<Join>(&change)) return &join->member;
+  if (const auto* replace = std::get_if<Replace>(&change)) return &replace->by;
+  return nullptr;
+}
+
+Result<void> check_clones(const Epoch& base, std::span<const StagedChange> staged,
+                          const StagedChange& change) {
+  const Member* newcomer = new_member_in(change);
+  if (newcomer == nullptr) return {};
+  if (const Member* member = base.member(newcomer->id)) return check_no_clone(*newcomer, *member);
+  for (const StagedChange& before : staged) {
+    const Member* other = new_member_in(before);
+    if (other == nullptr) continue;
+    if (auto fine = check_no_clone(*newcomer, *other); !fine) return fine;
+  }
+  return {};
+}
+
 Result<void> check_once(std::span<const StagedChange> staged, const StagedChange& change) {
   for (const StagedChange& before : staged) {
     for (const NodeId node : nodes_of(change)) {
@@ -219,12 +238,23 @@ struct Words {
 Result<void> stage(const Epoch& base, std::span<const NodeId> former,
                    std::vector<StagedChange>& staged, StagedChange change) {
   if (std::ranges::count(staged, change) != 0) return {};
+  if (auto fine = check_clones(base, staged, change); !fine) return fine;
   if (auto fine = check_once(staged, change); !fine) return fine;
   if (auto fine = std::visit(Check(base, former, staged), change); !fine) return fine;
   staged.push_back(std::move(change));
   auto fine = check_sizes(base, staged);
   if (!fine) staged.pop_back();
   return fine;
+}
+
+Result<void> check_no_clone(const Member& newcomer, const Member& other) {
+  if (newcomer.id != other.id || newcomer.address == other.address) return {};
+  return refuse("the node at " + newcomer.address + " has the same id as the node at " +
+                other.address + ", " + to_hex(other.id) +
+                ", so its data directory is a copy, for example from a cloned machine; stop the "
+                "node at " +
+                newcomer.address +
+                ", empty its data directory, and start it again, which gives it a new id");
 }
 
 std::vector<NodeId> nodes_of(const StagedChange& change) {

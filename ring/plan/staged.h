@@ -76,6 +76,10 @@ using StagedChange = std::variant<Join, Replace, Weigh, Rezone, Leave, Remove, R
 [[nodiscard]] Result<void> stage(const Epoch& base, std::span<const NodeId> former,
                                  std::vector<StagedChange>& staged, StagedChange change);
 
+/// Refuses a new node that has the id of `other`, but another address. The error (`refused`) says
+/// that one machine is a copy of the other, and what to do.
+[[nodiscard]] Result<void> check_no_clone(const Member& newcomer, const Member& other);
+
 /// Returns the node that the change concerns. For a `Replace`, returns the old and the new node.
 /// For `Replicas`, returns no node.
 [[nodiscard]] std::vector<NodeId> nodes_of(const StagedChange& change);

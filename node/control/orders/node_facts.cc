@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/control/orders/linearizable_support.h"
+#include "ring/plan/staged.h"
 
 namespace coterie {
 namespace {
@@ -95,6 +96,14 @@ Result<Member> member_of(const NodeFacts& facts, const Newcomer& wanted, const E
     return refuse("the node at " + at + " belongs to cluster \"" + facts.cluster_name +
                   "\", but this cluster is \"" + cluster_name +
                   "\"; correct the address, or cluster.name in the configuration of that node");
+  }
+  if (const Member* member = epoch.member(facts.node)) {
+    auto fine = plan::check_no_clone({.id = facts.node, .address = facts.gossip_address}, *member);
+    if (!fine && facts.standing == NodeStanding::member) {
+      fine.error().message +=
+          ". But if you have moved the member there, leave its data: it needs no join";
+    }
+    if (!fine) return std::unexpected(std::move(fine.error()));
   }
   if (auto fine = check_standing(facts, wanted, epoch); !fine) {
     return std::unexpected(std::move(fine.error()));

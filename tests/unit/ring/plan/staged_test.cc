@@ -72,7 +72,8 @@ TEST_CASE("a node that is none of the members cannot be changed") {
 
 TEST_CASE("who joins is new, and so is its address") {
   const Epoch base = cluster(members(4));
-  CHECK(has(said_of(base, {Join{at(member(2), "new:1")}}), ErrorCode::refused, "already a member"));
+  CHECK(has(said_of(base, {Join{member(2)}}), ErrorCode::refused, "already a member"));
+  CHECK(has(said_of(base, {Join{at(member(2), "new:1")}}), ErrorCode::refused, "the same id"));
   CHECK(has(said_of(base, {Join{member(9)}}), ErrorCode::refused, "empty its data directory"));
   CHECK(has(said_of(base, {Replace{.node = node(1), .by = member(9)}}), ErrorCode::refused,
             "empty its data directory"));
