@@ -20,6 +20,9 @@ inline constexpr std::uint64_t resize_feature = 128;
 /// epochs that contain the system bucket.
 inline constexpr std::uint64_t accounts_feature = 256;
 
+/// The node's gossip lists its copies that do not vote in linearizable buckets.
+inline constexpr std::uint64_t vote_marks_feature = 512;
+
 /// The node can read epochs in which buckets have Redis settings, and it tells the other nodes
 /// which of its settings must agree with theirs.
 inline constexpr std::uint64_t redis_layout_feature = 1024;
@@ -38,7 +41,7 @@ inline constexpr std::uint64_t node_name_feature = 16384;
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
-    redis_layout_feature | node_name_feature | large_frames_feature;
+    redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

@@ -67,6 +67,7 @@ Bytes encode_meta(const MemberMeta& meta) {
   if ((meta.features & wire::large_frames_feature) != 0) {
     writer.sized(encode_unreached(meta.unreached));
   }
+  if ((meta.features & wire::vote_marks_feature) != 0) writer.sized(meta.without_votes);
   return out;
 }
 
@@ -95,6 +96,7 @@ Result<MemberMeta> decode_meta(BytesView bytes) {
   if ((meta.features & wire::large_frames_feature) != 0) {
     meta.unreached = decode_unreached(reader.sized());
   }
+  if ((meta.features & wire::vote_marks_feature) != 0) meta.without_votes = reader.sized();
   // Ignore any remaining bytes: newer versions may append more fields.
   if (!reader.ok() || meta.shards == 0 || meta.shards > limits::shards_most) {
     return fail(ErrorCode::corrupt, "the gossip about a member is malformed");
@@ -127,6 +129,14 @@ MarkedCopies RingView::unsure_copies() const {
   MarkedCopies out;
   for (const PeerView& peer : peers) {
     if (!peer.meta.unsure.empty()) out.emplace(peer.node, peer.meta.unsure);
+  }
+  return out;
+}
+
+MarkedCopies RingView::copies_without_votes() const {
+  MarkedCopies out;
+  for (const PeerView& peer : peers) {
+    if (!peer.meta.without_votes.empty()) out.emplace(peer.node, peer.meta.without_votes);
   }
   return out;
 }

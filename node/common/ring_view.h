@@ -51,6 +51,9 @@ struct MemberMeta {
   /// Sorted by node. The list may be incomplete, because gossip has little room. Empty
   /// without wire::large_frames_feature.
   std::vector<Unreached> unreached = {};
+  /// The partitions whose copy on this member does not vote in linearizable buckets, although it is
+  /// not unsure. Encoded by mark_partitions(). Empty without wire::vote_marks_feature.
+  Bytes without_votes = {};
 
   bool operator==(const MemberMeta&) const = default;
 };
@@ -110,6 +113,8 @@ struct RingView {
   [[nodiscard]] MarkedCopies unsure_copies() const;
   /// Returns the broken links between members. The result points into this view.
   [[nodiscard]] std::vector<BrokenLink> broken_links() const;
+  /// Returns the copies that do not vote in linearizable buckets (see MemberMeta::without_votes).
+  [[nodiscard]] MarkedCopies copies_without_votes() const;
 };
 
 }  // namespace coterie

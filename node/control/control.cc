@@ -112,7 +112,9 @@ Control::Control(Environment environment, Options options, Random random, OnView
       members_(options_.identity.node, epochs_, gossip_.gossip()),
       names_({env_.files, env_.log, calls_, gossip_.gossip(), env_.worker}, own_name(options_)),
       unheard_nodes_({env_.clock, env_.timers, env_.log, calls_, epochs_, members_, gossip_,
-                      [this](std::string why) { restore_.end(std::move(why)); }},
+                      [this](std::string why) { restore_.end(std::move(why)); },
+                      [this](const Address& door, auto why) { on_unheard(door, why); },
+                      [this] { return hello(); }},
                      {.cluster_name = options_.config.cluster.name,
                       .initial_members = options_.config.cluster.initial_members,
                       .run = options_.run,
@@ -144,6 +146,7 @@ Control::Control(Environment environment, Options options, Random random, OnView
               {options_.config.cluster.name, options_.config.streams.bytes_a_second}),
       address_({env_.clock, env_.log, members_, decisions_},
                announced(options_.config).gossip.text(), random.fork()),
+      fences_({env_.clock, env_.log, members_, voting_, decisions_}),
       news_({env_.log, unheard_nodes_, fetcher_}, options_.identity.node),
       requests_({calls_, epochs_, gossip_, keys_, founding_, fetcher_, voting_, decisions_,
                  changes_, restore_, witness_, survey_}) {}
@@ -174,7 +177,9 @@ Founding::Seams Control::founding_seams() {
           .questions = unheard_nodes_.questions(),
           .is_empty = is_empty,
           .adopt = [this](const auto& epoch) { adopt(epoch); },
-          .on_round = [this] { status_.report(); }};
+          .on_round = [this] { status_.report(); },
+          .on_foreign = [this](const auto& epoch) { note_foreign(epoch); },
+          .on_mistake = [this] { views_.repeat(); }};
 }
 
 Orders::Seams Control::orders_seams() {
@@ -188,7 +193,6 @@ Orders::Seams Control::orders_seams() {
           .changes = changes_,
           .survey = survey_,
           .adopt = [this](const auto& epoch) { adopt(epoch); },
-          .unsure_copies = [this] { return look()->unsure_copies(); },
           .view = [this] { return look(); }};
 }
 
@@ -200,11 +204,12 @@ Result<void> Control::open() {
   if (auto opened = orders_.open(); !opened) return opened;
   if (auto opened = restore_.open(); !opened) return opened;
   if (auto opened = witness_.open(); !opened) return opened;
-  return epochs_.newest() == nullptr ? founding_.open() : Result<void>();
+  return founding_.open();
 }
 
 void Control::start(Transport& transport, Datagrams& datagrams) {
   calls_.attach(transport);
+  unheard_nodes_.claims().calls().attach(transport);
   requests_.attach(transport);
   gossip_.attach(datagrams);
   views_.clock().start();
@@ -264,6 +269,21 @@ OpenOrders Control::open_orders() const {
                               keys.back().stage != gossip::KeyStage::sole};
 }
 
+/// Runs when a member's address answers over TCP, although no gossip comes from there.
+void Control::on_unheard(const Address& door, std::optional<Silence> why) {
+  if (!is_member()) return;
+  // A member that recovers from a lost disk has no keys, and may know no node to ask for them.
+  if (!why) keys_.share_with(door);
+  if (why) unheard_nodes_.claims().claim(door, *why);
+}
+
+void Control::note_copies(const WeakCopies& copies) {
+  const auto partitions = epochs_.newest()->partitions();
+  gossip_.note_unsure(mark_partitions(copies.unsure, partitions),
+                      mark_partitions(copies.without_votes, partitions));
+  if (is_member() && !restored()) fences_.look(copies);
+}
+
 void Control::order(topology::Order order, Answered done) {
   // Even a node that was removed as dead may force a new lineage: it may be the last one alive.
   const bool may_order =
@@ -310,13 +330,18 @@ void Control::adopt(const std::shared_ptr<const Epoch>& epoch) {
 void Control::learn(const std::shared_ptr<const Epoch>& epoch) {
   const auto& known = epochs_.newest();
   if (known == nullptr && epoch->member(options_.identity.node) == nullptr) {
-    names_.on_foreign_epoch(epoch);
-    return status_.note_foreign(epoch);
+    return note_foreign(epoch);
   }
   if (known != nullptr && epoch->number() == known->number() && epoch->hash() == known->hash()) {
     return;
   }
   adopt(epoch);
+}
+
+void Control::note_foreign(const std::shared_ptr<const Epoch>& epoch) {
+  names_.on_foreign_epoch(epoch);
+  founding_.note_foreign(*epoch);
+  status_.note_foreign(epoch);
 }
 
 wire::Hello Control::hello() const {
@@ -358,24 +383,38 @@ Result<void> Control::admits(const wire::Hello& theirs) const {
 }
 
 void Control::on_open(ConnectionId connection, const wire::Hello& theirs) {
+  if (unheard_nodes_.claims().calls().on_open(connection, theirs)) return;
+  if (!theirs.cluster.is_zero()) founding_.note_contact();
   if (auto admitted = admits(theirs); !admitted) {
     env_.log.warn("gossip", short_name(theirs.node) + ": " + admitted.error().message);
     requests_.close(connection);
     calls_.on_closed(connection, admitted.error());
     return;
   }
-  calls_.on_open(connection, theirs);
+  const bool is_dialled = calls_.on_open(connection, theirs);
+  if (!is_dialled || !is_member() || !theirs.cluster.is_zero()) return;
+  // Gossip may need many seconds to miss a member, and an empty node does not wait that long.
+  for (const Member& member : epochs_.newest()->members()) {
+    const auto door = members_.address_of(member.id);
+    if (door && member.id != theirs.node && calls_.node_at(*door) == theirs.node) {
+      unheard_nodes_.claims().claim(*door, Silence::other_node);
+    }
+  }
 }
 
 void Control::on_closed(ConnectionId connection, const Error& why) {
-  calls_.on_closed(connection, why);
+  if (!unheard_nodes_.claims().calls().on_closed(connection, why))
+    calls_.on_closed(connection, why);
 }
 
 void Control::on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
+  if (unheard_nodes_.claims().calls().on_frame(connection, header, body)) return;
   requests_.on_frame(connection, header, body);
 }
 
 void Control::on_datagram(const Address& from, BytesView packet) {
+  // A node that is to be a cluster of its own expects no packets, not even unreadable ones.
+  if (options_.config.cluster.initial_members.size() == 1) founding_.note_contact();
   gossip_.on_datagram(from, packet);
 }
 

@@ -44,6 +44,7 @@
 #include "node/control/orders/orders.h"
 #include "node/control/orders/settings_survey.h"
 #include "node/control/orders/topology.h"
+#include "node/control/recovery/fence_requests.h"
 #include "node/control/recovery/restore_check.h"
 #include "node/control/recovery/witness.h"
 
@@ -157,6 +158,13 @@ class Control final : public TransportHandler, public DatagramHandler {
   void note_unsure(BytesView marks) { gossip_.note_unsure(marks); }
   /// Tells the other nodes which live nodes this node cannot reach on their peer ports.
   void note_unreached(std::vector<Unreached> nodes) { gossip_.note_unreached(std::move(nodes)); }
+  /// Takes the shards' report on their copies. Tells the other nodes which copies do not count, and
+  /// asks for a fence for those that do not vote. The node must have an epoch.
+  void note_copies(const WeakCopies& copies);
+  /// Says why this node cannot get the fence that lets its copies vote again, if that is so.
+  [[nodiscard]] const std::optional<std::string>& fence_obstacle() const {
+    return fences_.obstacle();
+  }
 
   /// Records a shard's report of how far its log has advanced. Until is_compared() is true, the
   /// shard must not serve its records or send them to other nodes.
@@ -198,9 +206,9 @@ class Control final : public TransportHandler, public DatagramHandler {
   /// Builds an up-to-date view of the cluster. It includes updates that are not published to the
   /// shards, such as the latest epoch numbers of other members.
   [[nodiscard]] std::shared_ptr<const RingView> look() const { return views_.look(); }
-  /// Returns true if the newest epoch names this node and no change is removing it as dead.
-  /// Otherwise this node must not serve.
-  [[nodiscard]] bool is_member() const { return members_.is_member(); }
+  /// Returns true if the newest epoch names this node, no change is removing it as dead, and its
+  /// cluster was not founded by mistake. Otherwise this node must not serve.
+  [[nodiscard]] bool is_member() const { return members_.is_member() && !founding_.mistake(); }
   /// Returns messages that explain why this node is not in a cluster and what to do about it. The
   /// list is empty if the node is a member.
   [[nodiscard]] std::vector<std::string> blockers() const { return status_.blockers(); }
@@ -226,8 +234,10 @@ class Control final : public TransportHandler, public DatagramHandler {
 
   void begin();
   void on_interval();
+  void on_unheard(const Address& door, std::optional<Silence> why);
   void adopt(const std::shared_ptr<const Epoch>& epoch);
   void learn(const std::shared_ptr<const Epoch>& epoch);
+  void note_foreign(const std::shared_ptr<const Epoch>& epoch);
 
   Environment env_;
   Options options_;
@@ -251,6 +261,7 @@ class Control final : public TransportHandler, public DatagramHandler {
   SettingsSurvey settings_{survey_, views_, options_.config};
   Orders orders_;
   AddressCorrection address_;
+  FenceRequests fences_;
   GossipNews news_;
   ControlRequests requests_;
 };

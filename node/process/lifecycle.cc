@@ -1,6 +1,7 @@
 #include "node/process/lifecycle.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -186,20 +187,27 @@ void Lifecycle::note_unreached(ShardIndex shard, std::vector<Unreached> nodes) {
 void Lifecycle::look_at_copies() {
   for_each_shard([this](ShardIndex shard) {
     (void)post(shard, [this, shard](const Shard& running) {
-      (void)parts_.mailbox.post(
-          [this, shard, unsure = running.copies().unsure_partitions()]() mutable {
-            if (!is_stopping_) note_unsure(shard, std::move(unsure));
-          });
+      const auto& held = running.copies();
+      WeakCopies weak{.epoch = held.epoch().number(),
+                      .unsure = held.unsure_partitions(),
+                      .without_votes = held.partitions_without_votes()};
+      (void)parts_.mailbox.post([this, shard, weak = std::move(weak)]() mutable {
+        if (!is_stopping_) note_copies(shard, std::move(weak));
+      });
     });
   });
 }
 
-void Lifecycle::note_unsure(ShardIndex shard, std::vector<PartitionId> partitions) {
-  unsure_[shard] = std::move(partitions);
-  if (unsure_.size() < options_.identity.shards) return;
-  std::vector<PartitionId> all;
-  for (const auto& [at, some] : unsure_) all.insert(all.end(), some.begin(), some.end());
-  control_.note_unsure(mark_partitions(all, control_.view()->epoch->partitions()));
+void Lifecycle::note_copies(ShardIndex shard, WeakCopies copies) {
+  WeakCopies all{.epoch = copies.epoch};
+  weak_[shard] = std::move(copies);
+  if (weak_.size() < options_.identity.shards) return;
+  for (const auto& [at, some] : weak_) {
+    all.epoch = std::min(all.epoch, some.epoch);
+    std::ranges::copy(some.unsure, std::back_inserter(all.unsure));
+    std::ranges::copy(some.without_votes, std::back_inserter(all.without_votes));
+  }
+  control_.note_copies(all);
 }
 
 void Lifecycle::collect_sizes(bool with_partitions, std::function<void(NodeSizes)> done) {

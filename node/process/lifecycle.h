@@ -103,7 +103,7 @@ class Lifecycle final : public Mesh {
   void on_restored(const Error& why);
   void look_at_logs();
   void look_at_copies();
-  void note_unsure(ShardIndex shard, std::vector<PartitionId> partitions);
+  void note_copies(ShardIndex shard, WeakCopies copies);
   void look_at_links();
   void note_unreached(ShardIndex shard, std::vector<Unreached> nodes);
   void collect_sizes(bool with_partitions, std::function<void(NodeSizes)> done);
@@ -126,8 +126,8 @@ class Lifecycle final : public Mesh {
   Control control_;
   Stage stage_ = Stage::none;      // how far the shards have come, from startup to shutdown
   std::size_t shards_opened_ = 0;  // number of shards that have read their logs
-  /// For each shard, the partitions whose local copies are damaged or being refilled.
-  std::map<ShardIndex, std::vector<PartitionId>> unsure_;
+  /// The newest report of each shard on its copies that do not count in all quorums.
+  std::map<ShardIndex, WeakCopies> weak_;
   /// For each shard, the live nodes that it cannot reach.
   std::map<ShardIndex, std::vector<Unreached>> unreached_;
   bool is_retired_ = false;  // this node is not a member, or is being removed as dead

@@ -228,6 +228,7 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->blockers = control.blockers();
   status->silences = control.silences();
   status->double_trouble = control.double_trouble();
+  status->fence_obstacle = control.fence_obstacle();
   status->shards_total = options.identity.shards;
   status->changes = control.changes();
   status->names = control.names();

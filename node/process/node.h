@@ -42,6 +42,8 @@ struct NodeStatus {
   /// If another process is using this node's id, this text tells the operator what to do. Otherwise
   /// nullopt.
   std::optional<std::string> double_trouble = {};
+  /// Why this node's copies cannot get their votes in linearizable buckets back, and what to do.
+  std::optional<std::string> fence_obstacle = {};
   std::vector<ShardStatus> shards;  // the status of each shard that answered in time
   std::size_t shards_total = 0;
   /// The changes of owners that are in progress, as far as this node knows.

@@ -357,7 +357,6 @@ ShardStatus Shard::status() const {
   out.copies = copies().copies();
   out.unsure_copies = copies().unsure_copies();
   out.copies_in_doubt = copies().copies_in_doubt();
-  out.copies_without_votes = copies().copies_without_votes();
   out.connections = connections_.size();
   out.operations = coordinator_.operations();
   out.waiting_for_log = gate_.waiting();

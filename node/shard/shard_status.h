@@ -29,9 +29,6 @@ struct ShardStatus {
   // The number of copies that may have lost writes in a power failure. They refuse reads only for
   // buckets with interval durability.
   std::size_t copies_in_doubt = 0;
-  // The number of copies that were refilled after data loss and are not yet allowed to vote on
-  // registers.
-  std::size_t copies_without_votes = 0;
   std::size_t connections = 0;
   std::size_t operations = 0;
   std::size_t waiting_for_log = 0;

@@ -31,6 +31,16 @@ groups:
             Run `cluster-admin status`. Start or replace the nodes that it names, and stop no other
             node.
 
+      - alert: CoterieVotesMissing
+        expr: max by (job) (coterie_partitions_without_votes) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: In {{ $labels.job }}, {{ $value }} partitions have a copy that does not vote.
+          description: >-
+            The cluster has not fenced by itself, so linearizable buckets stand one failure less.
+            `cluster-admin status` says why. Stop no node.
+
       - alert: CoterieQuorumLost
         expr: max by (job) (coterie_partitions{state="without_quorum"}) > 0
         for: 30s

@@ -75,7 +75,7 @@ std::uint32_t zones_to_spare(const std::map<std::string_view, std::uint32_t>& co
 
 Tolerance tolerance_of(const Epoch& epoch, std::span<const Member> members,
                        std::span<const NodeId> owners, std::span<const NodeId> lost,
-                       const MarkedCopies& unsure) {
+                       const MarkedCopies& unsure, const MarkedCopies& without_votes) {
   // The zone of each member, except for the failed members in `lost`.
   std::map<NodeId, std::string_view> zone_of;
   for (const Member& member : members) {
@@ -84,19 +84,26 @@ Tolerance tolerance_of(const Epoch& epoch, std::span<const Member> members,
   const auto replicas = static_cast<std::uint32_t>(owners.size() / epoch.partitions());
   const std::uint32_t needed = greatest_quorum(epoch, replicas);
   Tolerance out{.nodes = replicas, .zones = static_cast<std::uint32_t>(limits::zones)};
-  for (std::uint32_t partition = 0; partition < epoch.partitions(); ++partition) {
+  // Lowers `out` to what a quorum of one partition tolerates. Returns false if the quorum is lost.
+  const auto count = [&](PartitionId partition, std::uint32_t quorum, const MarkedCopies& mute) {
     std::map<std::string_view, std::uint32_t> copies;
     std::uint32_t up = 0;
-    for (const NodeId owner : owners.subspan(std::size_t{partition} * replicas, replicas)) {
+    for (const NodeId owner : owners.subspan(std::size_t{partition.value} * replicas, replicas)) {
       const auto zone = zone_of.find(owner);
-      const bool is_unsure = is_marked(unsure, owner, PartitionId{partition}, epoch.partitions());
-      if (zone == zone_of.end() || is_unsure) continue;
+      const bool is_out = is_marked(unsure, owner, partition, epoch.partitions()) ||
+                          is_marked(mute, owner, partition, epoch.partitions());
+      if (zone == zone_of.end() || is_out) continue;
       ++copies[zone->second];
       ++up;
     }
-    if (up < needed) return {};
-    out.nodes = std::min(out.nodes, up - needed);
-    out.zones = std::min(out.zones, zones_to_spare(copies, up - needed));
+    if (up < quorum) return false;
+    out.nodes = std::min(out.nodes, up - quorum);
+    out.zones = std::min(out.zones, zones_to_spare(copies, up - quorum));
+    return true;
+  };
+  for (PartitionId partition{0}; partition.value < epoch.partitions(); ++partition.value) {
+    if (!count(partition, needed, {})) return {};
+    if (!without_votes.empty() && !count(partition, replicas / 2 + 1, without_votes)) return {};
   }
   return out;
 }

@@ -37,10 +37,12 @@ struct Tolerance {
 };
 
 /// Returns how many more nodes and zones can fail before a bucket of `epoch` loses a quorum. `lost`
-/// nodes and `unsure` copies count as already failed.
+/// nodes and `unsure` copies count as already failed. In linearizable buckets, so do the copies
+/// `without_votes`.
 [[nodiscard]] Tolerance tolerance_of(const Epoch& epoch, std::span<const Member> members,
                                      std::span<const NodeId> owners, std::span<const NodeId> lost,
-                                     const MarkedCopies& unsure);
+                                     const MarkedCopies& unsure,
+                                     const MarkedCopies& without_votes = {});
 
 /// Returns how many zones can fail in the worst case without losing more than `spare` copies.
 /// `copies` maps each zone to its number of copies.

@@ -30,6 +30,7 @@ struct Shape {
   Places old_owners = 0;
   Places new_owners = 0;  // the set of owners after the change; empty if they stay the same
   Places lost = 0;
+  Places without_votes = 0;
   // If the partition is part of an earlier change that is still in progress, the stage of that
   // change.
   Stage other = Stage::stable;
@@ -159,13 +160,23 @@ void count(StepQuorums& out, const Shape& shape, std::uint32_t partitions,
            const std::set<Numbers>& numbers) {
   Reach reach{.spare = out.may_fail};
   for (const QuorumStep step : steps_of(shape, out.step)) look_at(reach, shape, step, numbers);
+  const bool is_fenced =
+      out.step != QuorumStep::before && shape.new_owners != 0 && shape.other == Stage::stable;
+  if (shape.without_votes != 0 && !is_fenced) {
+    Shape voters = shape;
+    voters.lost |= shape.without_votes;
+    const auto majority = static_cast<std::uint32_t>(std::popcount(shape.old_owners)) / 2 + 1;
+    for (const QuorumStep step : steps_of(shape, out.step)) {
+      look_at(reach, voters, step, {Numbers{majority, majority}});
+    }
+  }
   if (!reach.is_written) out.without_writes += partitions;
   if (!reach.is_read) out.without_reads += partitions;
   out.may_fail = std::min(out.may_fail, reach.spare);
 }
 
 Shape shape_of(const Epoch& next, PartitionId partition, std::span<const NodeId> lost,
-               const MarkedCopies& unsure) {
+               const MarkedCopies& unsure, const MarkedCopies& without_votes) {
   const auto configuration = next.at(partition);
   const Groups groups = transition::groups_of(configuration);
   Shape out{.old_owners = groups.old_owners, .new_owners = groups.new_owners};
@@ -177,6 +188,9 @@ Shape shape_of(const Epoch& next, PartitionId partition, std::span<const NodeId>
     const bool is_lost = std::ranges::count(lost, target) != 0 ||
                          is_marked(unsure, target, partition, next.partitions());
     if (is_lost) out.lost |= Places{1} << place;
+    if (is_marked(without_votes, target, partition, next.partitions())) {
+      out.without_votes |= Places{1} << place;
+    }
   }
   return out;
 }
@@ -222,10 +236,11 @@ bool reads_meet_writes(QuorumStep step, const Groups& open, std::uint32_t r, std
 }
 
 std::vector<StepQuorums> quorum_steps(const Plan& plan, std::span<const NodeId> lost,
-                                      const MarkedCopies& unsure) {
+                                      const MarkedCopies& unsure,
+                                      const MarkedCopies& without_votes) {
   std::map<Shape, std::uint32_t> shapes;
   for (std::uint32_t partition = 0; partition < plan.next.partitions(); ++partition) {
-    ++shapes[shape_of(plan.next, PartitionId{partition}, lost, unsure)];
+    ++shapes[shape_of(plan.next, PartitionId{partition}, lost, unsure, without_votes)];
   }
   const auto numbers = numbers_of(plan.next);
   // Caches whether read and write quorums overlap (all_meet()). That does not depend on which nodes

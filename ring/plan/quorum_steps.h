@@ -49,11 +49,13 @@ struct StepQuorums {
 
 /// Checks, for each step of `plan`, whether all partitions keep their read and write quorums.
 /// Returns one result per step, in QuorumStep order. `lost` nodes and `unsure` copies count towards
-/// no quorum.
+/// no quorum. Copies `without_votes` count towards no quorum of a linearizable bucket, until the
+/// plan gives their partition a new configuration.
 ///
 /// A plan that moves no partition has only the step `before`. A partition that is already part of
 /// another change is checked at every stage that the other change may still reach.
 [[nodiscard]] std::vector<StepQuorums> quorum_steps(const Plan& plan, std::span<const NodeId> lost,
-                                                    const MarkedCopies& unsure);
+                                                    const MarkedCopies& unsure,
+                                                    const MarkedCopies& without_votes = {});
 
 }  // namespace coterie::plan

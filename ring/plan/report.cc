@@ -82,7 +82,7 @@ class Reporter {
         zones_violated(plan_.members, plan_.owners, plan_.next.new_replicas());
     out_.fullest_before = fullest_node(members_, owners_, base_.replicas());
     out_.fullest_after = fullest_node(plan_.members, plan_.owners, plan_.next.new_replicas());
-    out_.steps = quorum_steps(plan_, lost_, facts_.unsure);
+    out_.steps = quorum_steps(plan_, lost_, facts_.unsure, facts_.without_votes);
     estimate_time();
     compare_tolerance();
     list_problems();
@@ -189,21 +189,26 @@ class Reporter {
   }
 
   /// Computes how many node and zone failures the cluster tolerates before and after the change.
-  /// Unsure copies affect only the first result, because the new copies are complete once the
-  /// change has ended.
+  /// Copies that are unsure or do not vote affect only the first result, because they recover by
+  /// themselves.
   void compare_tolerance() {
-    const auto before = [this](Owners lost, const MarkedCopies& unsure) {
-      return tolerance_of(base_, members_, owners_, lost, unsure);
-    };
     const auto after = [this](Owners lost) {
       return tolerance_of(plan_.next, plan_.members, plan_.owners, lost, {});
     };
-    out_.may_fail_before = before(lost_, facts_.unsure);
+    out_.may_fail_before =
+        tolerance_of(base_, members_, owners_, lost_, facts_.unsure, facts_.without_votes);
     out_.may_fail_after = after(lost_);
+    const Tolerance before_whole = tolerance_of(base_, members_, owners_, {}, {});
     out_.warnings = tolerance_warnings({.before = out_.may_fail_before,
                                         .after = out_.may_fail_after,
-                                        .before_whole = before({}, {}),
+                                        .before_whole = before_whole,
                                         .after_whole = after({})});
+    for (const auto& [node, marks] : facts_.without_votes) {
+      if (has(lost_, node)) continue;
+      out_.warnings.push_back("Copies at node " + short_name(node) +
+                              " do not vote in linearizable buckets yet; stop no node until "
+                              "`cluster-admin status` says that one may fail");
+    }
   }
 
   void estimate_time() {

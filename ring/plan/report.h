@@ -32,6 +32,8 @@ struct PlanFacts {
   std::vector<NodeId> unreachable;  ///< members that do not answer when the report is made
   /// Copies that may lack acknowledged writes, and therefore do not count towards quorums.
   MarkedCopies unsure;
+  /// Copies that do not vote in linearizable buckets until their partition's next configuration.
+  MarkedCopies without_votes = {};
 };
 
 /// The copies that one node sends to another.

@@ -3,6 +3,7 @@
 import json
 import pathlib
 import re
+import shutil
 import socket
 import threading
 import unittest
@@ -55,6 +56,10 @@ class Counter(threading.Thread):
     def wait_for(self, more):
         target = len(self.answers) + more
         wait_until(lambda: len(self.answers) >= target, f"{target} increments")
+
+
+def id_of(peer):
+    return next(node["id"] for node in peer.get("/v1/status")["nodes"] if node["self"])
 
 
 class Growth(unittest.TestCase):
@@ -123,6 +128,36 @@ class Growth(unittest.TestCase):
             load.verify(self)
             self.assertEqual(counter.answers, sorted(set(counter.answers)))
             self.assertLessEqual(counter.answers[-1], counter.tries)
+
+    def test_the_first_node_loses_its_disk_while_the_others_are_down(self):
+        with Packaged(peers=1) as cluster:
+            cluster.start()
+            first = cluster.peers[0]
+            lost = id_of(first)
+            self.stage_three(cluster)
+            self.commit(first)
+            self.wait_for_copies(cluster.peers, 3)
+            _, second, third = cluster.peers
+            counter = Counter(second)
+            self.addCleanup(counter.ended.set)
+            counter.wait_for(3)
+            for peer in cluster.peers:
+                peer.kill()
+            shutil.rmtree(first.data)
+            first.start()
+            wait_until(first.is_ready, "a new cluster")
+            second.start()
+            third.start()
+            wait_until(lambda: not first.is_ready(), "the new cluster stops serving")
+            self.assertIn(f"--recover-as {lost} --discard-data",
+                          first.get("/v1/status")["verdict"]["text"])
+
+            self.assertEqual(first.terminate(), 0)
+            first.start(arguments=["--recover-as", lost, "--discard-data"])
+            wait_until(lambda: second.metric("coterie_nodes_may_fail") == 1, "a node may fail")
+            self.admin(second, "drain", id_of(third))
+            counter.wait_for(3)
+            self.assertEqual(counter.answers, sorted(set(counter.answers)))
 
     def test_an_abort_needs_none_of_the_new_nodes(self):
         with Packaged(peers=1) as cluster:

@@ -27,6 +27,7 @@ CAUSES = {
     "NodeDown": ("up{}", "1+0", "0+0"),
     "ClusterDown": ("up{}", "1+0", "0+0"),
     "CopiesMissing": ('coterie_partitions{state="short"}', "0+0", "1+0"),
+    "VotesMissing": ("coterie_partitions_without_votes{}", "0+0", "1+0"),
     "QuorumLost": ('coterie_partitions{state="without_quorum"}', "0+0", "1+0"),
     "NotHealthy": ('coterie_verdict{level="ok"}', "1+0", "0+0"),
     "ShardStuck": ("coterie_shards_answering{}", "100+0", "99+0"),

@@ -107,6 +107,11 @@ test('sim links', executable('sim_links', 'programs/links_main.cc',
   dependencies: [client, node, sim_env]),
   args: ['--seeds', '27', '--small', '2'], suite: 'sim', timeout: 300)
 
+test('sim votes', executable('sim_votes', 'programs/votes_main.cc',
+  implicit_include_directories: false, link_with: sim_cluster_lib,
+  dependencies: [client, node, sim_env]),
+  args: ['--seeds', '12', '--small', '1'], suite: 'sim', timeout: 300)
+
 # Several nodes propose the next epoch at once.
 sim_epochs = executable('sim_epochs', 'programs/epochs_main.cc', override_options: 'unity=off',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env])

@@ -61,6 +61,7 @@ std::string what_first(const NodeStatus& status, NodeId node) {
   std::string away;
   std::string removed;
   std::string refilling;
+  std::string mute;
   const auto reachable = reachable_in(status);
   const auto unsure = status.view->unsure_copies();
   const auto add = [](std::string& names, NodeId one) {
@@ -73,6 +74,8 @@ std::string what_first(const NodeStatus& status, NodeId node) {
       add(peer != nullptr && peer->is_removed ? removed : away, member.id);
     } else if (unsure.contains(member.id)) {
       add(refilling, member.id);
+    } else if (peer != nullptr && !peer->meta.without_votes.empty()) {
+      add(mute, member.id);
     }
   }
   std::string out;
@@ -82,6 +85,7 @@ std::string what_first(const NodeStatus& status, NodeId node) {
   say("start ", away, " first");
   say("wait until ", removed, " has been removed");
   say("wait until ", refilling, " has been refilled");
+  say("wait until ", mute, " votes in linearizable buckets again");
   return out.empty() ? "add nodes first" : out;
 }
 
@@ -222,7 +226,8 @@ Result<std::string> document_of(const NodeStatus& status, const Result<topology:
 
 std::string why_needed(const NodeStatus& status, NodeId node) {
   const auto rest =
-      resting_on(*status.view->epoch, reachable_in(status), status.view->unsure_copies(), node);
+      resting_on(*status.view->epoch, reachable_in(status), status.view->unsure_copies(), node,
+                 status.view->copies_without_votes());
   if (rest.empty()) return {};
   return "without " + named(node) + " " + std::to_string(rest.size()) + " of " +
          std::to_string(status.view->epoch->partitions()) + " partitions would have no quorum";

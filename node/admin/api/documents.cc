@@ -303,10 +303,15 @@ Json thin_of(const ThinPartitions& thin) {
 }
 
 Json partitions_of(const Availability& now) {
-  return {{"total", now.partitions},      {"full", now.full},
-          {"short", now.short_of_copies}, {"without_quorum", now.without_quorum},
-          {"refilling", now.refilling},   {"changing", now.changing},
-          {"quorum", now.quorum},         {"thin", thin_of(now.thin)}};
+  return {{"total", now.partitions},
+          {"full", now.full},
+          {"short", now.short_of_copies},
+          {"without_quorum", now.without_quorum},
+          {"refilling", now.refilling},
+          {"changing", now.changing},
+          {"quorum", now.quorum},
+          {"thin", thin_of(now.thin)},
+          {"without_votes", now.without_votes}};
 }
 
 }  // namespace

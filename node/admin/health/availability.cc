@@ -46,7 +46,8 @@ Greatest greatest_of(const Epoch& epoch) {
 class Holders {
  public:
   Holders(const Epoch& epoch, PartitionId partition, const Greatest& greatest,
-          const std::set<NodeId>& reachable, const MarkedCopies& unsure)
+          const std::set<NodeId>& reachable, const MarkedCopies& unsure,
+          const MarkedCopies& without_votes)
       : epoch_(epoch) {
     const auto configuration = epoch.at(partition);
     const auto groups = transition::groups_of(configuration);
@@ -59,13 +60,24 @@ class Holders {
       if (!reachable.contains(nodes_[place])) continue;
       const bool is_unsure = is_marked(unsure, nodes_[place], partition, epoch.partitions());
       (is_unsure ? refilling_ : up_) |= Places{1} << place;
+      if (!is_unsure && is_marked(without_votes, nodes_[place], partition, epoch.partitions())) {
+        mute_ |= Places{1} << place;
+      }
+    }
+    if (mute_ == 0) return;
+    // Linearizable buckets need the votes of a majority of the old owners, and of the new ones.
+    for (const Places owners : {groups.old_owners, groups.new_owners}) {
+      const auto majority = static_cast<std::uint32_t>(std::popcount(owners)) / 2 + 1;
+      if (owners != 0) needs_.push_back({static_cast<Places>(owners & ~mute_), majority});
     }
   }
 
   [[nodiscard]] const std::vector<NodeId>& nodes() const { return nodes_; }
   [[nodiscard]] bool is_up(std::size_t place) const { return (up_ >> place & 1) != 0; }
   [[nodiscard]] bool is_refilling() const { return refilling_ != 0; }
-  [[nodiscard]] bool is_full() const { return up_ == (Places{1} << nodes_.size()) - 1; }
+  [[nodiscard]] bool lacks_votes() const { return mute_ != 0; }
+  [[nodiscard]] bool counts(std::size_t place) const { return ((up_ & ~mute_) >> place & 1) != 0; }
+  [[nodiscard]] bool is_full() const { return (up_ & ~mute_) == (Places{1} << nodes_.size()) - 1; }
 
   /// Returns how many more nodes the partition can lose in the worst case and still reach its
   /// quorums. Returns nullopt if a quorum is already unreachable.
@@ -103,6 +115,7 @@ class Holders {
   Places up_ = 0;
   // The reachable nodes whose copies are unsure, and so count towards no quorum.
   Places refilling_ = 0;
+  Places mute_ = 0;  // the nodes in `up_` whose copies do not vote in linearizable buckets
 };
 
 /// Finds the partitions that can tolerate the fewest additional node failures. Partitions must be
@@ -116,7 +129,7 @@ class Thinnest {
     ++out_.partitions;
     if (out_.first.size() < limits::partitions_named) out_.first.push_back(partition);
     for (std::size_t place = 0; place < holders.nodes().size(); ++place) {
-      if (holders.is_up(place)) {
+      if (holders.counts(place)) {
         resting_on_.insert(holders.nodes()[place]);
       } else {
         ++lacking_[holders.nodes()[place]];
@@ -150,7 +163,7 @@ class Thinnest {
 }  // namespace
 
 Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachable,
-                             const MarkedCopies& unsure) {
+                             const MarkedCopies& unsure, const MarkedCopies& without_votes) {
   const Greatest greatest = greatest_of(epoch);
   Availability out{.partitions = epoch.partitions(),
                    .quorum = std::max(greatest.r.of_old, greatest.w.of_old)};
@@ -158,9 +171,10 @@ Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachab
   auto zones = static_cast<std::uint32_t>(limits::zones);
   Thinnest thinnest;
   for (std::uint32_t p = 0; p < epoch.partitions(); ++p) {
-    const Holders holders(epoch, PartitionId{p}, greatest, reachable, unsure);
+    const Holders holders(epoch, PartitionId{p}, greatest, reachable, unsure, without_votes);
     if (epoch.stage(PartitionId{p}) != Stage::stable) ++out.changing;
     if (holders.is_refilling()) ++out.refilling;
+    if (holders.lacks_votes()) ++out.without_votes;
     thinnest.add(PartitionId{p}, holders);
     const auto spare = holders.spare();
     if (!spare) {
@@ -180,16 +194,19 @@ Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachab
 }
 
 std::vector<PartitionId> resting_on(const Epoch& epoch, const std::set<NodeId>& reachable,
-                                    const MarkedCopies& unsure, NodeId node) {
+                                    const MarkedCopies& unsure, NodeId node,
+                                    const MarkedCopies& without_votes) {
   auto others = reachable;
   others.erase(node);
   const Greatest greatest = greatest_of(epoch);
   std::vector<PartitionId> out;
   for (const auto partition : epoch.partitions_held_by(node)) {
-    const auto has_quorum = [&](const std::set<NodeId>& with) {
-      return Holders(epoch, partition, greatest, with, unsure).spare().has_value();
+    const auto rests = [&](const MarkedCopies& mute) {
+      return Holders(epoch, partition, greatest, reachable, unsure, mute).spare().has_value() &&
+             !Holders(epoch, partition, greatest, others, unsure, mute).spare().has_value();
     };
-    if (has_quorum(reachable) && !has_quorum(others)) out.push_back(partition);
+    // If linearizable buckets have lost their quorum already, the others may still need the node.
+    if (rests(without_votes) || rests({})) out.push_back(partition);
   }
   return out;
 }

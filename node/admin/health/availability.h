@@ -28,7 +28,7 @@ struct ThinPartitions {
     std::uint32_t partitions = 0;
   };
   /// The unavailable owners of the partitions that are closest to losing their quorum, ordered by
-  /// id. An owner is unavailable if it is unreachable or its copy is unsure.
+  /// id. An owner is unavailable if it is unreachable, or its copy is unsure or does not vote.
   std::vector<Lacking> lacking;
   /// The owners that still serve the partitions that are closest to losing their quorum, ordered by
   /// id.
@@ -39,12 +39,14 @@ struct ThinPartitions {
 /// needs quorums of both the old and the new owners.
 struct Availability {
   std::uint32_t partitions = 0;
-  std::uint32_t full = 0;  // partitions whose copies can all be reached
-  // Partitions that have a quorum, but also a copy that is unreachable or unsure.
+  std::uint32_t full = 0;  // partitions whose copies can all be reached, and all count
+  // Partitions that have a quorum, but also a copy that is unreachable, unsure or does not vote.
   std::uint32_t short_of_copies = 0;
   std::uint32_t without_quorum = 0;
   std::uint32_t changing = 0;   // partitions whose owners are changing
   std::uint32_t refilling = 0;  // partitions with a copy that can be reached but may lack data
+  /// Partitions with a copy that can be reached, but does not vote in linearizable buckets.
+  std::uint32_t without_votes = 0;
   /// The highest R or W of all buckets: no request needs more owners than this.
   std::uint32_t quorum = 0;
   /// How many more nodes, whichever they are, can fail without any partition losing its quorum.
@@ -55,14 +57,17 @@ struct Availability {
 };
 
 /// Computes the availability if only the members in `reachable` answer. Copies in `unsure` do not
-/// count. The result is exact, because every partition is checked.
+/// count, and those in `without_votes` do not count in linearizable buckets. The result is exact,
+/// because every partition is checked.
 [[nodiscard]] Availability availability_of(const Epoch& epoch, const std::set<NodeId>& reachable,
-                                           const MarkedCopies& unsure = {});
+                                           const MarkedCopies& unsure = {},
+                                           const MarkedCopies& without_votes = {});
 
-/// Returns, in ascending order, the partitions that would lose their quorum if `node` also became
+/// Returns, in ascending order, the partitions that would lose a quorum if `node` also became
 /// unreachable. Checks only the partitions that `node` holds or is receiving.
 [[nodiscard]] std::vector<PartitionId> resting_on(const Epoch& epoch,
                                                   const std::set<NodeId>& reachable,
-                                                  const MarkedCopies& unsure, NodeId node);
+                                                  const MarkedCopies& unsure, NodeId node,
+                                                  const MarkedCopies& without_votes = {});
 
 }  // namespace coterie::admin

@@ -12,7 +12,6 @@ ShardFacts shard_facts(const ShardStatus& shard) {
                  .reason = shard.store.reason,
                  .is_behind = shard.store.backlog != Backlog::none,
                  .copies_in_doubt = shard.copies_in_doubt,
-                 .copies_without_votes = shard.copies_without_votes,
                  .damaged_records = shard.anti_entropy.damaged_waiting,
                  .scrub_trouble = shard.scrub.last_trouble};
   // Use the results of the scrub in progress, or those of the previous scrub if none is running.
@@ -70,6 +69,8 @@ Facts facts_of(const NodeStatus& status) {
   }
   out.epoch = status.view->epoch;
   out.unsure = status.view->unsure_copies();
+  out.without_votes = status.view->copies_without_votes();
+  out.fence_obstacle = status.fence_obstacle;
   for (const auto& member : out.epoch->members()) {
     MemberFacts facts{.node = member.id, .zone = member.zone};
     for (const auto& change : out.epoch->changes()) {

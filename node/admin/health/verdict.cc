@@ -142,6 +142,29 @@ void judge_refills(const Facts& facts, const Availability& now, std::vector<Prob
                  {}});
 }
 
+void judge_votes(const Facts& facts, const Availability& now, std::vector<Problem>& out) {
+  if (now.without_votes == 0) return;
+  std::string names;
+  for (const auto& member : facts.members) {
+    if (member.sight != Sight::alive || !facts.without_votes.contains(member.node)) continue;
+    names += (names.empty() ? "" : ", ") + short_name(member.node);
+  }
+  const Level level = now.without_quorum > 0 ? Level::critical : Level::degraded;
+  out.push_back({level,
+                 "copies_without_votes",
+                 "repaired copies of " + number(now.without_votes, "partition") + " at " + names +
+                     " do not vote in linearizable buckets yet; " + consequence(now) +
+                     "; do not stop or remove another node until the cluster has fenced them, "
+                     "which it does by itself" +
+                     (now.changing > 0 ? ", at the latest when the running changes have ended "
+                                         "(`cluster-admin transfers`)"
+                                       : ""),
+                 {}});
+  if (!facts.fence_obstacle) return;
+  out.push_back({level, "fence_waits",
+                 "node " + short_name(facts.self) + ": " + *facts.fence_obstacle, facts.self});
+}
+
 void judge_epochs(const Facts& facts, std::vector<Problem>& out) {
   for (const auto& member : facts.members) {
     const bool is_known = member.sight == Sight::alive && member.epoch != EpochNumber{};
@@ -187,13 +210,6 @@ void judge_shard(const Facts& facts, const ShardFacts& shard, std::vector<Proble
                        (is_one ? "y answers" : "ies answer") +
                        " no reads of interval buckets until compared with the other owners; start "
                        "the nodes that are away",
-                   facts.self});
-  }
-  if (shard.copies_without_votes > 0) {
-    out.push_back({Level::degraded, "copies_without_votes",
-                   which + number(shard.copies_without_votes, "refilled partition") +
-                       " cannot vote in linearizable buckets, because promises may be forgotten; "
-                       "run `cluster-admin bucket fence`",
                    facts.self});
   }
 }
@@ -355,10 +371,11 @@ Verdict judge(const Facts& facts) {
   for (const auto& member : facts.members) {
     if (member.sight == Sight::alive) reachable.insert(member.node);
   }
-  out.availability = availability_of(*facts.epoch, reachable, facts.unsure);
+  out.availability = availability_of(*facts.epoch, reachable, facts.unsure, facts.without_votes);
   judge_silences(facts, out.availability, out.problems);
   for (const auto& member : facts.members) judge_member(member, out.availability, out.problems);
   judge_refills(facts, out.availability, out.problems);
+  judge_votes(facts, out.availability, out.problems);
   judge_voters(facts, out.availability, out.problems);
   judge_self(facts, out.problems);
   judge_links(facts, out.problems);

@@ -53,9 +53,6 @@ struct ShardFacts {
   std::string reason;
   bool is_behind = false;
   std::size_t copies_in_doubt = 0;  // copies that may lack data after a loss of power
-  // Copies that were filled again from other owners. They do not vote on changes of registers,
-  // because they may have forgotten which ballots they promised.
-  std::size_t copies_without_votes = 0;
   std::size_t damaged_records = 0;  // records with a bad checksum that are not repaired yet
   std::uint64_t unreadable = 0;     // the number of key ranges that a scrub could not read
   std::string scrub_trouble;
@@ -80,7 +77,10 @@ struct Facts {
   std::optional<std::string> double_trouble;
   /// The members of the epoch. Other nodes that gossip knows are left out.
   std::vector<MemberFacts> members;
-  MarkedCopies unsure;  // copies that count towards no quorum, even if their nodes are alive
+  MarkedCopies unsure;         // copies that count towards no quorum, even if their nodes are alive
+  MarkedCopies without_votes;  // copies that count towards no quorum of a linearizable bucket
+  // Why this node cannot get the fence that lets its copies vote again, and what to do.
+  std::optional<std::string> fence_obstacle;
   std::vector<LinkFacts> broken_links = {};
   std::vector<ShardFacts> shards;
   std::size_t shards_expected = 0;

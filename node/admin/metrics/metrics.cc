@@ -71,6 +71,10 @@ void write_cluster(Page& page, const NodeStatus& status, const Verdict& verdict)
   page.line("partitions", label("state", "without_quorum"), now.without_quorum);
   page.gauge("partitions_changing", "Number of partitions that are moving to other owners.",
              now.changing);
+  page.gauge("partitions_without_votes",
+             "Number of partitions with a repaired copy that does not vote in linearizable buckets "
+             "yet.",
+             now.without_votes);
   page.gauge("nodes_may_fail",
              "Number of further nodes that may fail before a partition loses its quorum.",
              now.nodes_may_fail);

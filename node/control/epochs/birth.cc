@@ -83,6 +83,8 @@ std::vector<Birth::Question> Birth::questions() const {
 void Birth::on_info(const Address& from, const Result<wire::BirthInfoReply>& reply) {
   if (proposal_ != nullptr || fresh_ != nullptr) return;
   infos_.erase(from);
+  const auto twin = std::ranges::find_if(
+      infos_, [&reply](const auto& info) { return reply && info.second.node == reply->node; });
   if (!reply) {
     // A refusal is an answer and states its own reason, so it is not reported as "does not answer".
     const bool is_refused = reply.error().code == ErrorCode::refused;
@@ -95,6 +97,10 @@ void Birth::on_info(const Address& from, const Result<wire::BirthInfoReply>& rep
     problems_[from] =
         "has another configuration; use the same name, replicas, partitions and initial_members "
         "(in the same order) in [cluster] and the same [[bucket]] sections on all nodes";
+  } else if (twin != infos_.end()) {
+    problems_[from] = "has the same id as the node at " + twin->first.text() +
+                      ", so its data directory is a copy; stop it, empty that directory, and "
+                      "start it again";
   } else {
     problems_.erase(from);
     infos_[from] = {.node = reply->node,
@@ -165,6 +171,22 @@ Result<void> Birth::admits(const Epoch& epoch) const {
     return refuse("the epoch was made with another configuration than that of this node");
   }
   return {};
+}
+
+bool Birth::has_outgrown(const Epoch& epoch) const {
+  const auto is_initial = [this](const Member& member) {
+    return std::ranges::count(options_.config.cluster.initial_members, member.address,
+                              &Address::text) != 0;
+  };
+  return std::ranges::count(epoch.members(), own_address_, &Member::address) != 0 &&
+         !std::ranges::all_of(epoch.members(), is_initial);
+}
+
+bool Birth::is_founded_within(const Epoch& own, const Epoch& other) {
+  return own.members().size() < other.members().size() &&
+         std::ranges::all_of(own.members(), [&other](const Member& member) {
+           return std::ranges::count(other.members(), member.address, &Member::address) != 0;
+         });
 }
 
 std::vector<std::string> Birth::blockers() const {

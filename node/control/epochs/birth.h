@@ -23,7 +23,8 @@ namespace coterie {
 /// 3. It sends the epoch to the other members until all of them have stored it.
 ///
 /// So there is at most one first epoch, whichever nodes crash. A proposer that has lost its disk
-/// stops at step 1 when it finds members that are not empty.
+/// stops at step 1 when it finds members that are not empty. If the cluster has grown and all its
+/// initial members have lost their disks, only the later members know of it; see has_outgrown().
 ///
 /// This class does no I/O: the caller sends the requests, stores the proposal and reports the
 /// answers.
@@ -72,6 +73,14 @@ class Birth {
   /// Checks whether this node may store a first epoch that the proposer has sent. If not, returns
   /// `refused` with the reason.
   [[nodiscard]] Result<void> admits(const Epoch& epoch) const;
+  /// Returns true if `epoch` has a member at this node's address, and one that is not among the
+  /// initial members. That cluster may have data even if all initial members are empty.
+  [[nodiscard]] bool has_outgrown(const Epoch& epoch) const;
+  /// Returns true if this node's cluster `own` was founded by nodes that belong to `other` and had
+  /// lost their disks: `other` is larger, and has a member at each address of `own`.
+  [[nodiscard]] static bool is_founded_within(const Epoch& own, const Epoch& other);
+  [[nodiscard]] NodeId self() const { return options_.self; }
+  [[nodiscard]] const std::string& own_address() const { return own_address_; }
   /// Explains to operators why the cluster has not formed yet, with one line per member.
   [[nodiscard]] std::vector<std::string> blockers() const;
 

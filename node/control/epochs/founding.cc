@@ -1,5 +1,6 @@
 #include "node/control/epochs/founding.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <utility>
@@ -13,10 +14,23 @@ namespace {
 constexpr auto accept_patience = std::chrono::seconds(5);
 constexpr auto round_pause = std::chrono::milliseconds(300);
 constexpr const char* proposal_path = "birth";
+constexpr const char* mistake_path = "founded-twice";
+/// For how many rounds a node listens before it founds a cluster. Each member of an older cluster
+/// probes a missing member once a second. The second number applies after a sign of such a cluster.
+constexpr unsigned listening_rounds = 4;
+constexpr unsigned listening_rounds_after_contact = 30;
 
 }  // namespace
 
 Result<void> Founding::open() {
+  if (seams_.epochs.newest() != nullptr) {
+    auto mistake = read_file(seams_.files, mistake_path);
+    if (!mistake) return std::unexpected(mistake.error());
+    mistake_ = *std::move(mistake);
+    return {};
+  }
+  // An operator has deleted the cluster that was founded by mistake, but perhaps not this file.
+  (void)seams_.files.remove(mistake_path);
   const auto proposal = read_file(seams_.files, proposal_path);
   if (!proposal) return std::unexpected(proposal.error());
   if (!*proposal) return {};
@@ -27,10 +41,52 @@ Result<void> Founding::open() {
 }
 
 void Founding::begin() {
-  if (seams_.epochs.newest() != nullptr) return;
+  if (seams_.epochs.newest() != nullptr || is_held_) return;
   seams_.on_round();
-  for (const auto& question : birth_.questions()) ask(question);
-  timer_ = seams_.timers.start(round_pause, [this] { begin(); });
+  if (!is_listening()) {
+    for (const auto& question : birth_.questions()) ask(question);
+  }
+  timer_ = seams_.timers.start(round_pause, [this] {
+    ++rounds_;
+    begin();
+  });
+}
+
+bool Founding::is_listening() const {
+  return birth_.is_proposer() && birth_.proposal() == nullptr &&
+         rounds_ < (has_contact_ ? listening_rounds_after_contact : listening_rounds);
+}
+
+std::vector<std::string> Founding::blockers() const {
+  if (!is_listening()) return birth_.blockers();
+  return {"this node first listens whether an older cluster has a member at its address"};
+}
+
+void Founding::note_foreign(const Epoch& epoch) {
+  is_held_ = is_held_ || birth_.has_outgrown(epoch);
+}
+
+void Founding::note_mistake(const Epoch& older) {
+  const auto member = std::ranges::find(older.members(), birth_.own_address(), &Member::address);
+  if (mistake_ || member == older.members().end()) return;
+  const auto id = to_hex(member->id);
+  mistake_ =
+      "this node has stopped serving: it started without data and founded a new cluster, but a "
+      "cluster of " +
+      std::to_string(older.members().size()) + " nodes with the same name has the member " + id +
+      " at its address. If the data of that member is lost, stop this node and start it with "
+      "`coterie-node --recover-as " +
+      id +
+      " --discard-data --config FILE`, which also deletes what clients have written to the new "
+      "cluster. To keep the new cluster, stop this node, change its cluster.name, and delete the "
+      "file `" +
+      mistake_path + "` in its data directory";
+  seams_.log.error("birth", *mistake_);
+  // Without the file, the node would serve again after each start, until it is told again.
+  if (auto kept = replace_file(seams_.files, mistake_path, *mistake_); !kept) {
+    seams_.log.error("birth", kept.error().message);
+  }
+  seams_.on_mistake();
 }
 
 void Founding::ask(const Birth::Question& question) {
@@ -51,9 +107,10 @@ void Founding::ask_info(const Address& to) {
     birth_.on_info(to, reply ? wire::decode<wire::BirthInfoReply>(reply->body)
                              : std::unexpected(reply.error()));
     const auto proposal = birth_.take_proposal();
-    if (proposal == nullptr) return;
+    if (proposal == nullptr || is_held_) return;
     if (auto kept = replace_file(seams_.files, proposal_path, encode_epoch(*proposal)); kept) {
       birth_.resume(proposal);
+      for (const auto& question : birth_.questions()) ask(question);
     } else {
       seams_.log.error("birth", kept.error().message);
     }
@@ -72,12 +129,12 @@ void Founding::ask_to_accept(const Address& to) {
     }
     birth_.on_accepted(to);
     const auto epoch = birth_.decided();
-    if (epoch != nullptr && seams_.epochs.newest() == nullptr) seams_.adopt(epoch);
+    if (epoch != nullptr && seams_.epochs.newest() == nullptr && !is_held_) seams_.adopt(epoch);
   });
 }
 
 Bytes Founding::answer_info(const wire::Envelope& envelope) const {
-  return wire::encode(birth_.info(seams_.is_empty()), envelope);
+  return wire::encode(birth_.info(seams_.is_empty() && !is_held_), envelope);
 }
 
 Result<Bytes> Founding::accept(BytesView body, const wire::Envelope& envelope) {
@@ -87,7 +144,12 @@ Result<Bytes> Founding::accept(BytesView body, const wire::Envelope& envelope) {
   if (!epoch) return std::unexpected(epoch.error());
   const auto& known = seams_.epochs.newest();
   if (known != nullptr && known->cluster() != epoch->cluster()) {
+    if (Birth::is_founded_within(*known, *epoch)) note_mistake(*epoch);
     return fail(ErrorCode::refused, "belongs to another cluster already");
+  }
+  if (known == nullptr && epoch->member(birth_.self()) == nullptr && birth_.has_outgrown(*epoch)) {
+    seams_.on_foreign(std::make_shared<const Epoch>(*std::move(epoch)));
+    return fail(ErrorCode::refused, "the epoch does not contain this node");
   }
   if (known == nullptr) {
     if (auto taken = take_first(*std::move(epoch)); !taken) {
@@ -98,6 +160,7 @@ Result<Bytes> Founding::accept(BytesView body, const wire::Envelope& envelope) {
 }
 
 Result<void> Founding::take_first(Epoch epoch) {
+  if (is_held_) return fail(ErrorCode::refused, "an older cluster has a member at its address");
   if (!seams_.is_empty()) {
     return fail(ErrorCode::refused,
                 "its data directory holds data but no epoch; restore epochs/ from a backup, or "

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,10 @@ namespace coterie {
 
 /// Forms a new cluster by agreeing with the other nodes on its first epoch. The class Birth makes
 /// the decisions. This class does the I/O: it exchanges the messages and stores the proposed epoch.
+///
+/// An empty node cannot tell whether it is new or has lost its disk. Only the members of its old
+/// cluster can tell it (AddressClaims). So it listens for a moment before it founds a cluster. If
+/// it hears of the old cluster only afterwards, it stops serving.
 class Founding {
  public:
   struct Seams {
@@ -35,28 +40,45 @@ class Founding {
     std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
     /// Called before each round of requests to the other initial members.
     std::function<void()> on_round;
+    /// Called with an epoch without this node that was shown to it while it has no epoch.
+    std::function<void(const std::shared_ptr<const Epoch>&)> on_foreign;
+    /// Called when mistake() has been set.
+    std::function<void()> on_mistake;
   };
   Founding(Seams seams, Birth birth) : seams_(std::move(seams)), birth_(std::move(birth)) {}
   Founding(const Founding&) = delete;
   Founding& operator=(const Founding&) = delete;
   ~Founding() { seams_.timers.cancel(timer_); }
 
-  /// Loads the proposed first epoch, if one was stored before a restart. Errors: those of
-  /// decode_epoch(), io.
+  /// Loads the proposed first epoch or the mistake(), if one was stored before a restart. Errors:
+  /// those of decode_epoch(), io.
   [[nodiscard]] Result<void> open();
   /// Starts forming the cluster. Keeps contacting the other initial members until the first epoch
   /// exists.
   void begin();
   /// Explains to operators why the cluster has not formed yet, with one line per member.
-  [[nodiscard]] std::vector<std::string> blockers() const { return birth_.blockers(); }
+  [[nodiscard]] std::vector<std::string> blockers() const;
+
+  /// Notes a sign that some cluster expects a member at this address. The node then listens longer.
+  void note_contact() { has_contact_ = true; }
+  /// Notes the epoch of a cluster to which this node does not belong.
+  void note_foreign(const Epoch& epoch);
+  /// Returns true if this node founds no cluster, because an older one has a member at its address.
+  [[nodiscard]] bool is_held() const { return is_held_; }
+  /// If this node's cluster was founded at the addresses of an older one, returns what the operator
+  /// must do. The node must not serve then.
+  [[nodiscard]] const std::optional<std::string>& mistake() const { return mistake_; }
 
   /// Answers a BirthInfo request. The proposer of the first epoch sends this request to learn this
   /// node's id, address and settings, and whether this node may become a member of a new cluster.
   [[nodiscard]] Bytes answer_info(const wire::Envelope& envelope) const;
-  /// Stores the first epoch that the proposing node has sent, and returns the acknowledgement.
+  /// Stores the first epoch that the proposing node has sent, and returns the acknowledgement. The
+  /// epoch of another cluster is refused, but this node takes note of it.
   [[nodiscard]] Result<Bytes> accept(BytesView body, const wire::Envelope& envelope);
 
  private:
+  [[nodiscard]] bool is_listening() const;
+  void note_mistake(const Epoch& older);
   void ask(const Birth::Question& question);
   void ask_info(const Address& to);
   void ask_to_accept(const Address& to);
@@ -65,6 +87,10 @@ class Founding {
   Seams seams_;
   Birth birth_;
   TimerId timer_;
+  unsigned rounds_ = 0;
+  bool has_contact_ = false;
+  bool is_held_ = false;
+  std::optional<std::string> mistake_;
 };
 
 }  // namespace coterie

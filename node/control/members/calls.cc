@@ -90,12 +90,13 @@ NodeId Calls::node_at(const Address& address) const {
   return link == links_.end() ? NodeId{} : link->second.node;
 }
 
-void Calls::on_open(ConnectionId connection, const wire::Hello& theirs) {
+bool Calls::on_open(ConnectionId connection, const wire::Hello& theirs) {
   const auto link = link_of(connection);
-  if (link == links_.end()) return;
+  if (link == links_.end()) return false;
   link->second.node = theirs.node;
   link->second.run = theirs.run;
   link->second.features = theirs.features;
+  return true;
 }
 
 bool Calls::on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {

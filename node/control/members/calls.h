@@ -38,9 +38,9 @@ class Calls {
   /// Returns the id of the node at the address, or zero if there is no connection to it.
   [[nodiscard]] NodeId node_at(const Address& address) const;
 
-  /// Call this when one of this object's connections has opened. Records which node is at the other
-  /// end.
-  void on_open(ConnectionId connection, const wire::Hello& theirs);
+  /// Call this when a connection has opened. Records which node is at the other end. Returns false
+  /// if the connection does not belong to this object.
+  bool on_open(ConnectionId connection, const wire::Hello& theirs);
   /// Forward transport events to on_frame() and on_closed(). They return false if the connection or
   /// the reply does not belong to this object.
   bool on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);

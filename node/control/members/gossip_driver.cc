@@ -177,17 +177,18 @@ void GossipDriver::note_unreached(std::vector<Unreached> unreached) {
   seams_.on_step(true);
 }
 
-void GossipDriver::note_unsure(BytesView marks) {
+void GossipDriver::note_unsure(BytesView marks, BytesView without_votes) {
   auto meta = decode_meta(gossip_.self().meta);
   check(meta.has_value(), "this node has made its own meta");
   meta->unsure = marks;
+  meta->without_votes = without_votes;
   if (encode_meta(*meta).size() > limits::gossip_meta_bytes) meta->unreached.clear();
   Bytes bytes = encode_meta(*meta);
-  if (bytes.size() > limits::gossip_meta_bytes) {
-    // The list of unsure partitions does not fit into this node's gossip metadata, for example
-    // because the addresses are long. Report all partitions as unsure instead, which takes the
-    // fewest bytes.
-    meta->unsure = all_partitions;
+  for (Bytes* list : {&meta->without_votes, &meta->unsure}) {
+    if (bytes.size() <= limits::gossip_meta_bytes || list->empty()) continue;
+    // The lists of partitions do not fit into this node's gossip metadata, for example because the
+    // addresses are long. Report all partitions instead, which takes the fewest bytes.
+    *list = all_partitions;
     bytes = encode_meta(*meta);
   }
   if (bytes.size() > limits::gossip_meta_bytes) return;

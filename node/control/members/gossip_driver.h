@@ -61,8 +61,8 @@ class GossipDriver {
   /// Sets the newest epoch. Every packet from then on carries its number.
   void on_epoch(const Epoch& epoch);
   /// Tells the other nodes which of this node's copies are unsure and must not count towards a
-  /// quorum. See Control::note_unsure().
-  void note_unsure(BytesView marks);
+  /// quorum, and which do not vote in linearizable buckets. Both are made by mark_partitions().
+  void note_unsure(BytesView marks, BytesView without_votes = {});
   /// Tells the other nodes which live nodes this node cannot reach, as many as fit.
   void note_unreached(std::vector<Unreached> unreached);
 

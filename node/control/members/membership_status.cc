@@ -29,6 +29,7 @@ wire::NodeStanding MembershipStatus::get() const {
 
 std::vector<std::string> MembershipStatus::blockers() const {
   if (const auto& restored = seams_.restore.restored()) return {*restored};
+  if (const auto& mistake = seams_.founding.mistake()) return {*mistake};
   const auto& own = seams_.restore.own();
   const bool is_refused = seams_.members.is_named() && !seams_.members.is_member();
   const bool has_no_epoch = seams_.members.epoch() == nullptr;
@@ -47,7 +48,12 @@ std::vector<std::string> MembershipStatus::blockers() const {
   if (foreign_ != nullptr) {
     const auto& members = foreign_->members();
     const auto at_own = std::ranges::find(members, options_.address, &Member::address);
-    if (at_own != members.end()) return {wiped(*at_own)};
+    if (at_own != members.end()) {
+      const bool is_held = options_.has_initial_members && seams_.founding.is_held();
+      return {wiped(*at_own) + (is_held ? ". This node makes no new cluster; if you want one, stop "
+                                          "all nodes of the old cluster and restart this node"
+                                        : "")};
+    }
   }
   if (standing == wire::NodeStanding::forming && foreign_ == nullptr) return missing_founders();
   if (standing == wire::NodeStanding::forming) {

@@ -23,7 +23,8 @@ std::optional<Silence> silence_in(const Error& answer) {
     if (*fault == gossip::EnvelopeFault::unverified) return Silence::other_key;
     if (*fault == gossip::EnvelopeFault::other_cluster) return Silence::other_cluster;
   }
-  if (answer.message.starts_with(of_another_cluster)) return Silence::other_cluster;
+  // The transport puts the node's address before the words of a refused hello.
+  if (answer.message.contains(of_another_cluster)) return Silence::other_cluster;
   return std::nullopt;
 }
 
@@ -57,6 +58,7 @@ void SilentNodes::ask_next() {
     well = !why && reply.error().code == ErrorCode::corrupt ? well + 1 : 0;
     if (well >= well_most) why = Silence::no_packets;
     note(door.address, why);
+    if (why || well > 0) seams_.on_answer(door.address, why);
   });
 }
 

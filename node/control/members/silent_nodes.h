@@ -30,6 +30,8 @@ class SilentNodes {
     std::function<std::vector<Door>()> silent;
     /// Makes the frame that asks another node whether it would accept this node's gossip packets.
     Calls::MakeFrame question;
+    /// Called each time a silent node has answered. `why` is empty if it would accept the gossip.
+    std::function<void(const Address&, std::optional<Silence> why)> on_answer;
   };
 
   explicit SilentNodes(Seams seams) : seams_(std::move(seams)) {}

@@ -29,6 +29,14 @@ Bytes TcpProbes::seal_question(std::uint64_t request_id) const {
                       {.request_id = request_id});
 }
 
+Bytes TcpProbes::name_question(std::uint64_t request_id) const {
+  auto without_id = header();
+  without_id.cluster.id_hash = 0;
+  const Bytes state = gossip::exchange_to_check_seal(without_id, seams_.seal);
+  return wire::encode(wire::PushPull{.state = state}, wire::Kind::push_pull,
+                      {.request_id = request_id});
+}
+
 Bytes TcpProbes::introduction(std::uint64_t request_id) const {
   const auto& self = seams_.gossip.self();
   auto named = header();

@@ -36,6 +36,8 @@ class TcpProbes {
                   std::function<void(std::optional<Silence>)> done) const;
   /// Makes the frame that asks another node whether it would accept this node's gossip.
   [[nodiscard]] Bytes seal_question(std::uint64_t request_id) const;
+  /// Like seal_question(), but asks only about the cluster's name and key, and not about its id.
+  [[nodiscard]] Bytes name_question(std::uint64_t request_id) const;
   /// Builds the frame that announces this process's address to another process that is using the
   /// same node id.
   [[nodiscard]] Bytes introduction(std::uint64_t request_id) const;

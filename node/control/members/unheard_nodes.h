@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "node/control/epochs/epoch_log.h"
+#include "node/control/members/address_claims.h"
 #include "node/control/members/calls.h"
 #include "node/control/members/duplicate_ids.h"
 #include "node/control/members/gossip_driver.h"
@@ -34,6 +36,9 @@ class UnheardNodes {
     /// Called when this process turns out to be running on a duplicate of another process's data
     /// directory. This process must then stop.
     std::function<void(std::string why)> on_copy;
+    /// See SilentNodes::Seams::on_answer.
+    std::function<void(const Address&, std::optional<Silence> why)> on_answer;
+    Calls::MakeHello hello;
   };
   struct Options {
     std::string cluster_name;
@@ -46,6 +51,7 @@ class UnheardNodes {
   UnheardNodes(const Seams& seams, const Options& options);
 
   [[nodiscard]] const TcpProbes& questions() const { return questions_; }
+  [[nodiscard]] AddressClaims& claims() { return claims_; }
   [[nodiscard]] SilentNodes& silent_nodes() { return silent_nodes_; }
   [[nodiscard]] const SilentNodes& silent_nodes() const { return silent_nodes_; }
   [[nodiscard]] DuplicateIds& duplicate_ids() { return duplicate_ids_; }
@@ -58,6 +64,7 @@ class UnheardNodes {
   const gossip::Gossip& gossip_;
   std::vector<Address> initial_members_;
   TcpProbes questions_;
+  AddressClaims claims_;
   SilentNodes silent_nodes_;
   DuplicateIds duplicate_ids_;
 };

@@ -27,6 +27,10 @@ class ViewPublisher {
   /// Publishes a new view if something has changed since the last one. Does nothing before the
   /// first epoch.
   void publish();
+  /// Publishes the last view again, if there is one.
+  void repeat() const {
+    if (view_ != nullptr) on_view_(view_);
+  }
   /// Call this each time gossip has processed an input. Publishes a new view if gossip reported
   /// events, or if the result of comparing this node's clock with its peers' has changed.
   void on_step(bool has_events);

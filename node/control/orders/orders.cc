@@ -80,7 +80,7 @@ Orders::Orders(const Seams& seams, Options options)
                 .epochs = seams.epochs,
                 .members = seams.members,
                 .staging = staging_,
-                .unsure_copies = seams.unsure_copies},
+                .view = seams.view},
                options.stream_bytes_a_second),
       queue_({.clock = seams.clock,
               .timers = seams.timers,

@@ -41,8 +41,7 @@ class Orders {
     const NodeSurvey& survey;
     /// Stores an epoch and makes it the newest one.
     std::function<void(const std::shared_ptr<const Epoch>&)> adopt;
-    /// Returns the unsure copies, which do not count towards any quorum.
-    std::function<MarkedCopies()> unsure_copies;
+    /// Returns the current view, which says which copies do not count towards quorums.
     std::function<std::shared_ptr<const RingView>()> view;
   };
   struct Options {

@@ -120,7 +120,9 @@ plan::PlanReport Planner::report_on(const plan::Plan& plan, const FactsByAddress
     const bool is_slower = facts.bytes_a_second == 0 || rate < facts.bytes_a_second;
     if (rate != 0 && is_slower) facts.bytes_a_second = rate;
   }
-  facts.unsure = seams_.unsure_copies();
+  const auto view = seams_.view();
+  facts.unsure = view->unsure_copies();
+  facts.without_votes = view->copies_without_votes();
   std::vector<std::string> troubles;
   for (const Member& member : plan.next.members()) {
     if (std::ranges::count(answered, member.id) != 0) continue;

@@ -10,6 +10,7 @@
 #include "base/address.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "node/common/ring_view.h"
 #include "node/control/epochs/epoch_log.h"
 #include "node/control/members/membership.h"
 #include "node/control/orders/node_survey.h"
@@ -30,8 +31,8 @@ class Planner {
     const EpochLog& epochs;
     const Membership& members;
     const Staging& staging;
-    /// Returns the copies that do not count towards quorums: those damaged or being refilled.
-    std::function<MarkedCopies()> unsure_copies;
+    /// Returns the current view, which says which copies do not count towards quorums.
+    std::function<std::shared_ptr<const RingView>()> view;
   };
   /// `stream_bytes_a_second` is the maximum rate at which nodes stream partitions to each other.
   Planner(Seams seams, std::uint64_t stream_bytes_a_second)

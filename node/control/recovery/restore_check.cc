@@ -85,7 +85,11 @@ void RestoreCheck::tell_witnesses() {
   const auto mark = own_.synced();
   for (const NodeId node : witnesses()) {
     const auto told = told_.find(node);
-    if (told == told_.end() || told->second != mark) tell(node);
+    // A lost connection may mean that the witness has lost its disk. It then needs the mark again,
+    // and must hear of this cluster before it founds one (see Founding).
+    const auto address = seams_.members.address_of(node);
+    const bool is_connected = address && seams_.calls.node_at(*address) == node;
+    if (told == told_.end() || told->second != mark || !is_connected) tell(node);
   }
 }
 

@@ -90,11 +90,14 @@ std::size_t HeldCopies::copies_in_doubt() const {
       std::ranges::count_if(copies_, [](const auto& entry) { return entry.second.is_in_doubt(); }));
 }
 
-std::size_t HeldCopies::copies_without_votes() const {
-  if (epoch_ == nullptr || !has_linearizable(epoch_->buckets())) return 0;
-  return static_cast<std::size_t>(std::ranges::count_if(copies_, [this](const auto& entry) {
-    return entry.second.state() == replica::CopyState::full && !votes_.check(entry.second);
-  }));
+std::vector<PartitionId> HeldCopies::partitions_without_votes() const {
+  std::vector<PartitionId> out;
+  if (epoch_ == nullptr || !has_linearizable(epoch_->buckets())) return out;
+  for (const auto& [partition, copy] : copies_) {
+    const bool is_sure = copy.state() != replica::CopyState::unsure;
+    if (is_sure && votes_.needs_fence(copy)) out.push_back(partition);
+  }
+  return out;
 }
 
 /// Pauses voting for an unsure copy, which may have forgotten a ballot that it promised. The pause

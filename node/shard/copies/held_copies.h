@@ -88,9 +88,9 @@ class HeldCopies {
   [[nodiscard]] std::size_t unsure_copies() const { return unsure_partitions().size(); }
   [[nodiscard]] std::vector<PartitionId> unsure_partitions() const;
   [[nodiscard]] std::size_t copies_in_doubt() const;
-  /// Returns the number of copies that were refilled after data loss, but are not yet allowed to
-  /// vote on registers. Returns 0 if there are no linearizable buckets.
-  [[nodiscard]] std::size_t copies_without_votes() const;
+  /// Returns the partitions whose copy was repaired after a loss of data, but may not yet vote on
+  /// all of its registers. Returns none if there are no linearizable buckets.
+  [[nodiscard]] std::vector<PartitionId> partitions_without_votes() const;
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
   // The following functions handle damaged records.
@@ -104,6 +104,11 @@ class HeldCopies {
   /// Call this when a record has a bad checksum. Reports the damage, and gives this shard's copy of
   /// the partition a new actor (see PartitionCopy::redraw()).
   void note_damaged(PartitionId partition, BytesView key);
+  /// Call this when a register of the copy cannot vote in the current configuration, because it was
+  /// damaged. Store errors are passed on.
+  [[nodiscard]] Result<void> note_mute_register(const replica::PartitionCopy& copy) {
+    return votes_.note_register(copy);
+  }
   /// The callback for a damaged record. An empty `key` means that the whole copy is unsure.
   using OnDamage = std::function<void(PartitionId, BytesView key)>;
   void set_damage_handler(OnDamage handler) { on_damage_ = std::move(handler); }

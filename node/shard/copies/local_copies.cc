@@ -89,6 +89,9 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
                                  .message = "the record was read before a purge; read it again",
                                  .generation = copy.generation().value});
   }
+  if (merged->replaced_damaged && is_register(record)) {
+    if (auto noted = held_.note_mute_register(copy); !noted) return std::unexpected(noted.error());
+  }
   if (merged->forgot_own_dot || merged->replaced_damaged) held_.redraw(copy);
   if (merged->outcome == replica::MergeOutcome::unchanged) {
     ++counters_.merges_unchanged;

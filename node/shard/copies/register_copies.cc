@@ -21,6 +21,9 @@ Result<RegisterCopies::Promised> RegisterCopies::promise(const wire::RegisterPre
                                   {.configuration = message.scope.configuration,
                                    .counter = message.attempt.counter,
                                    .coordinator = message.attempt.coordinator});
+  // The register is mute. An older release may have repaired it without a note. If the note cannot
+  // be stored, the next request tries again.
+  if (!promise && promise.error().code == ErrorCode::outbid) (void)held_.note_mute_register(copy);
   if (!promise) return held_.damaged(copy, message.key, promise.error());
   LogPosition position = stored->rests_on;
   if (promise->is_granted) {

@@ -16,7 +16,7 @@ namespace coterie {
 /// When a copy votes, it promises to refuse older ballots. A damaged or restored copy may have
 /// forgotten that promise, and refilling does not bring it back. The copy could then help an older
 /// ballot to win. It may vote again in the partition's next configuration, where all earlier
-/// ballots are invalid.
+/// ballots are invalid. The control loop asks for that configuration (FenceRequests).
 class VotePauses {
  public:
   explicit VotePauses(Store& store) : store_(store) {}
@@ -30,12 +30,25 @@ class VotePauses {
   [[nodiscard]] Result<void> begin(const replica::PartitionCopy& copy);
   /// Returns the error `unsure` if the copy must not vote on registers.
   [[nodiscard]] Result<void> check(const replica::PartitionCopy& copy) const;
+  /// Records that a single register of the copy does not vote until the next configuration, because
+  /// it was damaged. The register enforces that itself, so the other registers go on voting.
+  [[nodiscard]] Result<void> note_register(const replica::PartitionCopy& copy);
+  /// Returns true if the copy, or one of its registers, waits for the next configuration.
+  [[nodiscard]] bool needs_fence(const replica::PartitionCopy& copy) const;
 
  private:
+  struct Pauses {
+    char key_prefix;
+    // For each paused copy, the last configuration in which the pause holds.
+    std::map<PartitionId, ConfigurationNumber> through = {};
+
+    [[nodiscard]] bool contain(const replica::PartitionCopy& copy) const;
+  };
+  [[nodiscard]] Result<void> keep(Pauses& pauses, const replica::PartitionCopy& copy);
+
   Store& store_;
-  // For each copy that must not vote on registers, the last configuration in which that holds. The
-  // copy may vote again in any later configuration.
-  std::map<PartitionId, ConfigurationNumber> through_;
+  Pauses of_copies_{.key_prefix = 'v'};
+  Pauses of_registers_{.key_prefix = 'w'};
 };
 
 }  // namespace coterie

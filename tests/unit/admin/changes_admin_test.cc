@@ -183,6 +183,20 @@ TEST_CASE("a node whose copies are being refilled stands in for nobody who goes"
   CHECK(door.post("/v1/changes", stage("leave", {{"node", id_of(3)}})).first == 200);
 }
 
+TEST_CASE("a node whose copies do not vote stands in for nobody who goes") {
+  Door door;
+  door.change([](auto& status) { pause_votes(*status, 3); });
+  const auto refused = door.post("/v1/drain", Json::object());
+  CHECK(refused.first == 409);
+  CHECK(contains(refused.second, "wait until 33333333 votes in linearizable buckets again"));
+  CHECK(door.post("/v1/changes", stage("leave", {{"node", id_of(2)}})).first == 409);
+  CHECK(door.post("/v1/changes", stage("leave", {{"node", id_of(3)}})).first == 200);
+  // Linearizable buckets have no quorum now, but the other buckets still need this node.
+  door.change([](auto& status) { see(*status, 2, wire::Liveness::dead); });
+  CHECK(door.post("/v1/drain", Json::object()).first == 409);
+  CHECK(door.stops == 0);
+}
+
 TEST_CASE("who lives is not taken for dead, forced or not") {
   Door door;
   for (const auto liveness : {wire::Liveness::alive, wire::Liveness::suspect}) {

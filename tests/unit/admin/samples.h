@@ -109,4 +109,13 @@ inline void refill(NodeStatus& status, std::uint64_t number, BytesView marks = a
   status.view = std::move(view);
 }
 
+/// Changes `status` so that the copies of node `number` do not vote in linearizable buckets.
+inline void pause_votes(NodeStatus& status, std::uint64_t number) {
+  auto view = std::make_shared<RingView>(*status.view);
+  for (auto& peer : view->peers) {
+    if (peer.node == node_id(number)) peer.meta.without_votes = all_partitions;
+  }
+  status.view = std::move(view);
+}
+
 }  // namespace coterie::admin_samples

@@ -233,6 +233,26 @@ TEST_CASE("many nodes: how many more may fail is part of what a death means") {
   CHECK(contains(judge(all).text, "1 more node may fail"));
 }
 
+TEST_CASE("every node counts the copies that do not vote") {
+  auto status = status_of();
+  pause_votes(status, 3);
+  auto verdict = judge(facts_of(status));
+  CHECK(verdict.level == Level::degraded);
+  CHECK(codes(verdict) == Codes{"copies_without_votes"});
+  CHECK(contains(verdict.text, "64 partitions at 33333333 do not vote"));
+  CHECK(verdict.availability.nodes_may_fail == 0);
+  CHECK(verdict.availability.zones_may_fail == 0);
+  CHECK(verdict.availability.short_of_copies == 64);
+  see(status, 2, wire::Liveness::dead);
+  verdict = judge(facts_of(status));
+  CHECK(verdict.level == Level::critical);
+  CHECK(verdict.availability.without_quorum == 64);
+  // Buckets that are not linearizable count such a copy, even if they need all owners.
+  const std::set all = {node_id(1), node_id(2), node_id(3)};
+  const MarkedCopies mute = status.view->copies_without_votes();
+  CHECK(availability_of(*epoch_of(3, {"a"}, 1, 3), all, {}, mute).without_quorum == 0);
+}
+
 TEST_CASE("copies that are being refilled count to no quorum") {
   auto status = status_of();
   refill(status, 3, mark_partitions(std::vector{PartitionId{1}, PartitionId{7}}, 64));

@@ -179,6 +179,22 @@ TEST_CASE("an owner that is being refilled is no source, and in no quorum") {
   CHECK(report.without_source == both);
 }
 
+TEST_CASE("a copy without votes counts in no majority until its partition changes") {
+  const Epoch base = cluster(members(5));
+  PlanFacts facts;
+  facts.without_votes = {{node(3), Bytes(all_partitions)}};
+  const PlanReport join = report_of(base, planned(base, {Join{member(6)}}), facts);
+  CHECK(join.problems.empty());
+  CHECK(join.may_fail_before == Tolerance{});
+  CHECK(at(join, QuorumStep::open).may_fail == 0);
+  REQUIRE(join.warnings.size() == 1);
+  CHECK(join.warnings[0].contains("do not vote"));
+  const PlanReport removal = report_of(base, planned(base, {Remove{node(2)}}), facts);
+  CHECK(at(removal, QuorumStep::before).without_writes > 0);
+  CHECK(at(removal, QuorumStep::open).without_writes == 0);
+  CHECK(removal.without_source == 0);
+}
+
 TEST_CASE("who does not answer now counts against quorums") {
   const Epoch base = cluster(members(3));
   PlanFacts facts;

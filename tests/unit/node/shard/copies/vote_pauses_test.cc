@@ -5,6 +5,7 @@
 #include "node/shard/copies/register_copies.h"
 #include "ring/transition/entries.h"
 #include "storage/records/record.h"
+#include "storage/records/register.h"
 #include "tests/unit/node/shard/copies/copies_world.h"
 
 namespace coterie::vote_pauses_test {
@@ -69,13 +70,41 @@ TEST_CASE("a refilled copy votes on registers only in the next configuration") {
     REQUIRE(store.clear_damage(partition));
     CHECK(process.held.unsure_copies() == 0);
     CHECK(process.refusal(key, 2) == ErrorCode::unsure);
-    CHECK(process.held.copies_without_votes() == 1);
+    CHECK(process.held.partitions_without_votes() == std::vector{partition});
   }
   Process restarted(store, epoch);
   CHECK(restarted.refusal(key, 3) == ErrorCode::unsure);
   restarted.held.set_epoch(fenced(*epoch), node_id(1), ShardIndex{0}, 1);
   CHECK(restarted.refusal(key, 4) == std::nullopt);
-  CHECK(restarted.held.copies_without_votes() == 0);
+  CHECK(restarted.held.partitions_without_votes().empty());
+}
+
+TEST_CASE("a repaired register needs a fence, also after a restart, and the others go on voting") {
+  const auto epoch = with_locks(*sample_epoch());
+  const Token token = epoch->token(BucketId{3}, "a");
+  const auto key_of = [token](BytesView name) {
+    return *encode_key({.token = token, .bucket = BucketId{3}, .partition_key = name});
+  };
+  const Bytes key = key_of("a");
+  const auto partition = epoch->partition(token);
+  Register good;
+  good.accepted = {.configuration = epoch->configuration(partition), .counter = 1};
+  const Bytes record = encode_register(key, good);
+  Write bad{.space = Space::records, .key = key, .value = record};
+  bad.value->back() = static_cast<char>(~bad.value->back());
+  MemoryStore store(16);
+  REQUIRE(store.append(std::span(&bad, 1)));
+  {
+    Process process(store, epoch);
+    REQUIRE(process.copies.keep(partition, {}, key, record, true));
+  }
+  Process restarted(store, epoch);
+  CHECK(restarted.held.partitions_without_votes() == std::vector{partition});
+  CHECK(restarted.refusal(key, 2) == ErrorCode::outbid);
+  CHECK(restarted.refusal(key_of("b"), 2) == std::nullopt);
+  restarted.held.set_epoch(fenced(*epoch), node_id(1), ShardIndex{0}, 1);
+  CHECK(restarted.held.partitions_without_votes().empty());
+  CHECK(restarted.refusal(key, 3) == std::nullopt);
 }
 
 TEST_CASE("without linearizable buckets nothing is stored about votes") {
@@ -86,7 +115,7 @@ TEST_CASE("without linearizable buckets nothing is stored about votes") {
   Process process(store, epoch);
   REQUIRE(process.held.refilled(partition));
   process.held.set_epoch(with_locks(*epoch), node_id(1), ShardIndex{0}, 1);
-  CHECK(process.held.copies_without_votes() == 0);
+  CHECK(process.held.partitions_without_votes().empty());
 }
 
 }  // namespace coterie::vote_pauses_test
