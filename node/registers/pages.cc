@@ -158,8 +158,10 @@ void Pages::undo() {
 }
 
 bool Pages::has_grown() const {
-  // Dropped pages were not read, so their size is unknown. Assume that they outweigh the rest.
-  if (dropped_.size() > finished_drops_) return false;
+  // Dropped pages were not read, so their size is unknown, and they are erased only later. So they
+  // make up for a little growth only.
+  const std::size_t dropped_bytes =
+      dropped_.size() > finished_drops_ ? limits::register_held_bytes : 0;
   // A time to live does not count, because it helps to free space.
   const auto record_bytes = [](const Page& page) {
     std::size_t bytes = 0;
@@ -172,7 +174,7 @@ bool Pages::has_grown() const {
     bytes_before += record_bytes(before.page);
     bytes_now += record_bytes(changed->page);
   }
-  return bytes_now > bytes_before;
+  return bytes_now > bytes_before + dropped_bytes;
 }
 
 std::size_t Pages::change_bytes() const {

@@ -80,6 +80,19 @@ TEST_CASE("a change of a large register touches few pages") {
   });
 }
 
+TEST_CASE("a change that drops pages has still grown if it also writes a large value") {
+  Stored stored;
+  stored.fill(1000);
+  stored.round([](Draft& draft) {
+    draft.remove_range("r1", "r999");
+    CHECK_FALSE(draft.pages().has_grown());
+    draft.put("small", Bytes(1000, 'v'), 0);
+    CHECK_FALSE(draft.pages().has_grown());
+    draft.put("large", Bytes(1'000'000, 'v'), 0);
+    CHECK(draft.pages().has_grown());
+  });
+}
+
 TEST_CASE("expired records are absent at once, and are erased step by step") {
   Stored stored;
   stored.fill(1000, 5);
