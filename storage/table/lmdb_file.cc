@@ -299,7 +299,7 @@ Result<Measures> File::measure() const {
 Result<void> File::count_free_pages(MDB_txn* transaction, Measures& out) const {
   auto cursor = open_cursor(transaction, free_database);
   if (!cursor) return std::unexpected(std::move(cursor).error());
-  const bool counts_runs = disk_free_bytes() < limits::map_reserve_bytes;
+  bool counts_runs = disk_free_bytes() < limits::map_reserve_bytes;
   std::vector<std::size_t> numbers;
   MDB_val key{};
   MDB_val data{};
@@ -310,6 +310,8 @@ Result<void> File::count_free_pages(MDB_txn* transaction, Measures& out) const {
     std::size_t pages = 0;
     std::memcpy(&pages, data.mv_data, std::min(sizeof pages, data.mv_size));
     out.unused_bytes += pages * page_bytes_;
+    // This runs after each commit, so it must not sort the free pages of a large emptied table.
+    if (out.unused_bytes > limits::map_reserve_bytes) counts_runs = false;
     if (!counts_runs || pages == 0 || pages >= data.mv_size / sizeof pages) continue;
     numbers.resize(numbers.size() + pages);
     std::memcpy(&numbers[numbers.size() - pages], view(data).data() + sizeof pages,

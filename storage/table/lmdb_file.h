@@ -30,7 +30,7 @@ struct Measures {
   std::uint64_t gap_bytes = 0;     // see Table::Sizes
   std::array<std::uint64_t, spaces> entries{};
   /// For each length, the number of runs of so many consecutive free pages. Counting them takes
-  /// time, so it is done only while the disk is short of space.
+  /// time, so it is done only while both the disk and the file are short of free space.
   std::optional<std::map<std::uint64_t, std::uint64_t>> free_runs;
 
   [[nodiscard]] std::uint64_t file_bytes() const { return used_bytes + unused_bytes; }
