@@ -62,6 +62,21 @@ std::unexpected<Error> cannot(const std::string& what) {
   return fail(ErrorCode::io, "cannot " + what + ": " + std::generic_category().message(errno));
 }
 
+/// Returns true if the path leads through a symbolic link that does not belong to root. The path
+/// must have no loop.
+bool has_users_link(const fs::path& whole) {
+  fs::path path;
+  for (const fs::path& part : whole) {
+    path /= part;
+    struct stat facts {};
+    if (::lstat(path.c_str(), &facts) != 0 || !S_ISLNK(facts.st_mode)) continue;
+    std::error_code error;
+    const fs::path target = path.parent_path() / fs::read_symlink(path, error);
+    if (facts.st_uid != 0 || error || has_users_link(target)) return true;
+  }
+  return false;
+}
+
 /// Makes the directory and the missing ones above it, and gives them to the user.
 Result<void> give(const fs::path& directory, const User& user) {
   fs::path path;
@@ -102,6 +117,14 @@ Result<std::string> become_service_user(const std::string& data_directory,
   auto user = owner_of(directory);
   if (!user && !error && entries_of(directory).empty()) {
     user = user_of_new(directory, fs::absolute(config_path, error).lexically_normal());
+    // Otherwise a user could get any empty directory of root's, by pointing a link at it.
+    if (user && has_users_link(fs::absolute(data_directory, error))) {
+      return fail(ErrorCode::refused,
+                  data_directory + " leads to " + directory.string() +
+                      " through a symbolic link that is not root's; if that is right, run "
+                      "`install -d -o " +
+                      user->name + " " + directory.string() + "`, and try again");
+    }
     if (auto given = user ? give(directory, *user) : Result<void>(); !given) {
       return std::unexpected(given.error());
     }
