@@ -113,8 +113,8 @@ class RestoreSteps {
 
   int run() {
     using Self = RestoreSteps;
-    for (const auto step :
-         {&Self::choose_buckets, &Self::check_accounts, &Self::verify, &Self::check_empty}) {
+    for (const auto step : {&Self::choose_buckets, &Self::check_accounts, &Self::warn_of_locks,
+                            &Self::verify, &Self::check_empty}) {
       if (const int code = (this->*step)(); code != exit_well) return code;
     }
     // Check once more that the buckets to be replaced are empty. Clients may have written to them
@@ -177,6 +177,27 @@ class RestoreSteps {
     return complain(options_, exit_degraded,
                     "only an administrator may restore the backup's accounts\n"
                     "Nothing was changed. Log in with --user, or add --no-accounts.");
+  }
+
+  /// A lock is an ordinary record, so this command cannot tell whether somebody holds one. The
+  /// warning comes before the slow steps, so that the user can still cancel.
+  int warn_of_locks() {
+    if (!own_.replaces) return exit_well;
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    std::string names;
+    for (const auto& bucket : ring.at("buckets")) {
+      const auto name = bucket.at("name").get<std::string>();
+      const bool is_replaced = std::ranges::count(names_, name) != 0;
+      if (is_replaced && bucket.value("kind", "") == "linearizable") names += " " + name;
+    }
+    if (names.empty()) return exit_well;
+    return complain(
+        options_, exit_well,
+        "warning: locks go back to their state in the backup, in these buckets:" + names +
+            "\nA second program can then take a lock while its holder still runs. If "
+            "programs hold locks there, press Ctrl-C and stop them first.");
   }
 
   int verify() {
