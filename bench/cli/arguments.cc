@@ -15,6 +15,7 @@
 #include "bench/cli/compare_arguments.h"
 #include "bench/cli/exit_codes.h"
 #include "client/cli/command_line.h"
+#include "client/cli/profile.h"
 #include "client/cli/seed_list.h"
 
 namespace coterie::bench {
@@ -38,6 +39,7 @@ constexpr const char* intro =
 /// parsed the command line.
 struct Raw {
   std::vector<std::string> seeds;
+  std::string profile;
   std::string values = "100";
   std::string keys;
   std::string workload;
@@ -70,12 +72,17 @@ Result<client::Quorum> parse_quorum(const std::string& text) {
 Result<void> interpret_seeds(const Raw& raw, Settings& out) {
   std::string list;
   for (const auto& seeds : raw.seeds) list += seeds + ",";
-  const char* environment = std::getenv("COTERIE_SEEDS");
-  if (list.empty() && environment != nullptr) list = environment;
-  const auto texts = tool::split_seeds(list);
-  if (texts.empty()) return {};
+  const bool is_native = out.protocol == "coterie";
+  if (!is_native && !raw.profile.empty()) return wrong("--profile needs --protocol coterie");
+  const auto profile = is_native ? tool::chosen_profile(raw.profile) : tool::Profile();
+  if (!profile) return std::unexpected(profile.error());
+  auto texts =
+      tool::apply_profile(*profile, tool::NodePort::client, tool::split_seeds(list), out.access);
+  if (!texts) return std::unexpected(texts.error());
+  if (texts->empty() && is_native) texts = tool::usual_addresses(tool::NodePort::client);
+  if (texts->empty()) return {};
   out.seeds.clear();
-  for (const auto& text : texts) {
+  for (const auto& text : *texts) {
     auto seed = Address::parse(text);
     if (!seed) return wrong("wrong seed: " + seed.error().message);
     out.seeds.push_back(std::move(*seed));
@@ -158,9 +165,10 @@ void add_cluster_options(CLI::App& app, Settings& out, Raw& raw) {
          "-s,--seed", raw.seeds,
          "client address of any node, as host:port; may be given several times; without it, the "
          "seeds in the environment variable COTERIE_SEEDS, separated by commas, or else "
-         "127.0.0.1:7400")
+         "those of the profile, or else 127.0.0.1:7400")
       ->delimiter(',')
       ->allow_extra_args(false);
+  tool::add_profile_option(app, raw.profile);
   app.add_option("--protocol", out.protocol,
                  "what the seeds speak: coterie, redis (GET and SET), redis-wait (WAIT 1 after "
                  "each SET) or etcd (gRPC)")
