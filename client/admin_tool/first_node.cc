@@ -24,6 +24,18 @@ std::string first_that_serves(const tool::AddressTexts& addresses, const tool::A
   return answering.value_or(addresses.front());
 }
 
+/// Returns the id of the node that answers at this address, or an empty string.
+std::string id_answering_at(const std::string& text, const tool::Access& access) {
+  const auto address = Address::parse(text);
+  const auto members = address ? fetch(access, *address, "/v1/members") : Fetched();
+  if (!members || members->status != 200) return "";
+  const auto document = nlohmann::ordered_json::parse(members->body);
+  for (const auto& node : document.at("nodes")) {
+    if (node.at("self") == true) return node.at("id").get<std::string>();
+  }
+  return "";
+}
+
 /// Asks the cluster for the admin address of the node with this name or id, and turns to it.
 int turn_to_named(Options& options, const std::string& text) {
   const auto usual = Address::parse(options.node);
@@ -38,8 +50,14 @@ int turn_to_named(Options& options, const std::string& text) {
   for (const auto& node : document.at("nodes")) {
     const auto& address = node.at("addresses").at("admin");
     if (node.at("id") != *id || address.is_null()) continue;
+    if (node.at("self") == true) return exit_well;
     options.node = address.get<std::string>();
-    return exit_well;
+    // The address may be a loopback address of another machine, or a new node may have taken it.
+    const std::string there = id_answering_at(options.node, options.access);
+    if (there.empty() || there == *id) return exit_well;
+    return complain(options, exit_unreachable,
+                    "node " + text + " has announced the admin address " + options.node +
+                        ", but another node answers there. Nothing was done");
   }
   return complain(options, exit_unreachable, "nothing has been heard of node " + text);
 }
@@ -65,9 +83,15 @@ int choose_first_node(Options& options, const std::string& typed_profile) {
     if (!profile->admin.empty()) options.usual_node.clear();
     return exit_well;
   }
-  if (addresses->empty()) addresses = tool::usual_addresses(tool::NodePort::admin);
+  const bool is_found = addresses->empty();
+  if (is_found) addresses = tool::usual_addresses(tool::NodePort::admin);
   options.node = first_that_serves(*addresses, options.access);
   options.usual_node = addresses->front();
+  if (is_found && options.node != options.usual_node) {
+    complain(options, exit_well,
+             options.usual_node + " does not serve, so this command asks the local cluster at " +
+                 options.node);
+  }
   return is_name ? turn_to_named(options, typed) : exit_well;
 }
 

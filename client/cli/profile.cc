@@ -1,21 +1,27 @@
 #include "client/cli/profile.h"
 
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <optional>
 #include <string_view>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include <toml++/toml.h>
 #include <CLI/CLI.hpp>
 
 #include "base/address.h"
+#include "base/env/posix/file_descriptor.h"
 #include "base/env/posix/secret_file.h"
 #include "client/cli/seed_list.h"
 
@@ -132,6 +138,26 @@ std::optional<Profile> local_profile_of(const fs::path& process) {
   return profile ? std::optional(*std::move(profile)) : std::nullopt;
 }
 
+/// Returns true if a program listens at this port of 127.0.0.1, and goes on doing so. A node that
+/// has just been killed keeps its port for a moment.
+bool stays_in_use(std::uint16_t port) {
+  sockaddr_in place{};
+  place.sin_family = AF_INET;
+  place.sin_port = htons(port);
+  place.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  for (int tries = 0; tries < 10; ++tries) {
+    const FileDescriptor probe(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    // With SO_REUSEADDR only a listener is in the way, and the probe hinders nobody.
+    const int reuse = 1;
+    ::setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
+    if (::bind(probe.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place) == 0) {
+      return false;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(30));
+  }
+  return true;
+}
+
 }  // namespace
 }  // namespace profiles
 
@@ -210,16 +236,20 @@ Result<AddressTexts> apply_profile(const Profile& profile, NodePort port, const 
 }
 
 AddressTexts usual_addresses(NodePort port) {
-  const std::string usual = port == NodePort::client ? "127.0.0.1:7400" : "127.0.0.1:7403";
+  const std::uint16_t number = port == NodePort::client ? 7400 : 7403;
+  const std::string usual = "127.0.0.1:" + std::to_string(number);
+  AddressTexts found;
   std::error_code error;
   for (std::filesystem::directory_iterator at("/proc", error), end; at != end;
        at.increment(error)) {
     const auto profile = profiles::local_profile_of(at->path());
-    if (profile && std::ranges::count(profile->addresses(port), usual) > 0) {
-      return profile->addresses(port);
-    }
+    if (!profile || std::ranges::count(profile->addresses(port), usual) == 0) continue;
+    found = profile->addresses(port);
+    if (std::filesystem::read_symlink(at->path() / "cwd", error).filename() == "node1")
+      return found;
   }
-  return {usual};
+  // Node 1 is down. Whoever has its port now, such as a tunnel, belongs to another cluster.
+  return found.empty() || profiles::stays_in_use(number) ? AddressTexts{usual} : found;
 }
 
 }  // namespace coterie::tool

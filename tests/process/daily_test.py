@@ -14,7 +14,7 @@ import unittest
 
 import redis
 
-from cluster import ADMIN, COTERIE, NODE, PATIENCE, run, wait_until
+from cluster import ADMIN, BUILD, COTERIE, NODE, PATIENCE, run, wait_until
 
 
 class Daily(unittest.TestCase):
@@ -89,7 +89,28 @@ class Daily(unittest.TestCase):
                 os.chown(folder, pwd.getpwnam("nobody").pw_uid, -1)
         return folder.stat().st_uid
 
+    def test_no_command_reaches_what_has_taken_the_place_of_a_node(self):
+        for number in "23":
+            self.local("kill", number)
+        config = self.directory / "node2/node.toml"
+        second, third = (node["addresses"]["admin"] for node in self.nodes[1:])
+        config.write_text(config.read_text().replace(second, third))
+        self.local("start", "2")
+        self.assertIn("another node answers", self.tool(ADMIN, "members", "--node=node3", code=5))
+
+        # Root gives no directory of its own to the user who points a link at it.
+        data, roots = self.directory / "node3/data", self.scratch / "roots"
+        shutil.rmtree(data)
+        roots.mkdir()
+        data.symlink_to(roots)
+        user = self.give_to_service(self.directory / "node3/node.toml")
+        if user != os.geteuid():
+            os.lchown(data, user, -1)
+            self.assertIn("symbolic link", self.recover(3, self.ids()["node3"], code=1))
+            self.assertEqual(roots.stat().st_uid, 0)
+
     def test_commands_take_names_and_status_shows_what_is_left_to_do(self):
+        self.tool(os.path.join(BUILD, "coterie-bench"), "--load-only", "--records=1")
         newcomer = self.local("start", "--nodes", "4")[3]["addresses"]["gossip"]
         self.assertIn("(node4", self.tool(ADMIN, "join", newcomer, "--node", "node2"))
         self.assertRegex(self.status(), r"\(node2\) has 1 staged change")
@@ -128,7 +149,8 @@ class Daily(unittest.TestCase):
             restore.kill()
         self.assertIn("a restore has not finished", self.tool(ADMIN, "status", code=1))
         self.local("start")
-        self.tool(ADMIN, "restore", backups, "--replace")
+        self.assertRegex(self.tool(ADMIN, "restore", backups, "--replace"),
+                         "warning: locks go back .* redis")
         self.assertNotIn("restore", self.status())
 
         self.assertEqual(waiting["saved"].read_response(), [b"saved", b"old"])

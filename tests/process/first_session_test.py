@@ -73,7 +73,13 @@ class FirstSession(unittest.TestCase):
         self.assertEqual(code, 0, shown)
         self.assertIn("\nhello", shown)
         self.assertIn("*  node2 ", shown)
+        self.assertIn("asks the local cluster at 127.0.0.1:7413", shown)
         self.assertNotIn("--profile", shown)
+        # Silent listeners stand for a tunnel to another cluster.
+        with socket.create_server(("127.0.0.1", 7400)), socket.create_server(("127.0.0.1", 7403)):
+            for command in ("coterie delete greeting", "cluster-admin members"):
+                code, shown = self.shell("build/" + command)
+                self.assertNotEqual(code, 0, shown)
 
     def test_a_local_cluster_names_the_ports_that_are_taken(self):
         with socket.create_server(("127.0.0.1", 7411)):
