@@ -60,6 +60,8 @@ class Transport {
   /// Returns the memory used by the frames in the connection's send queue. Frames that are sent
   /// together all count until the last of them has been sent.
   [[nodiscard]] virtual std::size_t queued_bytes(ConnectionId connection) const = 0;
+  /// Returns how many bytes of the next frame have arrived.
+  [[nodiscard]] virtual std::size_t arriving_bytes(ConnectionId /*connection*/) const { return 0; }
   /// Pauses or resumes reading from a connection. Admission control uses this to apply
   /// backpressure.
   virtual void pause_reading(ConnectionId connection, bool paused) = 0;

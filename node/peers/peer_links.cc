@@ -27,7 +27,7 @@ constexpr Duration probe_after = std::chrono::milliseconds(50);
 /// A link is silent if a probe or a hello gets no answer for three round trips, but at least for
 /// this long. TCP needs 200 ms to send a lost packet again.
 constexpr Duration probe_patience = std::chrono::milliseconds(250);
-/// A probe gets this much more time for each byte that was sent before it (about 60 MB per second).
+/// An answer gets this much more time for each byte that was sent before (about 60 MB per second).
 constexpr Duration patience_a_byte = std::chrono::nanoseconds(16);
 /// The shortest time between two looks at the links. The loop reads its sockets in between.
 constexpr Duration look_pause = std::chrono::milliseconds(10);
@@ -161,6 +161,26 @@ void PeerLinks::probe(Link& link) {
       link.connection, wire::encode(wire::RingRequest{.have = view_->epoch->number()}, {})));
 }
 
+void PeerLinks::hear(Link& link) {
+  link.heard_at = clock_.now();
+  link.unheard_since.reset();
+  link.unheard_bytes = 0;
+  link.watch = Link::Watch::calm;
+  link.is_doubted = false;
+  link.failing_since.reset();
+}
+
+/// Returns true if more of a frame has arrived since the last call. A large frame can take seconds,
+/// and the answer to a probe would wait behind it.
+bool PeerLinks::hear_part_of_frame(Link& link) {
+  const std::size_t bytes = link.is_open ? transport_->arriving_bytes(link.connection) : 0;
+  if (bytes <= std::exchange(link.arriving_bytes, bytes)) return false;
+  hear(link);
+  link.unanswered = std::max(link.unanswered, 1U);
+  look_by(link.heard_at + probe_after);
+  return true;
+}
+
 /// Returns the time at which look() must take the link's next step.
 Instant PeerLinks::due(const Target& target, const Link& link) const {
   if (link.connection.value == 0) {
@@ -188,6 +208,8 @@ std::vector<PeerLinks::Silence> PeerLinks::look() {
     } else if (link.connection.value == 0) {
       dial(target, link);
       link.is_trial = true;
+    } else if (hear_part_of_frame(link)) {
+      continue;
     } else if (link.watch == Link::Watch::calm) {
       probe(link);
     } else if (link.watch == Link::Watch::probed) {
@@ -209,7 +231,7 @@ void PeerLinks::look_at_idle() {
   const Instant now = clock_.now();
   Link* quietest = nullptr;
   for (auto& [target, link] : links_) {
-    if (!link.is_open) continue;
+    if (!link.is_open || hear_part_of_frame(link)) continue;
     if (link.watch == Link::Watch::silent && now - link.probed_at > idle_silence) {
       give_up(target, link);
     } else if (link.watch == Link::Watch::calm &&
@@ -334,12 +356,8 @@ std::optional<NodeId> PeerLinks::on_heard(ConnectionId connection) {
   const auto found = targets_.find(connection);
   if (found == targets_.end()) return std::nullopt;
   Link& link = *found->second.link;
-  link.heard_at = clock_.now();
-  link.unheard_since.reset();
-  link.unheard_bytes = 0;
-  link.watch = Link::Watch::calm;
-  link.is_doubted = false;
-  link.failing_since.reset();
+  hear(link);
+  link.arriving_bytes = 0;
   if (link.unanswered > 0 && --link.unanswered > 0) look_by(link.heard_at + probe_after);
   return found->second.target.node;
 }
@@ -372,14 +390,15 @@ bool PeerLinks::has_lapsed(const Link& link, bool dead) const {
   if (link.connection.value == 0) return false;
   const Instant now = clock_.now();
   if (dead && now - link.heard_at > silence_of_dead) return true;
-  return link.unheard_since && now - *link.unheard_since > silence_of_asked;
+  const Duration sending = patience_a_byte * static_cast<std::int64_t>(link.unheard_bytes);
+  return link.unheard_since && now - *link.unheard_since > silence_of_asked + sending;
 }
 
 /// Closes a connection that has been silent for too long, or that is still open long after the peer
 /// announced its shutdown. Returns true if the connection was closed.
 bool PeerLinks::has_ended(const Target& target, Link& link, bool dead) {
   const bool has_left = link.leaves_by && clock_.now() >= *link.leaves_by;
-  if (!has_left && !has_lapsed(link, dead)) return false;
+  if (!has_left && (!has_lapsed(link, dead) || hear_part_of_frame(link))) return false;
   give_up(target, link);
   return true;
 }

@@ -27,8 +27,8 @@ namespace coterie {
 /// - If an answer takes long, the link sends a *probe*, which a running shard answers at once. If
 ///   that gets no answer either, the link is *silent*. So a long request is no sign of trouble.
 /// - A link that is silent or was lost stays *doubted* until the peer is heard again. Requests
-/// avoid
-///   such a link, so it is probed and reopened in the background.
+///   avoid such a link, so it is probed and reopened in the background.
+/// - A large frame that is still arriving counts as hearing the peer.
 ///
 /// docs/internals/replication.md, Silent owners, has an example.
 class PeerLinks {
@@ -128,8 +128,9 @@ class PeerLinks {
     // When this shard began to wait for an answer: the time of its first send since it last heard
     // from the peer (`heard_at`). Empty if it has sent nothing since then.
     std::optional<Instant> unheard_since;
-    std::size_t unheard_bytes = 0;  // the bytes sent since `heard_at`; a probe waits behind them
-    std::uint32_t unanswered = 0;   // roughly, how many answers are due
+    std::size_t unheard_bytes = 0;   // the bytes sent since `heard_at`; a probe waits behind them
+    std::uint32_t unanswered = 0;    // roughly, how many answers are due
+    std::size_t arriving_bytes = 0;  // how much of the next frame had arrived at the last look
     // True if the connection was opened in the background, and no request has used it yet.
     bool is_trial = false;
     Instant trial_at;  // the earliest time at which a doubted link is opened in the background
@@ -171,6 +172,8 @@ class PeerLinks {
   [[nodiscard]] const Link* find(const Target& target) const;
   void dial(const Target& target, Link& link);
   void probe(Link& link);
+  void hear(Link& link);
+  bool hear_part_of_frame(Link& link);
   [[nodiscard]] Instant due(const Target& target, const Link& link) const;
   void look_by(Instant when) { next_look_ = std::min(next_look_, when); }
   [[nodiscard]] bool has_lapsed(const Link& link, bool dead) const;

@@ -81,6 +81,7 @@ class Connection final : public StreamEvents, public std::enable_shared_from_thi
   void pause(bool paused);
   void close();
   [[nodiscard]] std::size_t queued_bytes() const { return waiting_bytes_ + leaving_bytes_; }
+  [[nodiscard]] std::size_t arriving_bytes() const { return reader_.pending().size(); }
   [[nodiscard]] Remote remote() const;
   void limit_frames(std::size_t bytes) { reader_.set_limit(bytes); }
 

@@ -113,6 +113,10 @@ std::size_t UvTransport::queued_bytes(ConnectionId connection) const {
   const auto* found = impl_->find(connection);
   return found == nullptr ? 0 : found->queued_bytes();
 }
+std::size_t UvTransport::arriving_bytes(ConnectionId connection) const {
+  const auto* found = impl_->find(connection);
+  return found == nullptr ? 0 : found->arriving_bytes();
+}
 void UvTransport::pause_reading(ConnectionId connection, bool paused) {
   if (auto* found = impl_->find(connection)) found->pause(paused);
 }

@@ -74,6 +74,7 @@ class UvTransport final : public Transport {
   /// connection.
   void close(ConnectionId connection) override;
   [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const override;
+  [[nodiscard]] std::size_t arriving_bytes(ConnectionId connection) const override;
   void pause_reading(ConnectionId connection, bool paused) override;
   [[nodiscard]] Remote remote(ConnectionId connection) const override;
   void limit_frames(ConnectionId connection, std::size_t bytes) override;

@@ -30,6 +30,7 @@ class NotingTransport final : public Transport {
     const auto found = queued.find(connection);
     return found == queued.end() ? 0 : found->second;
   }
+  std::size_t arriving_bytes(ConnectionId /*connection*/) const override { return arriving; }
   void pause_reading(ConnectionId /*connection*/, bool /*paused*/) override {}
 
   /// Returns the connection of the n-th dial, counted from 1.
@@ -47,6 +48,7 @@ class NotingTransport final : public Transport {
   std::vector<ConnectionId> closed;
   std::vector<ConnectionId> full;
   std::map<ConnectionId, std::size_t> queued;  // unsent bytes of each connection, set by the test
+  std::size_t arriving = 0;  // the received part of the next frame, on every connection
 };
 
 }  // namespace coterie

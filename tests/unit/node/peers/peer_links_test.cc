@@ -329,6 +329,38 @@ TEST_CASE("a probe behind a large frame gets more time") {
   CHECK(world.pass(200ms) == 1);
 }
 
+TEST_CASE("a link is not silent while a large frame arrives, but when that frame stalls") {
+  World world;
+  world.use_two();
+  REQUIRE(world.links.send(world.two, "b"));
+  for (int i = 0; i < 50; ++i) {
+    world.transport.arriving += 1000;
+    REQUIRE(world.pass(100ms) == 0);
+    REQUIRE(world.links.can_send(world.two));
+  }
+  CHECK(world.pass(700ms) == 1);
+}
+
+TEST_CASE("a silent link is not closed once a large frame has begun to arrive") {
+  World world;
+  world.use_two();
+  REQUIRE(world.links.send(world.two, "b"));
+  REQUIRE(world.pass(4s) == 1);
+  world.transport.arriving = 1000;
+  CHECK(world.links.can_send(world.two));
+  CHECK_FALSE(world.links.is_doubted(world.two));
+}
+
+TEST_CASE("a link that sends a large frame gets more time before it is closed") {
+  World world;
+  world.use_two();
+  REQUIRE(world.links.send(world.two, Bytes(limits::value_bytes_most, 'v')));
+  world.pass(3200ms);
+  CHECK(world.links.can_send(world.two));
+  world.pass(100ms);
+  CHECK_FALSE(world.links.can_send(world.two));
+}
+
 TEST_CASE("a link that no request uses is checked, too") {
   World world;
   world.use_two();
