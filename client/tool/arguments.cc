@@ -333,8 +333,7 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
       "key", out.key, "print only the records with this partition key, ordered by sort key");
   command->add_option("--from", out.sort_key, "print only sort keys from this one on")->needs(key);
   command->add_option("--to", out.sort_key_to, "print only sort keys before this one")->needs(key);
-  command->add_flag("--raw", out.is_raw,
-                    "print Redis data as the stored records, which `import` can read back");
+  command->add_flag("--raw", out.is_raw, "print Redis data as the stored records");
   return command;
 }
 

@@ -2,11 +2,17 @@
 
 #include <bit>
 #include <cmath>
+#include <utility>
 
 #include "base/codec.h"
 #include "base/hash.h"
 
 namespace coterie::redis {
+namespace {
+
+constexpr std::uint64_t score_sign = 1ULL << 63;
+
+}  // namespace
 
 std::string_view name_of(Type type) {
   switch (type) {
@@ -44,6 +50,14 @@ Bytes element_prefix(std::uint64_t object) {
   return out;
 }
 
+Bytes collection_head(Type type, std::uint64_t object) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.u8(std::to_underlying(type));
+  writer.varint(object);
+  return out;
+}
+
 std::optional<Head> head_in(BytesView sort_key, BytesView value) {
   if (sort_key.size() < head_prefix_bytes || sort_key[0] != key_mark || value.empty()) {
     return std::nullopt;
@@ -66,10 +80,29 @@ std::optional<ElementKey> element_in(BytesView sort_key) {
   return ElementKey{.object = object, .key = reader.raw(reader.left())};
 }
 
+Bytes member_key(BytesView name) {
+  Bytes key;
+  ByteWriter(key).u64_sorted(hash64(name) >> (64 - member_cursor_bits));
+  key += name;
+  return key;
+}
+
+Bytes rank_key(double score, BytesView name) {
+  Bytes key = '\1' + encode_score(score);
+  key += name;
+  return key;
+}
+
+Bytes encode_score(double score) {
+  const auto bits = std::bit_cast<std::uint64_t>(score == 0 ? 0.0 : score);
+  Bytes out;
+  ByteWriter(out).u64_sorted((bits & score_sign) != 0 ? ~bits : bits | score_sign);
+  return out;
+}
+
 double decode_score(BytesView bytes) {
-  constexpr std::uint64_t sign = 1ULL << 63;
   const std::uint64_t bits = ByteReader(bytes).u64_sorted();
-  const auto score = std::bit_cast<double>((bits & sign) != 0 ? bits ^ sign : ~bits);
+  const auto score = std::bit_cast<double>((bits & score_sign) != 0 ? bits ^ score_sign : ~bits);
   // A missing record reads as empty bytes, which decode to NaN. NaN cannot be sorted, so use 0.
   return std::isnan(score) ? 0 : score;
 }

@@ -29,6 +29,8 @@ inline constexpr std::size_t head_prefix_bytes = 9;
 /// Returns the prefix of a collection's sort keys. It encodes the collection's id, `object`, in as
 /// few bytes as possible. Prefixes sort in the same order as the ids.
 [[nodiscard]] Bytes element_prefix(std::uint64_t object);
+/// Returns the value of a collection's head.
+[[nodiscard]] Bytes collection_head(Type type, std::uint64_t object);
 
 struct Head {
   BytesView key;
@@ -47,6 +49,19 @@ struct ElementKey {
 /// Splits the sort key of an element. Returns nullopt if it has another form.
 [[nodiscard]] std::optional<ElementKey> element_in(BytesView sort_key);
 
+/// The width of a scan cursor. Some JavaScript clients store the cursor in a double, which
+/// represents integers exactly only up to 53 bits.
+inline constexpr unsigned member_cursor_bits = 53;
+
+/// Returns the key under which a field or a set member is stored: a hash of its name, followed by
+/// the name itself. The hash also serves as the scan cursor. The key's first byte is always 0.
+[[nodiscard]] Bytes member_key(BytesView name);
+/// Returns the key of the record that orders a member of a sorted set by its score.
+[[nodiscard]] Bytes rank_key(double score, BytesView name);
+
+/// Encodes a score as eight bytes that sort in numeric order. -0 is encoded as 0, because the two
+/// are equal.
+[[nodiscard]] Bytes encode_score(double score);
 /// Decodes the eight bytes of a sorted set's score.
 [[nodiscard]] double decode_score(BytesView bytes);
 

@@ -10,7 +10,6 @@ from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
 from redis_cluster import ATOMIC, PLAIN, SETTINGS, RedisCluster
 
 LONG_KEY = "long" * 200
-END = "# Redis keys; import can read only the output of export --raw"
 
 
 class WithCluster(unittest.TestCase):
@@ -148,33 +147,53 @@ class Keys(WithCluster):
             self.assertIn("the Redis key is a zset, and does not expire",
                           self.admin("explain", "--bucket", bucket, "scores"))
 
-            cart = ["{ann}:cart\t0\ttea", "{ann}:cart\t1\tjam"]
+            def exported(*key):
+                lines = self.tool("export", "--bucket", bucket, *key).splitlines()
+                return [tuple(line.split("\t")[:3]) for line in lines]
+
+            cart = [("{ann}:cart", "0", "tea"), ("{ann}:cart", "1", "jam")]
             self.assertCountEqual(
-                self.tool("export", "--bucket", bucket).splitlines(),
-                ["greeting\thello", LONG_KEY + "\tlong", *cart, "{ann}:tags\tnew",
-                 "scores\tann\t1.5", "native\trecord", END,
-                 *(f"{{bob}}:large\t{field}\t{value}" for field, value in large.items())])
-            self.assertEqual(self.tool("export", "-b", bucket, "{ann}:cart").splitlines(),
-                             [*cart, END])
-            self.assertEqual(self.tool("export", "-b", bucket, LONG_KEY).splitlines(),
-                             [LONG_KEY + "\tlong", END])
+                exported(),
+                [("greeting", "", "hello"), (LONG_KEY, "", "long"), *cart, ("native", "record"),
+                 ("{ann}:tags", "", "new"), ("scores", "ann", "1.5"),
+                 *(("{bob}:large", field, value) for field, value in large.items())])
+            self.assertEqual(exported("{ann}:cart"), cart)
+            self.assertEqual(exported(LONG_KEY), [(LONG_KEY, "", "long")])
             self.assertEqual(
                 json.loads(self.tool("export", "--json", "--bucket", bucket, "greeting")),
                 {"key": "greeting", "value": "hello", "type": "string",
+                 "stored": bucket + ":string",
                  "expires_ms": client.execute_command("PEXPIRETIME", "greeting")})
 
-    def test_import_refuses_redis_keys_instead_of_storing_them_as_plain_records(self):
+    def test_import_makes_the_stored_records_from_exported_redis_keys(self):
         self.start(1)
-        self.client().sadd("set", "a", "b")
-        self.admin("bucket", "create", "copy", "--kind", "linearizable")
         lines = pathlib.Path(self.cluster.path("lines"))
-        for options in ([], ["--json"]):
-            lines.write_text(self.tool("export", "--bucket", "redis", *options))
-            code, _, errors = run([COTERIE, "import", "--bucket", "copy", str(lines),
-                                   *self.cluster.seeds()])
+        for database, bucket in ((PLAIN, "redis"), (ATOMIC, "redis-atomic")):
+            client = self.client(database)
+            client.set("", "the empty key")
+            client.set(LONG_KEY, "a\tb\\n")
+            client.sadd("{a}set", "a", "b", "")
+            client.hset("{a}hash", mapping={"": "x", "field": ""})
+            client.zadd("{a}zset", {"low": float("-inf"), "third": 1 / 3, "zero": 0})
+            client.rpush("list", "b", "d")
+            client.lpush("list", "a")
+            client.linsert("list", "before", "d", "c")
+            self.tool("put", "--bucket", bucket, "native", "record")
+            stored = self.tool("export", "--raw", "--json", "--bucket", bucket).splitlines()
+            for form in ("tsv", "jsonl"):
+                copy = f"{bucket}-{form}"
+                self.admin("bucket", "create", copy, "--kind", "linearizable")
+                lines.write_text(self.tool("export", "--bucket", bucket, "--format", form))
+                self.tool("compare", "--bucket", bucket, str(lines))
+                self.tool("import", "--bucket", copy, str(lines))
+                self.assertCountEqual(
+                    self.tool("export", "--raw", "--json", "--bucket", copy).splitlines(), stored)
+
+        for bad in ("z\tm\tnan\tredis:zset:0", "l\t0\tv\tredis:list:0:", "k\t\tv\tredis:stream:0"):
+            lines.write_text(bad + "\n")
+            code, _, errors = run([COTERIE, "import", "--dry-run", str(lines)])
             self.assertEqual(code, 2, errors)
-            self.assertIn("export --raw", errors)
-        self.assertEqual(self.tool("export", "--bucket", "copy"), "")
+            self.assertIn("line 1", errors)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "ring/redis/partition_key.h"
+
 namespace coterie::tool {
 namespace {
 
@@ -37,16 +39,19 @@ bool RedisDecoder::decode(const client::ScanRecord& record, Registers& registers
   if (const auto head = redis::head_in(record.sort_key, stored.value)) {
     Collections& collections = registers[record.partition_key];
     if (only_ && head->key != *only_) return true;
-    ++keys_;
+    const RedisPlace place{.is_atomic = record.partition_key == redis::atomic_partition_key,
+                           .type = head->type,
+                           .object = head->object};
     if (head->type == redis::Type::string) {
       take_({.key = Bytes(head->key),
              .sort_key = {},
              .value = Bytes(head->text),
-             .expires_ms = stored.expires_ms},
+             .expires_ms = stored.expires_ms,
+             .stored = to_text(place)},
             head->type);
     } else {
       collections[head->object] = {
-          .key = Bytes(head->key), .type = head->type, .expires_ms = stored.expires_ms};
+          .key = Bytes(head->key), .place = place, .expires_ms = stored.expires_ms};
     }
     return true;
   }
@@ -66,19 +71,22 @@ void RedisDecoder::take_element(Collection& collection, BytesView element_key, c
       .key = collection.key, .sort_key = {}, .value = value, .expires_ms = collection.expires_ms};
   if (element_key.size() < member_cursor_bytes) return;
   const BytesView name = element_key.substr(member_cursor_bytes);
-  if (collection.type == redis::Type::list) {
+  const redis::Type type = collection.place.type;
+  if (type == redis::Type::list) {
+    collection.place.position = element_key;
     out.sort_key = std::to_string(collection.next_index++);
-  } else if (collection.type == redis::Type::set) {
+  } else if (type == redis::Type::set) {
     out.value = name;
   } else {
     out.sort_key = name;
   }
-  if (collection.type == redis::Type::sorted_set) {
+  if (type == redis::Type::sorted_set) {
     // Each member has a second record without a value, which orders it by its score.
     if (value.empty()) return;
     out.value = score_text(redis::decode_score(value));
   }
-  take_(out, collection.type);
+  out.stored = to_text(collection.place);
+  take_(out, type);
 }
 
 }  // namespace coterie::tool

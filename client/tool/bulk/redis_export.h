@@ -9,6 +9,7 @@
 #include "client/requests.h"
 #include "client/results.h"
 #include "client/tool/files/file_record.h"
+#include "client/tool/files/redis_lines.h"
 #include "ring/redis/records.h"
 
 namespace coterie::tool {
@@ -33,12 +34,11 @@ class RedisDecoder {
   /// Passes the Redis data of a page to `take`, and removes it from the page. The pages of one
   /// range must come in order.
   void extract(const client::Range& range, client::ScanPage& page);
-  [[nodiscard]] std::uint64_t keys() const { return keys_; }
 
  private:
   struct Collection {
     Bytes key;
-    redis::Type type{};
+    RedisPlace place;
     std::uint64_t expires_ms = 0;
     std::uint64_t next_index = 0;
   };
@@ -54,7 +54,6 @@ class RedisDecoder {
   Take take_;
   std::optional<Bytes> only_;
   Registers unfinished_;  // registers that are being read by scans of their own
-  std::uint64_t keys_ = 0;
 };
 
 }  // namespace coterie::tool

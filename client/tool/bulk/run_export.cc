@@ -42,10 +42,6 @@ class Printer {
     ++records_;
     print_line(record, redis::name_of(type));
   }
-  /// JSON needs no such line, because `import` refuses the field "type".
-  void end_redis_keys() {
-    if (format_ == Format::tsv) write(std::string(redis_export_end) + '\n');
-  }
 
   [[nodiscard]] std::uint64_t records() const { return records_; }
   [[nodiscard]] std::uint64_t with_siblings() const { return with_siblings_; }
@@ -63,9 +59,6 @@ class Printer {
     // empty line first, so that `import` does not misdetect the file type. `import` ignores empty
     // lines.
     if (std::exchange(is_at_begin_, false) && may_be_mistaken(line)) line.insert(0, 1, '\n');
-    write(line);
-  }
-  void write(std::string_view line) {
     is_good_ = is_good_ && std::fwrite(line.data(), 1, line.size(), stdout) == line.size();
   }
 
@@ -98,7 +91,7 @@ std::vector<Bytes> other_places_of(const Bytes& key) {
   return out;
 }
 
-void print_export_summary(const Printer& printer, std::uint64_t redis_keys, Duration time) {
+void print_export_summary(const Printer& printer, Duration time) {
   std::fprintf(stderr, "coterie: %s %s in %.2f s (%s/s)\n", grouped(printer.records()).c_str(),
                printer.records() == 1 ? "record" : "records",
                std::chrono::duration<double>(time).count(),
@@ -111,12 +104,6 @@ void print_export_summary(const Printer& printer, std::uint64_t redis_keys, Dura
     std::fprintf(
         stderr, "coterie: %s values have an expiry time, which TSV cannot store; --json keeps it\n",
         grouped(printer.expiries_lost()).c_str());
-  }
-  if (redis_keys > 0) {
-    std::fprintf(stderr,
-                 "coterie: Redis keys: %s. `import` cannot make Redis keys from these lines; to "
-                 "copy them into another bucket, export with --raw --json\n",
-                 grouped(redis_keys).c_str());
   }
 }
 
@@ -167,14 +154,13 @@ Exit run_export(const Arguments& arguments, client::Client& client) {
       }
     }
   }
-  if (decoder.keys() > 0) printer.end_redis_keys();
   progress.finish(state(), clock.now());
   if (!printer.is_good() && is_reader_gone()) return Exit::success;
   if (failure) return complain(arguments, *failure);
   if (!printer.is_good()) {
     return complain(arguments, {.code = ErrorCode::io, .message = "cannot write standard output"});
   }
-  print_export_summary(printer, decoder.keys(), clock.now() - begun);
+  print_export_summary(printer, clock.now() - begun);
   return Exit::success;
 }
 

@@ -11,7 +11,7 @@
 
 #include "client/tool/files/excerpt.h"
 #include "client/tool/files/json_record.h"
-#include "client/tool/files/tsv.h"
+#include "client/tool/files/redis_lines.h"
 
 namespace coterie::tool {
 namespace {
@@ -167,10 +167,11 @@ Result<std::size_t> Columns::index_of(const std::string& column) const {
 Result<FileRecord> Columns::record(Row& row) const {
   auto& fields = row.fields;
   if (is_exported_) {
-    if (fields.size() == 1 && fields.front() == redis_export_end) {
-      return wrong_columns(
-          "the lines above it are Redis keys, which `import` cannot make; to copy a Redis "
-          "database, use `coterie export --raw --json`");
+    if (fields.size() == 4 && is_redis_place(fields[3])) {
+      return FileRecord{.key = std::move(fields[0]),
+                        .sort_key = std::move(fields[1]),
+                        .value = std::move(fields[2]),
+                        .stored = std::move(fields[3])};
     }
     if (fields.size() < 2 || fields.size() > 3) {
       return wrong_columns(

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "base/bytes.h"
 
@@ -13,6 +14,9 @@ struct FileRecord {
   Bytes value;
   /// When the value expires, in milliseconds since 1970. 0 means never.
   std::uint64_t expires_ms = 0;
+  /// Empty, unless the fields above are Redis data. Then it says how that is stored
+  /// (redis_lines.h).
+  std::string stored{};
 
   bool operator==(const FileRecord&) const = default;
 };

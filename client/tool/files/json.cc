@@ -45,10 +45,7 @@ Result<void> take_field(FileRecord& record, const std::string& full_name, const 
   if (name == "key") field = &record.key;
   if (name == "sort_key") field = &record.sort_key;
   if (name == "value") field = &record.value;
-  if (name == "type") {
-    return std::unexpected(wrong(
-        "it has an unknown field type (to copy a Redis database, use `coterie export --raw`)"));
-  }
+  if (full_name == "stored") field = &record.stored;
   if (field == nullptr) return std::unexpected(wrong("it has an unknown field " + full_name));
   if (!value.is_string()) return std::unexpected(wrong(full_name + " is not a string"));
   const auto& text = value.get_ref<const std::string&>();
@@ -88,6 +85,7 @@ std::string to_json_line(const FileRecord& record, std::string_view redis_type) 
   set_bytes(out, "value", record.value);
   if (record.expires_ms != 0) out["expires_ms"] = record.expires_ms;
   if (!redis_type.empty()) out["type"] = redis_type;
+  if (!record.stored.empty()) out["stored"] = record.stored;
   return out.dump();
 }
 
@@ -96,12 +94,13 @@ Result<FileRecord> from_json_line(std::string_view line) {
   if (!parsed.is_object()) return std::unexpected(wrong("it is not a JSON object"));
   FileRecord record;
   for (const auto& [name, value] : parsed.items()) {
+    if (name == "type" && parsed.contains("stored")) continue;  // `stored` names the type, too
     if (auto taken = take_field(record, name, value); !taken) {
       return std::unexpected(taken.error());
     }
   }
   const bool has_value = parsed.contains("value") || parsed.contains("value_base64");
-  if (record.key.empty() || !has_value) {
+  if ((record.key.empty() && record.stored.empty()) || !has_value) {
     return std::unexpected(wrong("it needs a \"key\" that is not empty and a \"value\""));
   }
   return record;

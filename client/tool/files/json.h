@@ -14,7 +14,7 @@ namespace coterie::tool {
 /// Returns a record as one line of JSON lines, without the line feed:
 ///   {"key":"...","sort_key":"...","value":"...","expires_ms":...}
 /// An empty sort_key and an expires_ms of 0 are left out. A field that is not UTF-8 is written as
-/// "key_base64", "sort_key_base64" or "value_base64". Redis data also has a "type".
+/// "key_base64", "sort_key_base64" or "value_base64". Redis data also has "type" and "stored".
 [[nodiscard]] std::string to_json_line(const FileRecord& record, std::string_view redis_type = {});
 /// Reads a line that has the form of to_json_line(). Unknown fields are refused, so that a misspelt
 /// name is noticed. Error: `invalid_argument`.

@@ -13,6 +13,7 @@
 #include "client/tool/files/csv_rows.h"
 #include "client/tool/files/json_objects.h"
 #include "client/tool/files/json_record.h"
+#include "client/tool/files/redis_lines.h"
 #include "client/tool/files/tsv_reading.h"
 #include "client/tool/files/tsv_rows.h"
 
@@ -104,7 +105,7 @@ std::string problem_of(const FileRecord& record) {
 void take(Result<FileRecord> record, RecordFile::Entry& entry) {
   if (record) {
     entry.record = std::move(*record);
-    entry.problem = problem_of(entry.record);
+    entry.problem = entry.record.stored.empty() ? problem_of(entry.record) : "";
   } else {
     entry.problem = std::move(record.error().message);
   }
@@ -168,6 +169,38 @@ class JsonLineReader final : public RecordFile::Reader {
  private:
   Lines lines_;
   FileChoice choice_;
+};
+
+/// Replaces each line of Redis data with the records that hold it.
+class RedisReader final : public RecordFile::Reader {
+ public:
+  explicit RedisReader(std::unique_ptr<Reader> lines) : lines_(std::move(lines)) {}
+  Result<bool> next(RecordFile::Entry& entry) override {
+    if (taken_ == records_.size()) {
+      auto got = lines_->next(entry);
+      if (!got || !*got || !entry.problem.empty() || entry.record.stored.empty()) return got;
+      auto records = stored_records_of(entry.record);
+      if (!records) {
+        entry.problem = std::move(records.error().message);
+        return true;
+      }
+      records_ = *std::move(records);
+      line_ = entry.line;
+      // The elements of a collection share one head.
+      const FileRecord& head = records_.front();
+      taken_ = records_.size() > 1 && std::exchange(head_, head) == head ? 1 : 0;
+    }
+    entry.line = line_;
+    take(std::move(records_[taken_++]), entry);
+    return true;
+  }
+
+ private:
+  std::unique_ptr<Reader> lines_;
+  std::vector<FileRecord> records_;  // of the last line with Redis data
+  std::size_t taken_ = 0;
+  std::uint64_t line_ = 0;
+  FileRecord head_;  // of the last collection
 };
 
 std::string first_lines(std::uint64_t count) {
@@ -367,6 +400,12 @@ Result<void> RecordFile::read_tsv(Reading& reading) {
 
 /// Goes back to the beginning of the file and makes a reader for it.
 Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start(Reading& reading) {
+  auto lines = start_format(reading);
+  if (!lines) return lines;
+  return std::make_unique<RedisReader>(*std::move(lines));
+}
+
+Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_format(Reading& reading) {
   text_->rewind(reading.title_lines);
   if (reading.format == Format::json_lines) {
     if (reading.is_literal) return std::make_unique<JsonLineReader>(*text_, choice_);

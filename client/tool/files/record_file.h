@@ -86,6 +86,7 @@ class RecordFile {
   Result<void> check(Reading& reading);
   Result<void> read_tsv(Reading& reading);
   Result<std::unique_ptr<Reader>> start(Reading& reading);
+  Result<std::unique_ptr<Reader>> start_format(Reading& reading);
 
   FileChoice choice_;
   // The source of the file's text. It is on the heap, so that the parsers' references to it stay

@@ -34,11 +34,12 @@ std::string to_tsv(const FileRecord& record) {
   line.reserve(record.key.size() + record.sort_key.size() + record.value.size() + 2);
   append_escaped(line, record.key);
   line.push_back('\t');
-  if (!record.sort_key.empty()) {
+  if (!record.sort_key.empty() || !record.stored.empty()) {
     append_escaped(line, record.sort_key);
     line.push_back('\t');
   }
   append_escaped(line, record.value);
+  if (!record.stored.empty()) line += '\t' + record.stored;
   return line;
 }
 

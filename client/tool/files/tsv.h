@@ -8,12 +8,8 @@
 
 namespace coterie::tool {
 
-/// The last line of an export with Redis keys. It has no tab, so every version of `import` refuses
-/// the file. Otherwise the keys would become plain records, and a set would keep only one member.
-inline constexpr std::string_view redis_export_end =
-    "# Redis keys; import can read only the output of export --raw";
-
 /// Returns a record as a line without its line feed: key TAB value, or key TAB sort key TAB value.
+/// Redis data always has a sort key, and `stored` as a fourth field.
 /// Within a field, \t stands for a tab, \n for a line feed, \r for a carriage return and \\ for a
 /// backslash. All other bytes are unchanged.
 [[nodiscard]] std::string to_tsv(const FileRecord& record);

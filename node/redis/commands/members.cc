@@ -19,10 +19,6 @@
 namespace coterie::redis {
 namespace {
 
-/// The width of a scan cursor. Some JavaScript clients store the cursor in a double, which
-/// represents integers exactly only up to 53 bits.
-constexpr unsigned member_cursor_bits = 53;
-
 std::uint64_t read_member_cursor(Invocation& call) {
   const Bytes text(call.words[2]);
   char* end = nullptr;
@@ -69,13 +65,6 @@ std::vector<Members::Entry> draw_members(Invocation& call, const Members& member
 }
 
 }  // namespace
-
-Bytes member_key(BytesView name) {
-  Bytes key;
-  ByteWriter(key).u64_sorted(hash64(name) >> (64 - member_cursor_bits));
-  key += name;
-  return key;
-}
 
 std::optional<Members> Members::open(Invocation& call, BytesView key, Type type) {
   auto elements = call.open(key, type);

@@ -10,10 +10,6 @@
 
 namespace coterie::redis {
 
-/// Returns the key under which a field or a set member is stored: a hash of its name, followed by
-/// the name itself. The hash also serves as the scan cursor. The key's first byte is always 0.
-[[nodiscard]] Bytes member_key(BytesView name);
-
 /// The fields of a Redis hash, or the members of a set or sorted set, ordered by the hash values of
 /// their names. Modify a sorted set only through SortedSet.
 class Members {

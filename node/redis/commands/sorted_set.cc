@@ -1,33 +1,12 @@
 #include "node/redis/commands/sorted_set.h"
 
 #include <algorithm>
-#include <bit>
 #include <cmath>
 
 #include "base/codec.h"
 #include "node/redis/commands/members.h"
 
 namespace coterie::redis {
-namespace {
-
-constexpr std::uint64_t score_sign = 1ULL << 63;
-
-/// Encodes a score as eight bytes that sort in numeric order. -0 is encoded as 0, because the two
-/// are equal.
-Bytes encode_score(double score) {
-  const auto bits = std::bit_cast<std::uint64_t>(score == 0 ? 0.0 : score);
-  Bytes out;
-  ByteWriter(out).u64_sorted((bits & score_sign) != 0 ? ~bits : bits | score_sign);
-  return out;
-}
-
-Bytes rank_key(const Scored& member) {
-  Bytes key = '\1' + encode_score(member.score);
-  key += member.name;
-  return key;
-}
-
-}  // namespace
 
 std::optional<double> SortedSet::score(BytesView name) const {
   const auto value = elements_.find(member_key(name));
@@ -52,21 +31,21 @@ std::vector<Scored> SortedSet::read(Slice ranks, End from) const {
 
 std::size_t SortedSet::rank(const Scored& member) const {
   const std::size_t half = size();
-  return std::clamp(elements_.position(rank_key(member)), half, 2 * half) - half;
+  return std::clamp(elements_.position(rank_key(member.score, member.name)), half, 2 * half) - half;
 }
 
 void SortedSet::put(const Scored& member) {
   if (const auto old = score(member.name)) {
-    elements_.remove(rank_key({.score = *old, .name = member.name}));
+    elements_.remove(rank_key(*old, member.name));
   }
   elements_.put(member_key(member.name), encode_score(member.score));
-  elements_.put(rank_key(member), {});
+  elements_.put(rank_key(member.score, member.name), {});
 }
 
 bool SortedSet::remove(BytesView name) {
   const auto old = score(name);
   if (!old) return false;
-  elements_.remove(rank_key({.score = *old, .name = name}));
+  elements_.remove(rank_key(*old, name));
   return elements_.remove(member_key(name));
 }
 

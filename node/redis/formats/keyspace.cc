@@ -15,14 +15,6 @@ BytesView without_prefix(BytesView sort_key, std::size_t prefix_bytes) {
   return sort_key.substr(std::min(prefix_bytes, sort_key.size()));
 }
 
-Bytes head(Type type, std::uint64_t object) {
-  Bytes out;
-  ByteWriter writer(out);
-  writer.u8(std::to_underlying(type));
-  writer.varint(object);
-  return out;
-}
-
 /// Returns a collection id that is not in use in this register.
 std::uint64_t next_object(registers::Draft& draft) {
   const std::size_t end = draft.position(Bytes(1, element_mark + 1));
@@ -38,7 +30,7 @@ Elements::Elements(registers::Draft& draft, BytesView key, Type type,
     : draft_(draft), head_key_(head_key(key)) {
   const std::uint64_t object = present ? present->object : next_object(draft);
   if (present) expires_ms_ = present->expires_ms;
-  head_ = head(type, object);
+  head_ = collection_head(type, object);
   prefix_ = element_prefix(object);
   prefix_end_ = element_prefix(object + 1);
 }

@@ -1,0 +1,99 @@
+#include "client/tool/files/redis_lines.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <optional>
+#include <utility>
+
+#include "base/base64.h"
+#include "client/tool/files/excerpt.h"
+#include "ring/redis/partition_key.h"
+
+namespace coterie::tool {
+namespace {
+
+constexpr std::string_view tags_place = "redis:";
+constexpr std::string_view atomic_place = "redis-atomic:";
+
+/// Removes the text up to the next colon from `rest`, and returns it.
+std::string_view next_part(std::string_view& rest) {
+  const std::string_view part = rest.substr(0, rest.find(':'));
+  rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+  return part;
+}
+
+template <typename Number>
+bool read_whole(std::string_view text, Number& number) {
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  return error == std::errc() && end == text.end();
+}
+
+std::optional<RedisPlace> place_of(std::string_view text) {
+  using enum redis::Type;
+  RedisPlace place{.is_atomic = text.starts_with(atomic_place), .type = string};
+  std::string_view rest = text;
+  next_part(rest);
+  const std::string_view name = next_part(rest);
+  for (const auto type : {list, set, hash, sorted_set}) {
+    if (redis::name_of(type) == name) place.type = type;
+  }
+  if (place.type != string && !read_whole(next_part(rest), place.object)) return std::nullopt;
+  if (place.type == list) {
+    auto position = from_base64(rest);
+    if (!position || position->empty() || position->size() % 8 != 0) return std::nullopt;
+    place.position = *std::move(position);
+  }
+  return to_text(place) == text ? std::optional(std::move(place)) : std::nullopt;
+}
+
+}  // namespace
+
+std::string to_text(const RedisPlace& place) {
+  std::string out(place.is_atomic ? atomic_place : tags_place);
+  out += redis::name_of(place.type);
+  if (place.type != redis::Type::string) out += ':' + std::to_string(place.object);
+  if (place.type == redis::Type::list) out += ':' + to_base64(place.position);
+  return out;
+}
+
+bool is_redis_place(std::string_view text) {
+  return text.starts_with(tags_place) || text.starts_with(atomic_place);
+}
+
+Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
+  const auto place = place_of(line.stored);
+  if (!place) {
+    return fail(ErrorCode::invalid_argument,
+                excerpt(line.stored) + " does not say how Redis data is stored");
+  }
+  std::vector<FileRecord> out;
+  const auto add = [&](Bytes sort_key, Bytes value) {
+    out.push_back({.key = place->is_atomic ? Bytes(redis::atomic_partition_key)
+                                           : redis::partition_key_of(line.key),
+                   .sort_key = std::move(sort_key),
+                   .value = std::move(value),
+                   .expires_ms = line.expires_ms});
+  };
+  if (place->type == redis::Type::string) {
+    add(redis::head_key(line.key), static_cast<char>(place->type) + line.value);
+    return out;
+  }
+  add(redis::head_key(line.key), redis::collection_head(place->type, place->object));
+  const Bytes prefix = redis::element_prefix(place->object);
+  if (place->type == redis::Type::list) {
+    add(prefix + place->position, line.value);
+  } else if (place->type == redis::Type::set) {
+    add(prefix + redis::member_key(line.value), {});
+  } else if (place->type == redis::Type::hash) {
+    add(prefix + redis::member_key(line.sort_key), line.value);
+  } else if (double score = 0; read_whole(line.value, score) && !std::isnan(score)) {
+    add(prefix + redis::member_key(line.sort_key), redis::encode_score(score));
+    add(prefix + redis::rank_key(score, line.sort_key), {});
+  } else {
+    return fail(ErrorCode::invalid_argument, "its score " + excerpt(line.value) + " is no number");
+  }
+  return out;
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+#include "client/tool/files/file_record.h"
+#include "ring/redis/records.h"
+
+namespace coterie::tool {
+
+/// Says how a line of exported Redis data was stored. With it, `import` makes the same records.
+struct RedisPlace {
+  bool is_atomic = false;  ///< the layout of the bucket
+  redis::Type type{};
+  std::uint64_t object = 0;  ///< the id of a collection
+  Bytes position{};          ///< the key of a list's element
+};
+
+/// Returns a text such as "redis:string", "redis-atomic:hash:3" or "redis:list:0:gAAAAAAAAAA=".
+[[nodiscard]] std::string to_text(const RedisPlace& place);
+/// Returns true if `text` begins like a result of to_text().
+[[nodiscard]] bool is_redis_place(std::string_view text);
+
+/// Returns the records that hold the data of `line`, whose field `stored` is a result of to_text().
+/// The first of them is the head of the Redis key. Error: `invalid_argument`.
+[[nodiscard]] Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line);
+
+}  // namespace coterie::tool
