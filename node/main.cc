@@ -1,7 +1,9 @@
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <cstdio>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -90,6 +92,17 @@ std::string recovery_mistake(const CLI::App& app, const coterie::RecoverOrder& o
          " is neither the name nor the id of a node; see: cluster-admin members";
 }
 
+/// Returns a function that asks `node` to store Redis settings in the epoch. It sends one order at
+/// a time, so that an operator's orders find room while the voters have no quorum.
+auto proposer_for(coterie::Node*& node) {
+  const auto is_waiting = std::make_shared<std::atomic<bool>>(false);
+  return [&node, is_waiting](std::vector<coterie::redis::Choice> choices) {
+    if (is_waiting->exchange(true)) return;
+    const auto done = [is_waiting](const auto&) { *is_waiting = false; };
+    if (!node->order(coterie::topology::AdoptRedis{std::move(choices)}, done)) *is_waiting = false;
+  };
+}
+
 int run_node(Config config, const std::string& config_path) {
   auto log = coterie::make_log(config.log.level, config.log.file, config.log.format);
   if (!log) return complain(log.error());
@@ -105,11 +118,8 @@ int run_node(Config config, const std::string& config_path) {
   });
   coterie::Ports ports;
   coterie::Node* running = nullptr;  // set before any shard starts
-  const auto propose = [&running](std::vector<coterie::redis::Choice> choices) {
-    (void)running->order(coterie::topology::AdoptRedis{std::move(choices)}, [](const auto&) {});
-  };
   if (config.redis.listen) {
-    ports.push_back(coterie::redis::make_port(config, users.accounts(), propose));
+    ports.push_back(coterie::redis::make_port(config, users.accounts(), proposer_for(running)));
   }
   auto node = coterie::Node::open(std::move(config), std::move(ports), **log);
   if (!node) {

@@ -166,11 +166,11 @@ void GossipDriver::note_unreached(std::vector<Unreached> unreached) {
   auto meta = decode_meta(gossip_.self().meta);
   check(meta.has_value(), "this node has made its own meta");
   if (unreached.size() > unreached_most) unreached.resize(unreached_most);
-  if (meta->unreached == unreached) return;
-  meta->unreached = std::move(unreached);
+  const auto before = std::exchange(meta->unreached, std::move(unreached));
   while (!meta->unreached.empty() && encode_meta(*meta).size() > limits::gossip_meta_bytes) {
     meta->unreached.pop_back();
   }
+  if (meta->unreached == before) return;
   gossip_.set_local_meta(seams_.clock.now(), encode_meta(*meta), outbox_);
   perform();
   // Gossip has no event for a change of this node itself.
