@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/shard/copies/key_bucket.h"
 #include "ring/bucket_kinds.h"
 #include "ring/transition/configuration.h"
 
@@ -106,6 +107,13 @@ Result<void> HeldCopies::pause_votes(const replica::PartitionCopy& copy) {
   const bool may_have_promised = copy.state() == replica::CopyState::unsure &&
                                  (epoch_->replicas() > 1 || epoch_->is_resizing()) &&
                                  has_linearizable(epoch_->buckets());
+  return may_have_promised ? votes_.begin(copy) : Result<void>();
+}
+
+Result<void> HeldCopies::note_dropped(const replica::PartitionCopy& copy, BytesView key) {
+  const Bucket* bucket = bucket_of(*epoch_, key);
+  const bool may_have_promised = bucket != nullptr && bucket->kind == BucketKind::linearizable &&
+                                 (epoch_->replicas() > 1 || epoch_->is_resizing());
   return may_have_promised ? votes_.begin(copy) : Result<void>();
 }
 

@@ -109,6 +109,10 @@ class HeldCopies {
   [[nodiscard]] Result<void> note_mute_register(const replica::PartitionCopy& copy) {
     return votes_.note_register(copy);
   }
+  /// Call this before a damaged record is dropped. If it was a register, nothing is left that could
+  /// refuse votes, so the whole copy pauses until the next configuration. Store errors are passed
+  /// on.
+  [[nodiscard]] Result<void> note_dropped(const replica::PartitionCopy& copy, BytesView key);
   /// The callback for a damaged record. An empty `key` means that the whole copy is unsure.
   using OnDamage = std::function<void(PartitionId, BytesView key)>;
   void set_damage_handler(OnDamage handler) { on_damage_ = std::move(handler); }

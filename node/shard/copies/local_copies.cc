@@ -277,12 +277,12 @@ Result<void> LocalCopies::keep(PartitionId partition, Generation generation, Byt
 
 Result<void> LocalCopies::drop_damaged(PartitionId partition, BytesView key) {
   if (auto serving = held_.check_serving(); !serving) return serving;
-  if (held_.find(partition) == nullptr) {
-    return fail(ErrorCode::not_owner, "this node has no copy of the partition");
-  }
+  const auto* copy = held_.find(partition);
+  if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
   const auto stored = store_.read(Space::records, key);
   if (!stored) return std::unexpected(stored.error());
   if (replica::read_digest(key, stored->value)) return {};
+  if (auto noted = held_.note_dropped(*copy, key); !noted) return noted;
   Write write{.space = Space::records, .key = Bytes(key), .replaces_damaged = true};
   const auto position = held_.writer().write(std::span(&write, 1));
   if (!position) return std::unexpected(position.error());

@@ -107,6 +107,26 @@ TEST_CASE("a repaired register needs a fence, also after a restart, and the othe
   CHECK(restarted.refusal(key, 3) == std::nullopt);
 }
 
+TEST_CASE("a copy that drops a damaged register votes only in the next configuration") {
+  const auto epoch = with_locks(*sample_epoch());
+  for (const BucketId bucket : {BucketId{1}, BucketId{3}}) {
+    const Token token = epoch->token(BucketId{3}, "a");
+    const Bytes lock = *encode_key({.token = token, .bucket = BucketId{3}, .partition_key = "a"});
+    const Bytes key = *encode_key({.token = token, .bucket = bucket, .partition_key = "a"});
+    Write bad{.space = Space::records, .key = key, .value = encode_register(key, Register{})};
+    bad.value->back() = static_cast<char>(~bad.value->back());
+    MemoryStore store(16);
+    REQUIRE(store.append(std::span(&bad, 1)));
+    REQUIRE(Process(store, epoch).copies.drop_damaged(epoch->partition(token), key));
+    Process restarted(store, epoch);
+    // A record of another kind of bucket holds no promise.
+    CHECK((restarted.refusal(lock, 1) == ErrorCode::unsure) == (key == lock));
+    CHECK(restarted.held.partitions_without_votes().empty() == (key != lock));
+    restarted.held.set_epoch(fenced(*epoch), node_id(1), ShardIndex{0}, 1);
+    CHECK(restarted.refusal(lock, 2) == std::nullopt);
+  }
+}
+
 TEST_CASE("without linearizable buckets nothing is stored about votes") {
   const auto epoch = sample_epoch();
   MemoryStore store(16);
