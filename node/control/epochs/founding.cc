@@ -78,9 +78,9 @@ void Founding::note_mistake(const Epoch& older) {
       "`coterie-node --recover-as " +
       id +
       " --discard-data --config FILE`, which also deletes what clients have written to the new "
-      "cluster. To keep the new cluster, stop this node, change its cluster.name, and delete the "
-      "file `" +
-      mistake_path + "` in its data directory";
+      "cluster. To keep the new cluster, stop all nodes of the old one, or remove that member from "
+      "it; then delete the file `" +
+      mistake_path + "` in this node's data directory, and restart this node";
   seams_.log.error("birth", *mistake_);
   // Without the file, the node would serve again after each start, until it is told again.
   if (auto kept = replace_file(seams_.files, mistake_path, *mistake_); !kept) {

@@ -116,7 +116,7 @@ TEST_CASE("all nodes of a cluster can be emptied one by one, and found a new one
   for (std::size_t i = 4; i <= 6; ++i) CHECK(ring.at(i).control().is_member());
 }
 
-TEST_CASE("a node that hears of its old cluster only after founding stops serving for good") {
+TEST_CASE("a node that hears of its old cluster only after founding stops serving") {
   for (const bool is_encrypted : {false, true}) {
     RingWorld ring;
     if (is_encrypted) encrypt(ring);
@@ -138,6 +138,15 @@ TEST_CASE("a node that hears of its old cluster only after founding stops servin
     node.crash();
     node.start();
     CHECK_FALSE(node.control().is_member());
+    // An operator who wants to keep the new cluster follows the advice.
+    CHECK(has(node.blocker(), "stop all nodes of the old one"));
+    ring.at(2).crash();
+    ring.at(3).crash();
+    node.crash();
+    REQUIRE(node.disk.remove("founded-twice"));
+    node.start();
+    ring.run_for(5s);
+    CHECK(node.control().is_member());
   }
 }
 
