@@ -103,7 +103,17 @@ Result<NodeNames> ask_cluster(Config config) {
   const auto folder = std::filesystem::path(config.node.data_directory) / inquiry_folder;
   if (auto erased = erase(folder); !erased) return std::unexpected(erased.error());
   config.node.data_directory = folder;
-  const auto members = run_empty_node(std::move(config));
+  auto members = run_empty_node(config);
+  if (members && !members->empty() && std::ranges::none_of(*members, &NamedNode::is_alive)) {
+    // The members have only shown their epoch. Their gossip says who is alive and has which name.
+    config.cluster.initial_members.clear();
+    for (const NamedNode& member : *members) {
+      if (const auto address = Address::parse(member.address)) {
+        config.cluster.initial_members.push_back(*address);
+      }
+    }
+    members = run_empty_node(std::move(config));
+  }
   if (auto erased = erase(folder); !erased) return std::unexpected(erased.error());
   if (!members) return std::unexpected(members.error());
   if (!members->empty()) return NodeNames(*members);
@@ -122,6 +132,8 @@ Result<std::string> id_of(const std::string& text, const Config& config, FileSys
   for (const auto& [node, name] : load_names(files).value_or(NameById())) {
     stored.push_back({.id = to_hex(node), .name = name});
   }
+  // In a cluster that was founded by mistake, this node has its old name but a new id.
+  if (read_file(files, "founded-twice").value_or(std::nullopt)) stored.clear();
   if (const auto found = NodeNames(stored).find(text); found && found->id == own) return own;
   log.info("node", "this node asks the cluster which node \"" + text + "\" is");
   const auto members = ask_cluster(config);

@@ -131,8 +131,10 @@ class Growth(unittest.TestCase):
 
     def test_the_first_node_loses_its_disk_while_the_others_are_down(self):
         with Packaged(peers=1) as cluster:
-            cluster.start()
             first = cluster.peers[0]
+            config = pathlib.Path(first.config)
+            config.write_text(config.read_text().replace("\n[node]\n", '\n[node]\nname = "one"\n'))
+            cluster.start()
             lost = id_of(first)
             self.stage_three(cluster)
             self.commit(first)
@@ -153,11 +155,31 @@ class Growth(unittest.TestCase):
                           first.get("/v1/status")["verdict"]["text"])
 
             self.assertEqual(first.terminate(), 0)
-            first.start(arguments=["--recover-as", lost, "--discard-data"])
+            first.start(arguments=["--recover-as", "one", "--discard-data"])
             wait_until(lambda: second.metric("coterie_nodes_may_fail") == 1, "a node may fail")
+            self.assertEqual(id_of(first), lost)
             self.admin(second, "drain", id_of(third))
             counter.wait_for(3)
             self.assertEqual(counter.answers, sorted(set(counter.answers)))
+
+    def test_the_emptied_first_node_waits_and_is_recovered_by_its_name(self):
+        with Packaged(peers=1) as cluster:
+            first = cluster.peers[0]
+            config = pathlib.Path(first.config)
+            config.write_text(config.read_text().replace("\n[node]\n", '\n[node]\nname = "one"\n'))
+            cluster.start()
+            lost = id_of(first)
+            self.stage_three(cluster)
+            self.commit(first)
+            self.wait_for_copies(cluster.peers, 3)
+            first.kill()
+            shutil.rmtree(first.data)
+            first.start()
+            wait_until(lambda: f"--recover-as {lost}" in first.log_text(), "the node waits")
+            self.assertEqual(first.terminate(), 0)
+            first.start(arguments=["--recover-as", "one"])
+            cluster.wait_ready()
+            self.assertEqual(id_of(first), lost)
 
     def test_an_abort_needs_none_of_the_new_nodes(self):
         with Packaged(peers=1) as cluster:
