@@ -171,7 +171,7 @@ class Keys(WithCluster):
         for database, bucket in ((PLAIN, "redis"), (ATOMIC, "redis-atomic")):
             client = self.client(database)
             client.set("", "the empty key")
-            client.set(LONG_KEY, "a\tb\\n")
+            client.set("k" * 195, "a\tb\\n")
             client.sadd("{a}set", "a", "b", "")
             client.hset("{a}hash", mapping={"": "x", "field": ""})
             client.zadd("{a}zset", {"low": float("-inf"), "third": 1 / 3, "zero": 0})
