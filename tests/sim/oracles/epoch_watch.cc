@@ -114,6 +114,9 @@ void EpochWatch::check_coverage(const Epoch& before, const Change& change, Parti
     const bool can_tell =
         node != nullptr && node->is_ready() && node->covered_at(partition) == configuration.number;
     if (!can_tell) continue;
+    // A node may lose its data after it has reported the copy. That is like a loss just after the
+    // cut-over: the copy counts towards no quorum until it is complete again.
+    if (node->begun_anew() != 0 && !node->is_sure(partition)) continue;
     if (is_covered(configuration, owner, node->covered(partition), change.removed,
                    transition::smallest_quorums(before))) {
       continue;
