@@ -259,6 +259,16 @@ void PeerLinks::doubt(NodeId node) {
   look_by(now);
 }
 
+ConnectionId PeerLinks::connection_to(const Target& target) const {
+  const Link* link = find(target);
+  return link != nullptr ? link->connection : ConnectionId{};
+}
+
+bool PeerLinks::has_never_opened(const Target& target, ConnectionId connection) const {
+  const Link* link = find(target);
+  return link != nullptr && connection.value != 0 && link->never_opened == connection;
+}
+
 bool PeerLinks::is_doubted(const Target& target) const {
   const Link* link = find(target);
   return link != nullptr && link->is_doubted;
@@ -410,6 +420,7 @@ void PeerLinks::give_up(const Target& target, Link& link) {
 }
 
 void PeerLinks::lose(const Target& target, Link& link) {
+  if (!link.is_open) link.never_opened = link.connection;
   link.connection = {};
   link.is_open = false;
   link.leaves_by.reset();

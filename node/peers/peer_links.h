@@ -64,6 +64,12 @@ class PeerLinks {
   /// connection is enough.
   [[nodiscard]] bool is_reachable(NodeId node) const;
 
+  /// Returns the link's connection. Its value is 0 if there is none.
+  [[nodiscard]] ConnectionId connection_to(const Target& target) const;
+  /// Returns true if the link has just lost `connection` before it was open. The frames in its
+  /// queue have then never left this node.
+  [[nodiscard]] bool has_never_opened(const Target& target, ConnectionId connection) const;
+
   [[nodiscard]] bool is_doubted(const Target& target) const;
   [[nodiscard]] bool is_silent(const Target& target) const;
   /// Returns the live nodes to which a link has been silent or lost for some seconds, sorted by id.
@@ -133,6 +139,7 @@ class PeerLinks {
     std::size_t arriving_bytes = 0;  // how much of the next frame had arrived at the last look
     // True if the connection was opened in the background, and no request has used it yet.
     bool is_trial = false;
+    ConnectionId never_opened;  // the last connection that was lost before it was open
     Instant trial_at;  // the earliest time at which a doubted link is opened in the background
 
     enum class Watch : std::uint8_t {

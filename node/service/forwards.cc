@@ -118,6 +118,7 @@ void Forwards::pass_on(coordinator::ClientHandle client, service::AnyRequest mes
         timers_.start(left, [this, id] { fail(id, "the owner did not answer in time"); });
     Pending pending{.client = client,
                     .owner = owner,
+                    .connection = links_.connection_to(owner),
                     .is_put = put != nullptr,
                     .may_change = may_change(message),
                     .timer = timer,
@@ -179,6 +180,7 @@ bool Forwards::ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal
     wire::encode_header(header, pending.frame.data());
     if (!links_.send(owner, pending.frame)) continue;
     pending.owner = owner;
+    pending.connection = links_.connection_to(owner);
     if (asked != puts_.end()) asked->second.owner = owner;
     return true;
   }
@@ -218,6 +220,15 @@ bool Forwards::move_away(std::uint64_t id) {
   return true;
 }
 
+/// Returns true if a put has gone to another owner, because its connection never opened.
+bool Forwards::move_unsent_put(std::uint64_t id) {
+  const auto found = pending_.find(id);
+  if (found == pending_.end()) return false;
+  Pending& pending = found->second;
+  return pending.is_put && links_.has_never_opened(pending.owner, pending.connection) &&
+         ask_another(id, pending, ErrorCode::unavailable);
+}
+
 void Forwards::watch_links() {
   if (pending_.empty()) return;
   for (const auto& [id, pending] : pending_) links_.expect_answer(pending.owner);
@@ -231,7 +242,8 @@ void Forwards::on_peer_silent(const PeerLinks::Target& peer) {
 
 void Forwards::on_peer_lost(const PeerLinks::Target& peer) {
   for (const auto id : sent_to(peer)) {
-    if (!move_away(id)) fail(id, "the connection to the owner was lost");
+    if (move_away(id) || move_unsent_put(id)) continue;
+    fail(id, "the connection to the owner was lost");
   }
   for (auto& [request, asked] : puts_) {
     if (asked.owner == peer) asked.is_lost = true;

@@ -71,6 +71,7 @@ class Forwards {
   struct Pending {
     coordinator::ClientHandle client;
     PeerLinks::Target owner;
+    ConnectionId connection;
     bool is_put = false;
     bool may_change = false;  // true for a put, or a call that may change data
     TimerId timer;
@@ -94,6 +95,7 @@ class Forwards {
   bool ask_another(std::uint64_t id, Pending& pending, ErrorCode refusal);
   [[nodiscard]] std::vector<std::uint64_t> sent_to(const PeerLinks::Target& peer) const;
   bool move_away(std::uint64_t id);
+  [[nodiscard]] bool move_unsent_put(std::uint64_t id);
   void watch_links();
   void fail(std::uint64_t id, const char* why);
   void forget_old();

@@ -204,3 +204,25 @@ TEST_CASE("if all owners are silent, a change waits for the last one") {
   world.hear(tries[2].to, wire::ApplyReply{}, tries[2].id);
   CHECK(ShardWorld::kind(world.take(ShardWorld::client).at(0)) == wire::Kind::apply_reply);
 }
+
+TEST_CASE("a put goes to another owner if its connection never opened, and only then") {
+  Asked world;
+  (void)world.passed_on();
+  world.hear(ShardWorld::client, ShardWorld::put(world.text, "value", 5));
+  const auto first = world.passed_on();
+  REQUIRE(first.size() == 1);
+  const Error reset{.code = ErrorCode::closed, .message = "reset"};
+  world.shard.on_closed(first[0].to, reset);
+  CHECK(world.passed_on().empty());
+  CHECK(ShardWorld::error(world.take(ShardWorld::client).back()) == ErrorCode::unknown_outcome);
+
+  // The link to the next owner is still being dialled.
+  world.hear(ShardWorld::client, ShardWorld::put(world.text, "value", 6));
+  const auto second = world.passed_on();
+  REQUIRE(second.size() == 1);
+  world.shard.on_closed(second[0].to, reset);
+  CHECK(world.take(ShardWorld::client).empty());
+  const auto third = world.passed_on();
+  REQUIRE(third.size() == 1);
+  CHECK(third[0].to != second[0].to);
+}
