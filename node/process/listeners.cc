@@ -1,6 +1,7 @@
 #include "node/process/listeners.h"
 
 #include <algorithm>
+#include <chrono>
 #include <limits>
 #include <string>
 #include <utility>
@@ -10,6 +11,12 @@
 
 namespace coterie {
 namespace {
+
+/// While the node starts, this many clients of other protocols wait for it, each for this long.
+/// Some client libraries give up for good if a new connection begins with an error.
+constexpr std::size_t early_sockets_most = 256;
+constexpr auto early_patience = std::chrono::seconds(2);
+constexpr auto early_look = std::chrono::milliseconds(10);
 
 /// Returns the IP address to listen on. A host name is resolved only once, at startup.
 Result<Address> to_listen_on(const std::string& setting, const Address& address) {
@@ -22,7 +29,9 @@ Result<Address> to_listen_on(const std::string& setting, const Address& address)
 }  // namespace
 
 Listeners::Listeners(const Parts& parts)
-    : parts_(parts), gossip_transport_(parts.loop, parts.lifecycle.control(), {.tls = parts.tls}) {}
+    : parts_(parts),
+      gossip_transport_(parts.loop, parts.lifecycle.control(), {.tls = parts.tls}),
+      early_alarm_(parts.loop.clock(), parts.loop.timers(), [this] { look_at_early_sockets(); }) {}
 
 Result<void> Listeners::open(const Config::Doors& at) {
   const auto gossip_at = to_listen_on("listen.gossip", at.gossip);
@@ -80,14 +89,31 @@ Result<void> Listeners::open_ports(int descriptors) {
 
 void Listeners::on_port_socket(std::size_t port, GreetedSocket socket) {
   if (parts_.lifecycle.is_serving()) return parts_.shards.adopt(port, std::move(socket));
-  const Error why{.code = ErrorCode::unavailable,
-                  .message = "the node is still starting; try again later"};
-  close_with(std::move(socket), parts_.shards.ports()[port].refusal(why));
+  early_sockets_.push_back({port, std::move(socket), parts_.loop.clock().now() + early_patience});
+  look_at_early_sockets();
+}
+
+void Listeners::look_at_early_sockets() {
+  const Instant now = parts_.loop.clock().now();
+  for (; !early_sockets_.empty(); early_sockets_.pop_front()) {
+    EarlySocket& first = early_sockets_.front();
+    if (parts_.lifecycle.is_serving()) {
+      parts_.shards.adopt(first.port, std::move(first.socket));
+      continue;
+    }
+    if (now < first.until && early_sockets_.size() <= early_sockets_most) {
+      return early_alarm_.set(now + early_look);
+    }
+    const Error why{.code = ErrorCode::unavailable,
+                    .message = "the node is still starting; try again later"};
+    close_with(std::move(first.socket), parts_.shards.ports()[first.port].refusal(why));
+  }
 }
 
 void Listeners::close_to_shards() {
   client_.reset();
   ports_.clear();
+  early_sockets_.clear();
   peer_.reset();
 }
 

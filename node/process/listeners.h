@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "base/env/uv/uv_transport.h"
 #include "base/env/worker.h"
 #include "base/log.h"
+#include "node/common/alarm.h"
 #include "node/config/config.h"
 #include "node/process/descriptor_watch.h"
 #include "node/process/lifecycle.h"
@@ -51,6 +53,7 @@ class Listeners {
  private:
   [[nodiscard]] Result<void> open_ports(int descriptors);
   void on_port_socket(std::size_t port, GreetedSocket socket);
+  void look_at_early_sockets();
   void on_gossip_hello(GreetedSocket socket);
   void on_data_hello(GreetedSocket socket, wire::Role role);
   void tell_of_descriptors();
@@ -62,6 +65,14 @@ class Listeners {
   std::unique_ptr<UvListener> peer_;
   std::unique_ptr<UvListener> client_;
   std::vector<std::unique_ptr<UvListener>> ports_;
+  /// A connection to one of `ports_` that waits until the node serves.
+  struct EarlySocket {
+    std::size_t port = 0;
+    GreetedSocket socket;
+    Instant until;
+  };
+  std::deque<EarlySocket> early_sockets_;
+  Alarm early_alarm_;
   DescriptorWatch descriptor_watch_;
   DescriptorUse descriptors_in_use_;
 };

@@ -123,6 +123,13 @@ class Commands(WithCluster):
 
 
 class Peers(WithCluster):
+    def test_a_client_that_comes_just_before_the_node_serves_waits_for_it(self):
+        self.cluster = self.enterContext(RedisCluster(peers=1))
+        self.cluster.peers[0].start()
+        # The first node of a new cluster listens for a second before it serves.
+        wait_until(lambda: "redis.listen" in self.cluster.peers[0].log_text(), "the port")
+        self.assertEqual(self.exchange(b"PING\r\n"), b"+PONG\r\n")
+
     def test_each_change_counts_once_while_owners_die_and_freeze(self):
         self.cluster = self.enterContext(RedisCluster())
         self.cluster.start()
