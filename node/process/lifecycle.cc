@@ -144,6 +144,7 @@ void Lifecycle::begin_shards() {
   });
   stage_ = Stage::serving;
   look_at_copies();
+  if (parts_.look_at_machine) parts_.look_at_machine();  // reserves disk space for small files
   parts_.log.info("node", "ready");
 }
 
