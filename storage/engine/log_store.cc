@@ -129,7 +129,7 @@ Result<void> LogStore::scan(Space space, BytesView from, BytesView to, const Vis
   return data_.scan(space, from, to, visit);
 }
 
-Result<void> LogStore::check_writes(std::span<const Write> writes) const {
+Result<void> LogStore::check_writes(std::span<const Write> writes) {
   if (is_closing_) return fail(ErrorCode::closed, "the store is closing");
   if (health_.state() == StoreState::stopped) return fail(ErrorCode::closed, health_.reason());
   if (auto checked = check_keys(writes); !checked) return checked;
@@ -186,8 +186,10 @@ bool LogStore::mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf
 
 StoreStatus LogStore::status() const {
   const auto sizes = parts_.table.sizes();
-  return {.state = health_.state(),
-          .reason = health_.reason(),
+  // Operators must learn of refused writes, even if smaller ones still succeed.
+  const std::string lack = health_.lack_of_room();
+  return {.state = lack.empty() ? health_.state() : StoreState::read_only,
+          .reason = lack.empty() ? health_.reason() : lack,
           .records = data_.trees().records(),
           .overlay_bytes = data_.overlay_bytes(),
           .overlay_records = data_.overlay_records(),

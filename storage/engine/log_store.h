@@ -79,7 +79,7 @@ class LogStore final : public Store {
   LogStore(const LogStoreParts& parts, const LogStoreOptions& options);
 
   void begin(RecoveredLog log);
-  [[nodiscard]] Result<void> check_writes(std::span<const Write> writes) const;
+  [[nodiscard]] Result<void> check_writes(std::span<const Write> writes);
   LogPosition take(std::span<const Write> writes);
   /// Starts a timer that flushes this turn's appends right after the turn, in case nobody calls
   /// flush().

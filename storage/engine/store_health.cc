@@ -3,6 +3,13 @@
 #include <algorithm>
 
 namespace coterie {
+namespace {
+
+std::string too_full_for(std::size_t bytes) {
+  return "the disk is too full for a record of " + std::to_string(bytes) + " bytes";
+}
+
+}  // namespace
 
 void StoreHealth::enter(StoreState state, std::string reason) {
   state_ = state;
@@ -24,10 +31,11 @@ void StoreHealth::update(const Committer& committer, const Checkpointer& checkpo
           "the disk or the LMDB map is full, except for the space that is reserved for deletes");
   } else {
     enter(StoreState::healthy, "");
+    if (has_room_for(refused_)) refused_ = {};
   }
 }
 
-Result<void> StoreHealth::check_room(std::span<const Write> writes) const {
+Result<void> StoreHealth::check_room(std::span<const Write> writes) {
   for (const Write& write : writes) {
     if (!write.value) continue;
     if (state_ == StoreState::read_only) {
@@ -37,21 +45,26 @@ Result<void> StoreHealth::check_room(std::span<const Write> writes) const {
         return refuse("the disk is full, including most of the space that is reserved for deletes");
       }
     }
-    if (!has_room_for(write)) {
-      return refuse("the disk is too full for a record of " + std::to_string(write.value->size()) +
-                    " bytes");
+    if (const Need need{write.value->size(), needs_room(write)}; !has_room_for(need)) {
+      refused_ = need;
+      return refuse(too_full_for(need.bytes));
     }
   }
   return {};
+}
+
+std::string StoreHealth::lack_of_room() const {
+  if (state_ != StoreState::healthy || has_room_for(refused_)) return {};
+  return too_full_for(refused_.bytes);
 }
 
 std::unexpected<Error> StoreHealth::refuse(const std::string& why) const {
   return fail(ErrorCode::read_only, options_.refusal_prefix + why);
 }
 
-bool StoreHealth::has_room_for(const Write& write) const {
+bool StoreHealth::has_room_for(Need need) const {
   constexpr std::size_t page_bytes = 4096;
-  const std::size_t bytes = write.value ? write.value->size() : 0;
+  const std::size_t bytes = need.bytes;
   if (bytes < page_bytes || options_.delete_room_bytes == 0) return true;
   // A batch that exceeds a segment needs a file of its own. If the disk had no room for that file,
   // all later writes would wait behind the batch, even deletes.
@@ -60,7 +73,7 @@ bool StoreHealth::has_room_for(const Write& write) const {
       files_.free_bytes().value_or(UINT64_MAX) < batch_bytes) {
     return false;
   }
-  return !needs_room(write) || table_.free_bytes_for(bytes) >= promised_bytes(bytes);
+  return !need.adds_data || table_.free_bytes_for(bytes) >= promised_bytes(bytes);
 }
 
 /// Returns the room that the table needs for deletes, for the overlays, and for `more_bytes` of new

@@ -27,7 +27,10 @@ class StoreHealth {
   void update(const Committer& committer, const Checkpointer& checkpointer);
   /// Fails with read_only if there is no room for the writes. Even a healthy store may have none
   /// for a large value.
-  [[nodiscard]] Result<void> check_room(std::span<const Write> writes) const;
+  [[nodiscard]] Result<void> check_room(std::span<const Write> writes);
+  /// Returns why a healthy store still has no room for the last large value that it has refused.
+  /// Returns an empty string if there is no such value.
+  [[nodiscard]] std::string lack_of_room() const;
   /// Stops the store permanently.
   void stop(std::string reason) { enter(StoreState::stopped, std::move(reason)); }
 
@@ -36,9 +39,14 @@ class StoreHealth {
   [[nodiscard]] const std::string& reason() const { return reason_; }
 
  private:
+  struct Need {
+    std::size_t bytes = 0;
+    bool adds_data = false;
+  };
+
   void enter(StoreState state, std::string reason);
   [[nodiscard]] bool is_table_nearly_full() const;
-  [[nodiscard]] bool has_room_for(const Write& write) const;
+  [[nodiscard]] bool has_room_for(Need need) const;
   [[nodiscard]] std::uint64_t promised_bytes(std::size_t more_bytes) const;
   [[nodiscard]] std::unexpected<Error> refuse(const std::string& why) const;
 
@@ -48,6 +56,7 @@ class StoreHealth {
   const LogStoreOptions& options_;
   StoreState state_ = StoreState::healthy;
   std::string reason_;
+  Need refused_;  // the last value that was too large for the room left
 };
 
 }  // namespace coterie

@@ -376,7 +376,12 @@ TEST_CASE("a value that the table or the log has no room for is refused, and blo
   }
   auto write = record_write(*rig.store, 1, std::pair(1, std::string(9000, 'v')));
   CHECK(rig.store->append({&write, 1}).error().code == ErrorCode::read_only);
+  CHECK(rig.store->status().reason.starts_with("the disk is too full for a record of 9"));
+  CHECK(rig.state() == StoreState::read_only);
   rig.put_synced(2, 1);
+  rig.memory_table.set_capacity(UINT64_MAX);
+  rig.disk.set_capacity(UINT64_MAX);
+  CHECK(rig.state() == StoreState::healthy);
 }
 
 TEST_CASE("room in the table is noticed though no write is taken") {
