@@ -17,7 +17,7 @@ from accounts_test import Guarded
 from cluster import ADMIN, COTERIE, run, wait_until
 from load import Load
 from ports import free_ports
-from redis_cluster import ATOMIC, BUCKETS, EVENTUAL, RedisCluster
+from redis_cluster import ATOMIC, BUCKETS, EVENTUAL, RedisCluster, wait_for_databases
 
 FIELDS = 2000  # A hash of this size needs several calls of a backup.
 PADDING = "x" * 300
@@ -103,6 +103,7 @@ class Backups(unittest.TestCase):
         extra = BUCKETS + '[[bucket]]\nname = "loose"\nsloppy = true\ntime_to_live_s = 9000\n'
         with RedisCluster(shards=2, extra=extra, partitions=16) as old:
             old.start()
+            wait_for_databases(old.peers)
             directory = old.path("backups")
             client = connect(old)
             fill(client, "bank")
@@ -134,6 +135,7 @@ class Backups(unittest.TestCase):
 
             with RedisCluster(peers=1, extra="", partitions=32) as new:
                 new.start()
+                wait_for_databases(new.peers)
                 admin(new, "restore", directory)
                 self.assertEqual(self.samples(new), expected)
                 load.cluster = new
@@ -160,6 +162,7 @@ class Backups(unittest.TestCase):
     def test_interruptions_a_full_disk_and_damage_lose_nothing(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
             cluster.start()
+            wait_for_databases(cluster.peers)
             directory = pathlib.Path(cluster.path("backups"))
             client, plain = connect(cluster), connect(cluster, EVENTUAL)
             fill(client, "hash")
@@ -211,6 +214,7 @@ class Backups(unittest.TestCase):
     def test_expiring_hashes_between_large_strings_are_restored(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
             cluster.start()
+            wait_for_databases(cluster.peers)
             client = connect(cluster, ATOMIC)
             hashes = client.pipeline()
             for i in range(200):
@@ -229,6 +233,7 @@ class Backups(unittest.TestCase):
         extra = BUCKETS + '[[bucket]]\nname = "strict"\nr = 3\nw = 3\n'
         with RedisCluster(extra=extra, partitions=16) as cluster:
             cluster.start()
+            wait_for_databases(cluster.peers)
             directory = pathlib.Path(cluster.path("backups"))
             connect(cluster, EVENTUAL).mset({i: "v" * 30000 for i in range(40)})
             has_begun = (directory / "unfinished.backup").exists
@@ -259,6 +264,7 @@ class Backups(unittest.TestCase):
     def test_a_restore_that_fails_leaves_no_staging_bucket(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
             cluster.start()
+            wait_for_databases(cluster.peers)
             directory, client = cluster.path("backups"), connect(cluster)
             fill(client, "hash", 2 * FIELDS)
             admin(cluster, "backup", directory)
@@ -329,6 +335,7 @@ class Backups(unittest.TestCase):
     def test_a_deleted_bucket_goes_everywhere_and_its_name_is_used_again(self):
         with RedisCluster(partitions=16) as cluster:
             cluster.start()
+            wait_for_databases(cluster.peers)
             client = connect(cluster)
             fill(client, "hash", 500)
             tool(cluster, "put", "--bucket=relaxed", "kept", "value")

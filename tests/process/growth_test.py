@@ -10,7 +10,7 @@ import unittest
 
 from cluster import ADMIN, DOORS, PATIENCE, run, wait_until
 from load import Load
-from redis_cluster import RedisCluster
+from redis_cluster import RedisCluster, wait_for_databases
 
 PACKAGED = pathlib.Path(__file__).parents[2] / "packaging/node.toml"
 
@@ -184,6 +184,7 @@ class Growth(unittest.TestCase):
     def test_an_abort_needs_none_of_the_new_nodes(self):
         with Packaged(peers=1) as cluster:
             cluster.start()
+            wait_for_databases(cluster.peers)
             first = cluster.peers[0]
             load = Load(cluster, in_flight=4, a_second=400)
             self.addCleanup(load.process.kill)
@@ -195,7 +196,7 @@ class Growth(unittest.TestCase):
                 peer.kill()
             _, status, _ = run([ADMIN, "status", "--node", first.address("admin")])
             self.assertIn("1 copy (changing to 3)", status)
-            self.admin(first, "abort", "2")
+            self.admin(first, "abort", "3")  # epoch 2 has stored the Redis database
             self.wait_for_copies([first], 1)
             load.wait_for(50)
             load.stop()
