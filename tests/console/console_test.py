@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import shutil
+import socket
 import subprocess
 import sys
 import threading
@@ -147,7 +148,7 @@ class Console(unittest.TestCase):
     def lose_nodes(self, cluster):
         first, second, _, killed = cluster.peers
         killed.kill()
-        self.user("sees", "#nodes tr", killed.address("admin") + "dead")
+        self.user("sees", "#nodes tr", killed.address("admin") + socket.gethostname() + "dead")
         self.user("sees", "#verdict", "Degraded.*3 of 4")
         self.user("sees", "#ring path.bad")
         first.kill()
