@@ -135,7 +135,6 @@ class Backups(unittest.TestCase):
 
             with RedisCluster(peers=1, extra="", partitions=32) as new:
                 new.start()
-                wait_for_databases(new.peers)
                 admin(new, "restore", directory)
                 self.assertEqual(self.samples(new), expected)
                 load.cluster = new

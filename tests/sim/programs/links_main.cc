@@ -50,7 +50,7 @@ struct User {
   SimNode* at = nullptr;  // null for the SDK, which chooses its nodes
   std::uint64_t id = 0;
   std::uint64_t sent = 0;
-  bool has_lost_put = false;
+  std::size_t lost_puts = 0;
 };
 
 class LinkRun {
@@ -251,8 +251,10 @@ class LinkRun {
     // No other owner would recognize a put that was forwarded into the fault, so it must wait.
     const bool is_forwarded_put = user.ask == Ask::put && std::ranges::count(owners_, user.at) == 0;
     if (is_forwarded_put && !is_later && (!error.empty() || took > delay_most) &&
-        trouble_ != Trouble::slow && !std::exchange(user.has_lost_put, true)) {
-      return;
+        trouble_ != Trouble::slow) {
+      // A firewall resets a connection when it is next used, and each shard has its own.
+      const std::size_t allowed = trouble_ == Trouble::port_refuses ? user.at->shards() : 1U;
+      if (++user.lost_puts <= allowed) return;
     }
     worst_ = std::max(worst_, took);
     if (is_later) worst_later_ = std::max(worst_later_, took);

@@ -68,7 +68,7 @@ TEST_CASE("the client door takes no replica's requests") {
   CHECK(world.store.last() == LogPosition{1});
 }
 
-TEST_CASE("a link that another node answers is told of at once and leaves nothing behind") {
+TEST_CASE("a link that another node answers is left at once, and the put goes to the next owner") {
   ShardWorld world(5);
   const std::string key = foreign_key(world);
   const std::size_t connections = world.shard.status().connections;
@@ -76,9 +76,11 @@ TEST_CASE("a link that another node answers is told of at once and leaves nothin
   REQUIRE(world.transport.dialled.size() == 1);
   const ConnectionId link{NotingTransport::first_dialled};
   world.shard.on_open(link, wire::Hello{.role = wire::Role::peer, .node = node_id(77)});
-  const auto answers = world.take(ShardWorld::client);
-  REQUIRE(answers.size() == 1);
-  CHECK(ShardWorld::error(answers[0]) == ErrorCode::unknown_outcome);
+  REQUIRE(world.transport.dialled.size() == 2);
+  const auto moved = world.take(ConnectionId{NotingTransport::first_dialled + 1});
+  REQUIRE(moved.size() == 1);
+  CHECK(ShardWorld::kind(moved[0]) == wire::Kind::put);
+  CHECK(world.take(ShardWorld::client).empty());
   CHECK(world.shard.status().connections == connections);
 }
 
