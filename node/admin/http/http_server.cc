@@ -103,12 +103,9 @@ class BoundedServer final : public httplib::Server {
  public:
   explicit BoundedServer(std::shared_ptr<Tls> tls) : tls_(std::move(tls)) {}
 
-  /// Accepts connections until the server stops. httplib listens with a backlog of 5. With that, a
-  /// burst of connections would lose some, and their clients would try again only after a second.
-  void accept_all() {
-    (void)::listen(svr_sock_, SOMAXCONN);
-    listen_after_bind();
-  }
+  /// Call this after each bind. httplib listens with a backlog of 5. With that, a burst of
+  /// connections would lose some, and their clients would try again only after a second.
+  void widen_backlog() { (void)::listen(svr_sock_, SOMAXCONN); }
 
   /// Answers one request, and closes the socket.
   void serve(int descriptor, const Address& from) {
@@ -323,10 +320,11 @@ struct HttpServer::Server {
   void serve(const Address& bound) {
     bool is_bound = true;
     while (!is_stopping) {
-      if (is_bound) http.accept_all();
+      if (is_bound) http.listen_after_bind();
       if (is_stopping) break;
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
       is_bound = http.bind_to_port(bound.host, bound.port);
+      if (is_bound) http.widen_backlog();
     }
     has_ended = true;
   }
@@ -373,6 +371,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::open(const Address& address, con
     return fail(ErrorCode::io, "listen.admin: cannot listen on " + address.text() + ": " + why +
                                    "; stop the process that uses this address, or set another one");
   }
+  http.widen_backlog();
   server->thread = std::thread([serving = server.get(), bound] { serving->serve(bound); });
   wait_until_running(*server);
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(server), std::move(bound)));
