@@ -10,6 +10,9 @@
 namespace coterie {
 namespace {
 
+/// A larger broadcast can keep a healthy link or shard busy for so long that it looks silent.
+constexpr std::size_t small_broadcast_bytes = 64U << 10;
+
 /// Returns the id for a request that PeerCalls sends. The id's `slot` field tells the shard who
 /// gets the reply: the highest value means Forwards, the second highest PeerCalls, and any other
 /// the coordinator.
@@ -34,6 +37,8 @@ bool PeerCalls::send(NodeId to, PartitionId partition, Bytes frame, Duration pat
                      Settle settled) {
   const auto question = wire::decode_header(frame);
   if (pending_.size() >= limits::peer_calls_a_shard || !question) return false;
+  const bool ends_at_silence =
+      question->kind == wire::Kind::broadcast && frame.size() <= small_broadcast_bytes;
   const auto asked = links_.shard_of(to, partition);
   if (!asked || !links_.send(*asked, std::move(frame))) return false;
   const std::uint64_t id = ask_id(next_++);
@@ -41,8 +46,11 @@ bool PeerCalls::send(NodeId to, PartitionId partition, Bytes frame, Duration pat
     settle(id, fail(ErrorCode::unavailable, "it did not answer in time"));
   });
   const auto reply = static_cast<wire::Kind>(static_cast<std::uint16_t>(question->kind) + 1);
-  pending_.emplace(
-      id, Pending{.asked = *asked, .reply = reply, .timer = timer, .settle = std::move(settled)});
+  pending_.emplace(id, Pending{.asked = *asked,
+                               .reply = reply,
+                               .ends_at_silence = ends_at_silence,
+                               .timer = timer,
+                               .settle = std::move(settled)});
   return true;
 }
 
@@ -78,8 +86,7 @@ void PeerCalls::on_peer_lost(const PeerLinks::Target& peer) {
 void PeerCalls::on_peer_silent(const PeerLinks::Target& peer) {
   std::vector<std::uint64_t> awaited;
   for (const auto& [id, pending] : pending_) {
-    if (pending.asked == peer && pending.reply == wire::Kind::broadcast_reply)
-      awaited.push_back(id);
+    if (pending.asked == peer && pending.ends_at_silence) awaited.push_back(id);
   }
   for (const auto id : awaited) settle(id, fail(ErrorCode::unavailable, "it does not answer"));
 }

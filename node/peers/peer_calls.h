@@ -63,7 +63,7 @@ class PeerCalls {
   /// If the frame is the reply to a pending call, completes that call and returns true.
   bool on_frame(const wire::FrameHeader& header, BytesView body);
   void on_peer_lost(const PeerLinks::Target& peer);
-  /// Ends the broadcasts to this peer, because clients wait for them. Background work keeps
+  /// Ends the small broadcasts to this peer, because clients wait for them. Other calls keep
   /// waiting.
   void on_peer_silent(const PeerLinks::Target& peer);
   /// Returns true if the link to the shard that would hold `partition` is silent.
@@ -76,6 +76,7 @@ class PeerCalls {
   struct Pending {
     PeerLinks::Target asked;
     wire::Kind reply;
+    bool ends_at_silence = false;
     TimerId timer;
     Settle settle;
   };
