@@ -66,6 +66,19 @@ TEST_CASE("all answers come once, behind what is known") {
   CHECK_FALSE(world.reply(17, wire::ReplicaInspectReply{}));
 }
 
+TEST_CASE("a silent link ends a small broadcast, but not a large one") {
+  World world;
+  std::vector<std::size_t> ended;
+  for (const std::size_t bytes : {10U, 1U << 20}) {
+    const Bytes word(bytes, 'x');
+    REQUIRE(world.calls.ask_shard<wire::BroadcastReply>(
+        node_id(2), PartitionId{3}, wire::Broadcast{.words = {word}}, limits::inspection_patience,
+        [&ended, bytes](const auto&) { ended.push_back(bytes); }));
+  }
+  world.calls.on_peer_silent({.node = node_id(2), .shard = ShardIndex{1}});
+  CHECK(ended == std::vector<std::size_t>{10});
+}
+
 TEST_CASE("silence, lost links, unknown nodes and wrong frames end a question too") {
   World world;
   world.ask({node_id(2), node_id(3), node_id(9)});
