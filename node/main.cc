@@ -94,7 +94,7 @@ std::string recovery_mistake(const CLI::App& app, const coterie::RecoverOrder& o
 
 /// Returns a function that asks `node` to store Redis settings in the epoch. It sends one order at
 /// a time, so that an operator's orders find room while the voters have no quorum.
-auto proposer_for(coterie::Node*& node) {
+auto proposer_for(const std::unique_ptr<coterie::Node>& node) {
   const auto is_waiting = std::make_shared<std::atomic<bool>>(false);
   return [&node, is_waiting](std::vector<coterie::redis::Choice> choices) {
     if (is_waiting->exchange(true)) return;
@@ -117,22 +117,22 @@ int run_node(Config config, const std::string& config_path) {
     if (auto opened = audit.open(); !opened) log.error("audit", opened.error().message);
   });
   coterie::Ports ports;
-  coterie::Node* running = nullptr;  // set before any shard starts
+  std::unique_ptr<coterie::Node> node;  // set before any shard starts
   if (config.redis.listen) {
-    ports.push_back(coterie::redis::make_port(config, users.accounts(), proposer_for(running)));
+    ports.push_back(coterie::redis::make_port(config, users.accounts(), proposer_for(node)));
   }
-  auto node = coterie::Node::open(std::move(config), std::move(ports), **log);
-  if (!node) {
-    (*log)->error("node", node.error().message);
+  auto opened_node = coterie::Node::open(std::move(config), std::move(ports), **log);
+  if (!opened_node) {
+    (*log)->error("node", opened_node.error().message);
     return 1;
   }
-  running = node->get();
-  (*node)->set_functions(coterie::redis::register_functions());
-  if (auto opened = users.open(**node); !opened) {
+  node = *std::move(opened_node);
+  node->set_functions(coterie::redis::register_functions());
+  if (auto opened = users.open(*node); !opened) {
     (*log)->error("accounts", opened.error().message);
     return 1;
   }
-  auto admin = coterie::admin::Admin::open(**node, users);
+  auto admin = coterie::admin::Admin::open(*node, users);
   if (!admin) {
     (*log)->error("admin", admin.error().message);
     return 1;
@@ -140,15 +140,15 @@ int run_node(Config config, const std::string& config_path) {
   const auto record_reload = [&audit](const coterie::Result<void>& done) {
     audit.record({.event = "reload", .result = std::string(done ? "ok" : name(done.error().code))});
   };
-  (*node)->watch_tls_files(record_reload);
+  node->watch_tls_files(record_reload);
   signals.serve(
-      [&node = **node, &log = **log] {
+      [&node = *node, &log = **log] {
         coterie::admin::warn_of_stop(node, log);
         node.stop();
       },
-      [&node = **node, record_reload] { record_reload(node.read_files_again()); });
+      [&node = *node, record_reload] { record_reload(node.read_files_again()); });
   users.start();
-  const auto outcome = (*node)->run();
+  const auto outcome = node->run();
   users.stop();
   signals.end_service();
   if (outcome) return 0;

@@ -368,7 +368,8 @@ std::optional<NodeId> PeerLinks::on_heard(ConnectionId connection) {
   Link& link = *found->second.link;
   hear(link);
   link.arriving_bytes = 0;
-  if (link.unanswered > 0 && --link.unanswered > 0) look_by(link.heard_at + probe_after);
+  if (link.unanswered > 0) --link.unanswered;
+  if (link.unanswered > 0) look_by(link.heard_at + probe_after);
   return found->second.target.node;
 }
 

@@ -127,7 +127,7 @@ Result<std::string> id_of(const std::string& text, const Config& config, FileSys
                           Log& log) {
   if (hex_to_128(text)) return text;
   const auto identity = load_identity(files).value_or(std::nullopt);
-  const std::string own = identity ? to_hex(identity->node) : "";
+  std::string own = identity ? to_hex(identity->node) : "";
   std::vector<NamedNode> stored;
   for (const auto& [node, name] : load_names(files).value_or(NameById())) {
     stored.push_back({.id = to_hex(node), .name = name});

@@ -221,8 +221,8 @@ std::vector<std::string> contradictions(std::span<const Bucket> buckets,
     const FileSettings& settings = file.settings;
     const auto add = [&](const std::string& setting, const std::string& why, const char* remedy) {
       if (why.empty()) return;
-      out.push_back(setting + " at " + nodes_named(file.nodes) + " is ignored, because " + why +
-                    "; correct the file and restart the node. " + remedy);
+      std::string text = setting + " at " + nodes_named(file.nodes) + " is ignored, because ";
+      out.push_back(text.append(why).append("; correct the file and restart the node. ") + remedy);
     };
     if (settings.states_databases) {
       add("redis.databases = " + list_text(settings.databases), against_numbers(buckets, settings),

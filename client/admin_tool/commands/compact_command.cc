@@ -25,7 +25,7 @@ struct CompactOptions {
 };
 
 std::string compaction_text(const Json& node) {
-  const auto state = node.at("state").get<std::string>();
+  auto state = node.at("state").get<std::string>();
   if (state == "none") return "not since the start";
   if (state != "running") return state;
   return std::to_string(std::lround(node.at("progress").get<double>() * 100)) + " % copied";

@@ -43,7 +43,8 @@ void judge_shared_values(const RingView& view, std::vector<Problem>& out) {
     if (values.size() < 2) continue;
     std::string text;
     for (const auto& [value, nodes] : values) {
-      text += (text.empty() ? name + " is " : " but ") + value + " at " + redis::nodes_named(nodes);
+      text += text.empty() ? name + " is " : " but ";
+      text.append(value).append(" at ").append(redis::nodes_named(nodes));
     }
     // Operators wait for the exit code 0 between the nodes of a round.
     const bool is_expected = is_within_a_round(values);

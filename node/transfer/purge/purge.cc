@@ -153,7 +153,7 @@ bool Purge::begin_partition(PartitionId partition) {
   return true;
 }
 
-void Purge::count_waiting(PartitionId partition, NodeId away, Bytes from) {
+void Purge::count_waiting(PartitionId partition, NodeId away, const Bytes& from) {
   port_.list(options_.self, partition, from,
              [this, partition, away, from, serial = serial_](Result<PurgeListing> listing) {
                if (serial != serial_) return;

@@ -109,7 +109,7 @@ class Purge {
   void begin_pass();
   void next_partition();
   [[nodiscard]] bool begin_partition(PartitionId partition);
-  void count_waiting(PartitionId partition, NodeId away, Bytes from);
+  void count_waiting(PartitionId partition, NodeId away, const Bytes& from);
   void ask();
   void ask(const PurgeRound::Question& question);
   void later(std::move_only_function<void()> call);

@@ -172,7 +172,7 @@ void SimNetwork::write(WireEnd end, Bytes bytes) {
   }
   Pipe& pipe = wire->pipes[end.side];
   if (link.is_unordered && pipe.has_delivered && pipe.items.empty()) {
-    carry_loose(end, std::move(bytes));
+    carry_loose(end, bytes);
     return;
   }
   pipe.unread_bytes += bytes.size();
@@ -217,7 +217,7 @@ void SimNetwork::carry(WireEnd from) {
   arrive(from.other(), std::move(bytes));
 }
 
-void SimNetwork::carry_loose(WireEnd from, Bytes bytes) {
+void SimNetwork::carry_loose(WireEnd from, const Bytes& bytes) {
   Wire& wire = *find(from.wire);
   const LinkFaults& link = link_from(wire, from.side);
   if (link.is_blocked || random_.chance(link.loss)) return;

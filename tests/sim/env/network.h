@@ -134,7 +134,7 @@ class SimNetwork {
   void knock(WireEnd dialler, const Address& to, Instant since);
   void move(WireEnd from);
   void carry(WireEnd from);
-  void carry_loose(WireEnd from, Bytes bytes);
+  void carry_loose(WireEnd from, const Bytes& bytes);
   void arrive(WireEnd at, Bytes bytes);
   void take(WireEnd at);
   void break_wire(std::uint64_t wire, const std::string& why);

@@ -206,6 +206,7 @@ void SimTransport::forget(Connection& connection) {
 
 void SimTransport::fail(const ConnectionPtr& connection, const Error& why) {
   if (connection->was_dialled && connection->state != State::open) ++counters_.dials_failed;
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): forget() destroys `connection`
   const ConnectionPtr alive = connection;
   forget(*alive);
   network_.shut(alive->end);

@@ -42,7 +42,7 @@ class Process final : private Transport {
         clock_(world_, cluster.clients().front()->index()),
         timers_(world_, cluster.clients().front()->index()),
         core_({.clock = clock_, .timers = timers_}, {},
-              {cluster.nodes().front()->config().doors.client}, std::move(random)),
+              {cluster.nodes().front()->config().doors.client}, random),
         transport_(cluster.network(), cluster.clients().front()->index(), core_) {
     core_.attach(*this);
   }

@@ -407,6 +407,7 @@ TEST_CASE("a file of valid lines is accepted without options, with a note on eac
   };
   const std::string mark = "\xef\xbb\xbf";
   const std::string object = R"({"key":"a","value":"1"})";
+  const std::string two_objects = object + "\n" + mark + object + "\n";
   for (const Example& each : std::vector<Example>{
            {"a.csv", "x,1\ty\n", pair("x,1", "y"), "is read as TSV"},
            {"a.csv", "a\t{\"x\":1,\"y\":2}\n", pair("a", R"({"x":1,"y":2})"), "is read as TSV"},
@@ -418,7 +419,7 @@ TEST_CASE("a file of valid lines is accepted without options, with a note on eac
            {"a.tsv", "caf\xe9\t1\r\n", pair("caf\xe9", "1"), "--encoding windows-1252"},
            {"a.tsv", "a\tx\r\n" + mark + "b\t1\r\n", pair(mark + "b", "1"), "byte-order mark"},
            {"a.tsv", "a\t\"x\"\r\nb\t5\" pipe\r\n", pair("b", "5\" pipe"), "quotation marks"},
-           {"a.jsonl", object + "\n" + mark + object + "\n", pair("a", "1"), ""}}) {
+           {"a.jsonl", two_objects, pair("a", "1"), ""}}) {
     CAPTURE(each.content);
     const Outcome outcome = read(each.name, each.content);
     REQUIRE(outcome.refusal == "");

@@ -169,7 +169,7 @@ TEST_CASE("copies of one machine neither join, replace nor found, and are told w
   Node& clone = ring.add(4);
   Node& of_member = ring.add(2);
   for (Node* node : {&original, &clone, &of_member}) node->start();
-  const auto check_refused = [&ring](auto what, const Node& other) {
+  const auto check_refused = [&ring](const auto& what, const Node& other) {
     const auto staged = ring.stage(ring.at(1), what);
     REQUIRE_FALSE(staged);
     const std::string& why = staged.error().message;

@@ -13,8 +13,9 @@ const Epoch& epoch_at(const Node& node) {
   return *node.control().view()->epoch;
 }
 
-/// Reports once a second that the copy of partition 3 does not vote, whatever fences it has had.
-void report(RingWorld& ring, const Node& node, int seconds, std::vector<PartitionId> unsure = {}) {
+/// Tells the node each second that its copy of partition 3 does not vote. It goes on after a fence.
+void report(RingWorld& ring, const Node& node, int seconds,
+            const std::vector<PartitionId>& unsure = {}) {
   for (int i = 0; i < seconds; ++i) {
     node.control().note_copies(
         {.epoch = epoch_at(node).number(), .unsure = unsure, .without_votes = {PartitionId{3}}});
