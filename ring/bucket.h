@@ -59,8 +59,8 @@ struct Bucket {
   std::uint64_t revision_base = 0;
   /// The layout never changes once it is chosen, because stored keys would no longer be found.
   RedisLayout redis_layout = RedisLayout::none;
-  /// The number with which Redis clients select this bucket. Only staging buckets may repeat the
-  /// number of another bucket.
+  /// The Redis database number of this bucket, as in `SELECT 3`. No two buckets have the same
+  /// number, unless one of them is a staging bucket.
   std::optional<std::uint32_t> redis_database = {};
 
   /// Returns true while a restore is filling this bucket. The bucket gets its real name afterwards.

@@ -30,9 +30,9 @@ inline constexpr std::uint64_t redis_layout_feature = 1024;
 /// The program accepts frames of up to large_frame_bytes from nodes. If it is a node, its
 /// gossip lists the nodes that it cannot reach.
 inline constexpr std::uint64_t large_frames_feature = 2048;
-/// Each node that coordinates puts may add limits::value_bytes_most to a key before it hears of the
-/// others' values. A frame of this size carries the merged record of 14 such nodes: the old and the
-/// new owners of a partition with limits::replicas_most copies.
+/// The largest frame between nodes. While a partition with limits::replicas_most copies moves, it
+/// has up to 14 owners. If each accepts a value of limits::value_bytes_most for the same key at the
+/// same time, the merged record still fits into one frame.
 inline constexpr std::size_t large_frame_bytes = 256U << 20;
 
 /// The node's gossip has its name.

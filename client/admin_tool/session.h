@@ -71,7 +71,7 @@ struct Done {
 int show_done(const Options& options, const Done& done, const std::string& words);
 /// Asks the node for the names of all nodes. Returns none if it does not tell them.
 [[nodiscard]] NodeNames ask_names(const Options& options);
-/// Returns a document with the names of its nodes, for a view. See with_names().
+/// Replaces the node ids in a JSON document by the nodes' names, for display. See with_names().
 [[nodiscard]] std::string for_people(const Options& options, const std::string& document);
 /// Prints a document. `view` formats it for people; with --json, it is printed unchanged. Returns
 /// the exit code.

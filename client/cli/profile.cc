@@ -101,8 +101,8 @@ bool names_all(const AddressTexts& named, const AddressTexts& wanted) {
   });
 }
 
-/// Fills the gaps in `access`. If the user has chosen another identity, no part of the profile's
-/// identity is mixed with it.
+/// Copies the settings that the user has not given from the profile to `access`. If the user has
+/// named another account or a certificate, only the profile's certificate authority is copied.
 void lend(const Access& stored, Access& access) {
   const auto given = [](const std::string& option, const char* name) {
     return option.empty() ? variable(name) : option;

@@ -74,7 +74,8 @@ class SavedTerminal {
   void restore(const GuardReport& report) const {
     if (!was_ours_) return;
     take_from_ended_group();
-    // A pager in the same pipeline has its own modes, and its end causes SIGPIPE. Leave it alone.
+    // SIGPIPE usually means that a pager, such as `less`, has quit. A pager sets and restores the
+    // terminal's modes itself, so we do not touch them.
     const bool was_killed = report.exit_code > 128 && report.exit_code != 128 + SIGPIPE;
     if ((was_killed || report.is_losing) && (modes_.c_lflag & ICANON) != 0 && is_ours()) {
       tcsetattr(file_.get(), TCSANOW, &modes_);

@@ -33,7 +33,8 @@ constexpr auto cluster_patience = 60s;
 /// How long to wait for the missing names once the members are known. Older nodes have no name.
 constexpr auto names_patience = 3s;
 constexpr auto look_again = 50ms;
-/// The folder in the data directory that holds the files of the node that asks the cluster.
+/// To look up a name, the command runs a temporary empty node. That node keeps its files in this
+/// subfolder of the data directory.
 constexpr const char* inquiry_folder = "inquiry";
 
 Result<DirectoryLock> lock(const std::string& directory) {

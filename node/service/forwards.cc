@@ -220,7 +220,8 @@ bool Forwards::move_away(std::uint64_t id) {
   return true;
 }
 
-/// Returns true if a put has gone to another owner, because its connection never opened.
+/// If the connection to the owner never opened, the put was not sent, so it is safe to send it to
+/// another owner. Returns true if it did that.
 bool Forwards::move_unsent_put(std::uint64_t id) {
   const auto found = pending_.find(id);
   if (found == pending_.end()) return false;

@@ -284,7 +284,7 @@ void LogStore::update_health() {
   if (is_closing_) return;
   room_.update(data_.overlay_bytes());
   // If the disk or the table is full, check for free space again after `full_retry`. The timer also
-  // starts a checkpoint, which applies deletes and frees log segments for reuse.
+  // starts a checkpoint. That writes the deletes to the table, so their log segments can be reused.
   if (health_.state() == StoreState::read_only) room_timer_.start(options_.full_retry);
 }
 

@@ -69,8 +69,8 @@ struct LogStoreOptions {
   /// - It is raised to at least `delete_room_bytes` and what the overlays' data will need, so that
   ///   all accepted writes fit.
   std::uint64_t table_reserve_bytes = limits::map_reserve_bytes;
-  /// The disk space that the table takes in advance, so that deletes work when another program
-  /// fills the disk. It also takes what the overlays will need. If this is 0, it takes nothing.
+  /// The table allocates this much disk space beyond the end of its file, plus what the overlays
+  /// will need. Deletes then work even if another program fills the disk. 0 turns this off.
   std::uint64_t delete_room_bytes = 0;
   /// Begins the message of a write that is refused for lack of room, and names the node.
   std::string refusal_prefix{};

@@ -21,9 +21,8 @@ class StoreHealth {
   StoreHealth(const LogStoreParts& parts, const ShardData& data, const LogStoreOptions& options)
       : files_(parts.files), table_(parts.table), data_(data), options_(options) {}
 
-  /// Updates state() and reason(). While the store is read_only, the caller must call this again
-  /// from time to time: such a store attempts no writes, so it would not notice that space has been
-  /// freed.
+  /// Updates state() and reason(). Call this regularly while the store is read_only. The store
+  /// attempts no writes then, so only this call notices that there is free space again.
   void update(const Committer& committer, const Checkpointer& checkpointer);
   /// Fails with read_only if there is no room for the writes. Even a healthy store may have none
   /// for a large value.

@@ -21,8 +21,8 @@ namespace coterie::tool {
 namespace {
 
 constexpr std::size_t problems_shown = 10;
-// A refusal suggests --skip if, below a title of at most so many lines, most of so many records are
-// good.
+// When a file is refused, we check whether it starts with a title of up to `title_lines_most`
+// lines. If most of the next `records_after_title` records are good, the message suggests --skip.
 constexpr std::uint64_t title_lines_most = 20;
 constexpr std::uint64_t records_after_title = 100;
 

@@ -15,9 +15,10 @@ constexpr auto accept_patience = std::chrono::seconds(5);
 constexpr auto round_pause = std::chrono::milliseconds(300);
 constexpr const char* proposal_path = "birth";
 constexpr const char* mistake_path = "founded-twice";
-/// For how many rounds a node listens before it founds a cluster. Each member of an older cluster
-/// probes a missing member once a second. The second number applies after a sign of such a cluster.
+/// A node waits this many rounds before it founds a cluster. If an older cluster exists, its
+/// members probe this address once a second, so the node hears of it in that time.
 constexpr unsigned listening_rounds = 4;
+/// The node waits longer once it has seen a sign of an older cluster.
 constexpr unsigned listening_rounds_after_contact = 30;
 
 }  // namespace

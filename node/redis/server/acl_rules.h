@@ -5,8 +5,8 @@
 
 #include "node/accounts/user.h"
 
-/// Translates between Redis ACL rules and grants. The parameter `databases` lists the buckets named
-/// that are Redis databases.
+/// Translates between Redis ACL rules and grants. The parameter `databases` lists the names of the
+/// buckets that are Redis databases.
 namespace coterie::redis {
 
 /// Applies the rules of ACL SETUSER to `user`. Fails if a rule cannot be expressed as grants. Do
