@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "node/common/identity.h"
+#include "node/control/epochs/founding.h"
 #include "node/control/recovery/recovery.h"
 
 namespace coterie {
@@ -12,9 +13,9 @@ namespace {
 /// A node's files, in deletion order. The identity file goes first, so that the files left by an
 /// interrupted deletion are not mistaken for a valid node. The file that flags the directory as
 /// restored to an older state goes last, so that the flag outlives all the stale data.
-constexpr std::string_view node_files[] = {"identity", "accounts",      "birth", "cluster",
-                                           "epochs",   "founded-twice", "marks", "names",
-                                           "recovery", "staged",        "vote",  restored_path};
+constexpr std::string_view node_files[] = {"identity", "accounts",   "birth", "cluster",
+                                           "epochs",   mistake_path, "marks", "names",
+                                           "recovery", "staged",     "vote",  restored_path};
 /// Files that even a node that has never joined a cluster may have. They do not count as data.
 constexpr std::string_view of_strangers[] = {"birth", "cluster", "identity", "names", "recovery"};
 

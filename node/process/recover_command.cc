@@ -14,6 +14,7 @@
 
 #include "base/env/posix/posix_file.h"
 #include "node/common/identity.h"
+#include "node/control/epochs/founding.h"
 #include "node/control/members/known_names.h"
 #include "node/control/recovery/recovery.h"
 #include "node/process/node.h"
@@ -134,7 +135,7 @@ Result<std::string> id_of(const std::string& text, const Config& config, FileSys
     stored.push_back({.id = to_hex(node), .name = name});
   }
   // In a cluster that was founded by mistake, this node has its old name but a new id.
-  if (read_file(files, "founded-twice").value_or(std::nullopt)) stored.clear();
+  if (read_file(files, mistake_path).value_or(std::nullopt)) stored.clear();
   if (const auto found = NodeNames(stored).find(text); found && found->id == own) return own;
   log.info("node", "this node asks the cluster which node \"" + text + "\" is");
   const auto members = ask_cluster(config);

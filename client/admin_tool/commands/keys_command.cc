@@ -72,9 +72,10 @@ int rotate_keys(const Options& options) {
     std::printf("%s\n", retired->dump().c_str());
     return exit_well;
   }
+  const NodeNames names = ask_names(options);
   for (const auto& node : retired->at("away")) {
     std::printf("node %s is away, and gets the new key when it returns\n",
-                ask_names(options).label(node.get<std::string>()).c_str());
+                names.label(node.get<std::string>()).c_str());
   }
   return exit_well;
 }

@@ -14,7 +14,6 @@ namespace {
 constexpr auto accept_patience = std::chrono::seconds(5);
 constexpr auto round_pause = std::chrono::milliseconds(300);
 constexpr const char* proposal_path = "birth";
-constexpr const char* mistake_path = "founded-twice";
 /// A node waits this many rounds before it founds a cluster. If an older cluster exists, its
 /// members probe this address once a second, so the node hears of it in that time.
 constexpr unsigned listening_rounds = 4;

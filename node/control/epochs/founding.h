@@ -19,6 +19,9 @@
 
 namespace coterie {
 
+/// The file that holds the text of Founding::mistake().
+inline constexpr const char* mistake_path = "founded-twice";
+
 /// Forms a new cluster by agreeing with the other nodes on its first epoch. The class Birth makes
 /// the decisions. This class does the I/O: it exchanges the messages and stores the proposed epoch.
 ///
