@@ -1,16 +1,20 @@
 """The links between nodes: one that is broken, and records that need a large frame."""
 
+import pathlib
+import socket
+import struct
 import subprocess
 import unittest
 
 import redis
 
 import namespaces
-from cluster import ADMIN, COTERIE, Cluster, run, wait_until
+from cluster import ADMIN, COTERIE, PATIENCE, Cluster, run, wait_until
 from namespaces import NamespacedCluster
 
 REDIS_PORT = 6379
 VALUE_BYTES = 16 << 20
+HELLO = pathlib.Path(__file__).parent / "../unit/wire/golden/hello_client.hex"
 
 
 class RedisInNamespaces(NamespacedCluster):
@@ -64,6 +68,17 @@ class LargeSiblings(unittest.TestCase):
     def check_values(self, cluster, values, *options):
         read = self.tool(cluster, "get", "key", *options)
         self.assertTrue(sorted(read.split()) == values, read[:100])
+
+    def test_a_client_may_not_send_a_large_frame(self):
+        with Cluster(peers=1) as cluster:
+            cluster.start()
+            door = ("127.0.0.1", cluster.peers[0].ports["client"])
+            with socket.create_connection(door, PATIENCE) as raw:
+                raw.sendall(bytes.fromhex(HELLO.read_text()))
+                self.assertEqual(struct.unpack_from("<H", raw.recv(4096), 4), (1,))
+                # With its header, this put is just above the 32 MiB of a client's frame.
+                raw.sendall(struct.pack("<IHHQI4s", 32 << 20, 12, 0, 1, 0, b"COT1"))
+                self.assertEqual(raw.recv(4096), b"")
 
     def test_concurrent_values_beyond_a_frame_are_repaired_restored_and_resolved(self):
         values = [letter * VALUE_BYTES for letter in (b"a", b"b")]
