@@ -145,6 +145,12 @@ std::optional<HeldCopies::Filling> HeldCopies::filling(PartitionId partition) co
   return Filling{.change = fence.gained_in, .began_empty = began_empty_.contains(partition)};
 }
 
+Result<void> HeldCopies::note_filled(PartitionId partition) {
+  const auto cleared = store_.clear_damage(partition);
+  if (!cleared) return std::unexpected(cleared.error());
+  return {};
+}
+
 replica::CopyState HeldCopies::sound_state(PartitionId partition) const {
   return filling(partition) ? replica::CopyState::filling : replica::CopyState::full;
 }
@@ -167,6 +173,7 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
   const auto configuration = epoch_->configuration(partition);
   auto* copy = find(partition);
   const auto known = copy != nullptr ? fences_.newest(partition) : fences_.load(partition);
+  const bool is_damaged = std::ranges::find(damaged, partition) != damaged.end();
   const bool is_regained = change != nullptr && known.gained_in != change->id;
   if (copy != nullptr && is_regained) {
     // This node lost the partition and regained it, but missed the epochs in between, so it still
@@ -186,13 +193,18 @@ void HeldCopies::hold(PartitionId partition, const std::vector<PartitionId>& dam
 #else
     const ActorId actor{random_.next()};
 #endif
-    add(partition, actor, std::ranges::find(damaged, partition) != damaged.end());
+    add(partition, actor, is_damaged);
     copy = find(partition);
   }
   left_.forget(partition);
   if (is_regained) gain(*copy, next, *change);
   copy->raise_configuration(next.configuration);
   fences_.set(partition, next);
+  // The cut-over has come before this copy was filled: it rests on a report that the node made
+  // before it lost its data. A copy that is still being emptied is unsure already.
+  if (is_damaged && copy->state() == replica::CopyState::filling && !next.is_filling) {
+    copy->set_state(replica::CopyState::unsure);
+  }
   if (copy->state() != replica::CopyState::unsure) copy->set_state(sound_state(partition));
   if (!next.is_filling) began_empty_.erase(partition);
   // If the change that made this node an owner has just ended, ask anti-entropy to compare the
@@ -261,7 +273,6 @@ Result<void> HeldCopies::empty_to_fill(replica::PartitionCopy& copy) {
   const PartitionId partition = copy.partition();
   if (auto done = purges_.empty_some(copy, range(partition)); !done) return done;
   if (purges_.is_emptying(partition)) return {};
-  (void)store_.clear_damage(partition);
   copy.set_state(replica::CopyState::filling);
   return {};
 }

@@ -144,6 +144,9 @@ class HeldCopies {
   /// Returns the state of a copy that is being filled. Returns nullopt if this node has no copy of
   /// the partition, or if the copy is not being filled.
   [[nodiscard]] std::optional<Filling> filling(PartitionId partition) const;
+  /// Call this when a filling copy has received all records. Until then, a copy of a node that has
+  /// lost data stays marked as damaged, and a cut-over makes it unsure. Store errors are passed on.
+  [[nodiscard]] Result<void> note_filled(PartitionId partition);
   /// Returns true while the copy's old records are being erased. Do not fill the copy during that
   /// time, or the new records would be erased too.
   [[nodiscard]] bool is_emptying(PartitionId partition) const {

@@ -55,11 +55,12 @@ Result<void> StreamPerformer::keep(PartitionId partition, Generation generation,
   return kept;
 }
 
-/// Called when a copy has received all records. An unsure copy then answers reads again. For any
-/// other copy nothing changes: a new owner must wait for the cut-over.
+/// Called when a copy has received all records. An unsure copy then answers reads again. A new
+/// owner must still wait for the cut-over.
 Result<void> StreamPerformer::filled(PartitionId partition) {
   const auto* copy = parts_.held.copy(partition);
   if (copy == nullptr) return fail(ErrorCode::not_owner, "this node has no copy of the partition");
+  if (copy->state() == replica::CopyState::filling) return parts_.held.note_filled(partition);
   if (copy->state() != replica::CopyState::unsure) return {};
   // Streams alone cannot make an unsure copy complete if this node stays an owner in a resize. Such
   // a node counts its own copy as one of its sources, so the other sources may not have sent every

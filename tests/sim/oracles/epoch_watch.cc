@@ -114,9 +114,10 @@ void EpochWatch::check_coverage(const Epoch& before, const Change& change, Parti
     const bool can_tell =
         node != nullptr && node->is_ready() && node->covered_at(partition) == configuration.number;
     if (!can_tell) continue;
-    // A node may lose its data after it has reported the copy. That is like a loss just after the
-    // cut-over: the copy counts towards no quorum until it is complete again.
-    if (node->begun_anew() != 0 && !node->is_sure(partition)) continue;
+    // A node may lose its data after it has reported the copy. Its store must then still mark the
+    // copy as damaged, because only that keeps the copy out of quorums after the cut-over.
+    const auto damaged = node->store(partition).status().damaged;
+    if (node->begun_anew() != 0 && std::ranges::count(damaged, partition) != 0) continue;
     if (is_covered(configuration, owner, node->covered(partition), change.removed,
                    transition::smallest_quorums(before))) {
       continue;

@@ -226,6 +226,30 @@ TEST_CASE("a copy whose change was cut over without it was lost: it is refilled 
         ErrorCode::unsure);
 }
 
+TEST_CASE("a new owner that has lost its disk counts after the cut-over only if it was filled") {
+  World world;
+  Side node(world.arriving);
+  // The node may have reported a complete copy before it lost its disk.
+  node.store.set_damaged({world.partition});
+  node.start(world.open);
+  CHECK(node.write(node.scope(world.partition), world.key, world.record()));
+  EpochPtr later = stepped(world.open, Step::cut_over);
+  ErrorCode expected = ErrorCode::unsure;
+  SUBCASE("it is still being filled") {}
+  SUBCASE("it misses the cut-over") {
+    later = stepped(later, Step::finish);
+  }
+  SUBCASE("it was filled") {
+    REQUIRE(node.held->note_filled(world.partition));
+    expected = ErrorCode{0};
+  }
+  node.hear(later);
+  CHECK(node.read(node.scope(world.partition), world.key) == expected);
+  node.store.sync();
+  node.start(later, 6);
+  CHECK(node.read(node.scope(world.partition), world.key) == expected);
+}
+
 TEST_CASE("a copy goes only once others own the partition for good, and the fence is synced") {
   World world;
   const auto cut = stepped(world.open, Step::cut_over);
