@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,7 +51,8 @@ struct User {
   SimNode* at = nullptr;  // null for the SDK, which chooses its nodes
   std::uint64_t id = 0;
   std::uint64_t sent = 0;
-  std::size_t lost_puts = 0;
+  ShardIndex shard{};                // of the last request
+  std::set<ShardIndex> lost_puts{};  // the shards at which a put was lost
 };
 
 class LinkRun {
@@ -202,9 +204,9 @@ class LinkRun {
     if (user.ask == Ask::sdk_add)
       return sdk_.apply(on_counter(client::Change::add("n", 1)), {}, told);
     // Like Redis clients, these users come to any shard and never repeat a request.
-    const ShardIndex shard{static_cast<std::uint16_t>(random_.below(user.at->shards()))};
+    user.shard = ShardIndex{static_cast<std::uint16_t>(random_.below(user.at->shards()))};
     cluster_.clients()[0]->call(
-        {.address = user.at->config().doors.client, .shard = shard},
+        {.address = user.at->config().doors.client, .shard = user.shard},
         [&](const wire::Envelope& envelope) { return frame_of(user, envelope); }, 5s, 1s,
         [this, &user, sent, told](const Result<SimClient::Reply>& reply) {
           if (!reply || reply->header.kind != wire::Kind::error) return told(reply);
@@ -250,11 +252,11 @@ class LinkRun {
     const bool is_later = began_ && sent > *began_ + settling;
     // No other owner would recognize a put that was forwarded into the fault, so it must wait.
     const bool is_forwarded_put = user.ask == Ask::put && std::ranges::count(owners_, user.at) == 0;
-    if (is_forwarded_put && !is_later && (!error.empty() || took > delay_most) &&
+    if (is_forwarded_put && began_ && !is_later && (!error.empty() || took > delay_most) &&
         trouble_ != Trouble::slow) {
       // A firewall resets a connection when it is next used, and each shard has its own.
-      const std::size_t allowed = trouble_ == Trouble::port_refuses ? user.at->shards() : 1U;
-      if (++user.lost_puts <= allowed) return;
+      const bool is_reset = trouble_ == Trouble::port_refuses && user.at == other_;
+      if (user.lost_puts.insert(is_reset ? user.shard : ShardIndex{}).second) return;
     }
     worst_ = std::max(worst_, took);
     if (is_later) worst_later_ = std::max(worst_later_, took);
