@@ -195,6 +195,36 @@ class Keys(WithCluster):
             self.assertEqual(code, 2, errors)
             self.assertIn("line 1", errors)
 
+    def test_an_imported_collection_keeps_its_elements_for_as_long_as_its_key_lives(self):
+        self.start(1)
+        client, lines = self.client(ATOMIC), pathlib.Path(self.cluster.path("lines.jsonl"))
+
+        def records():
+            return self.tool("export", "--raw", "--json", "--bucket=redis-atomic").splitlines()
+
+        client.hset("hash", "field", "value")
+        client.expire("hash", 9000)
+        lines.write_text(self.tool("export", "--json", "--bucket=redis-atomic"))
+        client.flushdb()
+        self.tool("import", "--bucket=redis-atomic", str(lines))
+        self.assertGreater(client.ttl("hash"), 8000)
+        self.assertTrue(client.persist("hash"))
+        self.assertEqual([json.loads(line).get("expires_ms") for line in records()], [None] * 2)
+        self.assertEqual(client.hgetall("hash"), {"field": "value"})
+        client.pexpire("hash", 1)
+        wait_until(lambda: client.set("other", 1) and len(records()) == 1, "the field's end")
+
+    def test_collections_are_not_imported_beside_other_keys(self):
+        self.start(1)
+        client, lines = self.client(ATOMIC), pathlib.Path(self.cluster.path("lines"))
+        client.hset("mine", "field", "value")
+        lines.write_text("theirs\tfield\tother\tredis-atomic:hash:0\n")
+        code, _, errors = run([COTERIE, "import", "--bucket=redis-atomic", str(lines),
+                               *self.cluster.seeds()])
+        self.assertEqual(code, 2, errors)
+        self.assertIn("is not empty", errors)
+        self.assertEqual(client.hgetall("mine"), {"field": "value"})
+
 
 if __name__ == "__main__":
     unittest.main()

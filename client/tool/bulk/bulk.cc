@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "base/env/posix/system.h"
+#include "client/tool/bulk/export.h"
 #include "client/tool/bulk/import.h"
 #include "client/tool/bulk/summary.h"
 #include "client/tool/commands.h"
@@ -87,6 +88,29 @@ std::uint64_t records_left(const RecordFile& file) {
   return file.total() - file.skipped();
 }
 
+/// Imported Redis collections keep their ids. A collection that is in the bucket already may have
+/// the same id, and the two would then share their elements.
+Result<void> check_empty(const Arguments& arguments, client::Client& client) {
+  bool is_empty = true;
+  BucketReader reader(
+      {.range = {.bucket = arguments.bucket}, .partitions = client.partitions()},
+      [&client](const client::Range& range, client::Cursor cursor, auto done) {
+        client.scan(range, std::move(cursor), {}, std::move(done));
+      },
+      [&is_empty](const client::ScanRecord& record) {
+        if (!record.siblings.empty()) is_empty = false;
+      });
+  while (reader.start(), !reader.is_done()) {
+    client.poll(10ms);
+    if (!is_empty) reader.stop();
+  }
+  if (reader.failure()) return std::unexpected(*reader.failure());
+  if (is_empty) return {};
+  return fail(ErrorCode::invalid_argument,
+              "the file has Redis collections, but the bucket \"" + arguments.bucket +
+                  "\" is not empty, so nothing was written. Import into an empty bucket");
+}
+
 /// If the command stopped before it was finished, prints how to resume it.
 void explain_stop(const Arguments& arguments, const RecordFlow& flow, const Run& run,
                   const RecordFile& file) {
@@ -143,6 +167,11 @@ Exit run_import(const Arguments& arguments, client::Client& client) {
   auto opened = open_file(arguments, summary);
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
   auto& file = std::get<RecordFile>(opened);
+  // With --skip, the import goes on where it had stopped.
+  if (file.has_redis_collections() && file.skipped() == 0) {
+    if (auto empty = check_empty(arguments, client); !empty)
+      return complain(arguments, empty.error());
+  }
   const SystemClock clock;
   ClientCalls calls(client, {.r = arguments.r}, {.w = arguments.w});
   Import import(

@@ -177,6 +177,7 @@ class RedisReader final : public RecordFile::Reader {
   explicit RedisReader(std::unique_ptr<Reader> lines) : lines_(std::move(lines)) {}
   Result<bool> next(RecordFile::Entry& entry) override {
     if (taken_ == records_.size()) {
+      entry.is_of_collection = false;
       auto got = lines_->next(entry);
       if (!got || !*got || !entry.problem.empty() || entry.record.stored.empty()) return got;
       auto records = stored_records_of(entry.record);
@@ -191,6 +192,7 @@ class RedisReader final : public RecordFile::Reader {
       taken_ = records_.size() > 1 && std::exchange(head_, head) == head ? 1 : 0;
     }
     entry.line = line_;
+    entry.is_of_collection = records_.size() > 1;
     take(std::move(records_[taken_++]), entry);
     return true;
   }
@@ -374,6 +376,7 @@ Result<void> RecordFile::check(Reading& reading) {
     if (!*got) return {};
     if (entry.problem.empty()) {
       ++reading.good;
+      if (entry.is_of_collection) reading.has_redis_collections = true;
     } else if (++reading.problems.count <= problems_shown) {
       reading.problems.first.push_back(text_->name() + ", line " + std::to_string(entry.line) +
                                        ": " + entry.problem);

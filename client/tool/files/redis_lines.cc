@@ -73,7 +73,8 @@ Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
                                            : redis::partition_key_of(line.key),
                    .sort_key = std::move(sort_key),
                    .value = std::move(value),
-                   .expires_ms = line.expires_ms});
+                   // Only the head expires, so that PERSIST and EXPIRE need change no element.
+                   .expires_ms = out.empty() ? line.expires_ms : 0});
   };
   if (place->type == redis::Type::string) {
     add(redis::head_key(line.key), static_cast<char>(place->type) + line.value);

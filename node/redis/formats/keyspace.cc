@@ -161,7 +161,12 @@ void Keyspace::clear() {
 
 void Keyspace::set_expiry(BytesView key, std::uint64_t expires_ms) {
   const auto entry = draft_.get(head_key(key));
-  if (entry) draft_.put(entry->sort_key, entry->value, expires_ms, entry->owns);
+  if (!entry) return;
+  // An imported head does not own its elements yet. It must, or they would outlive it.
+  const auto head = head_in(entry->sort_key, entry->value);
+  const bool is_collection = head && head->type != Type::string;
+  draft_.put(entry->sort_key, entry->value, expires_ms,
+             is_collection ? element_prefix(head->object) : Bytes());
 }
 
 void Keyspace::rename(BytesView from, BytesView to) {
