@@ -214,16 +214,25 @@ class Keys(WithCluster):
         client.pexpire("hash", 1)
         wait_until(lambda: client.set("other", 1) and len(records()) == 1, "the field's end")
 
-    def test_collections_are_not_imported_beside_other_keys(self):
+    def test_a_collection_is_not_imported_under_the_id_of_another(self):
         self.start(1)
         client, lines = self.client(ATOMIC), pathlib.Path(self.cluster.path("lines"))
+
+        def refusal(*keys_and_ids):
+            lines.write_text("".join(f"{key}\tfield\tnew\tredis-atomic:hash:{number}\n"
+                                     for key, number in keys_and_ids))
+            code, _, errors = run([COTERIE, "import", "--bucket=redis-atomic", str(lines),
+                                   *self.cluster.seeds()])
+            self.assertIn(code, (0, 2), errors)
+            return errors if code else ""
+
         client.hset("mine", "field", "value")
-        lines.write_text("theirs\tfield\tother\tredis-atomic:hash:0\n")
-        code, _, errors = run([COTERIE, "import", "--bucket=redis-atomic", str(lines),
-                               *self.cluster.seeds()])
-        self.assertEqual(code, 2, errors)
-        self.assertIn("is not empty", errors)
-        self.assertEqual(client.hgetall("mine"), {"field": "value"})
+        self.assertIn("would get mixed", refusal(("theirs", 0)))
+        self.assertIn("line 2: an earlier key", refusal(("one", 1), ("two", 1)))
+        # An import may be repeated.
+        self.assertEqual([refusal(("one", 1)), refusal(("one", 1))], ["", ""])
+        self.assertEqual([client.hget(key, "field") for key in ("mine", "one", "two")],
+                         ["value", "new", None])
 
 
 if __name__ == "__main__":

@@ -88,27 +88,29 @@ std::uint64_t records_left(const RecordFile& file) {
   return file.total() - file.skipped();
 }
 
-/// Imported Redis collections keep their ids. A collection that is in the bucket already may have
-/// the same id, and the two would then share their elements.
-Result<void> check_empty(const Arguments& arguments, client::Client& client) {
-  bool is_empty = true;
+/// Fails if the bucket has another Redis collection with the id of one in the file.
+Result<void> check_ids(const CollectionIds& ids, const std::string& bucket,
+                       client::Client& client) {
+  if (ids.empty()) return {};
+  bool clashes = false;
   BucketReader reader(
-      {.range = {.bucket = arguments.bucket}, .partitions = client.partitions()},
+      {.range = {.bucket = bucket}, .partitions = client.partitions()},
       [&client](const client::Range& range, client::Cursor cursor, auto done) {
         client.scan(range, std::move(cursor), {}, std::move(done));
       },
-      [&is_empty](const client::ScanRecord& record) {
-        if (!record.siblings.empty()) is_empty = false;
+      [&](const client::ScanRecord& record) {
+        if (clashes || record.siblings.empty()) return;
+        clashes = ids.clashes({record.partition_key, record.sort_key, record.siblings[0].value});
       });
   while (reader.start(), !reader.is_done()) {
     client.poll(10ms);
-    if (!is_empty) reader.stop();
+    if (clashes) reader.stop();
   }
   if (reader.failure()) return std::unexpected(*reader.failure());
-  if (is_empty) return {};
+  if (!clashes) return {};
   return fail(ErrorCode::invalid_argument,
-              "the file has Redis collections, but the bucket \"" + arguments.bucket +
-                  "\" is not empty, so nothing was written. Import into an empty bucket");
+              "the Redis collections of the file would get mixed with those in the bucket \"" +
+                  bucket + "\", so nothing was written. Import into an empty bucket");
 }
 
 /// If the command stopped before it was finished, prints how to resume it.
@@ -167,10 +169,8 @@ Exit run_import(const Arguments& arguments, client::Client& client) {
   auto opened = open_file(arguments, summary);
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
   auto& file = std::get<RecordFile>(opened);
-  // With --skip, the import goes on where it had stopped.
-  if (file.has_redis_collections() && file.skipped() == 0) {
-    if (auto empty = check_empty(arguments, client); !empty)
-      return complain(arguments, empty.error());
+  if (auto fine = check_ids(file.collections(), arguments.bucket, client); !fine) {
+    return complain(arguments, fine.error());
   }
   const SystemClock clock;
   ClientCalls calls(client, {.r = arguments.r}, {.w = arguments.w});

@@ -13,7 +13,6 @@
 #include "client/tool/files/csv_rows.h"
 #include "client/tool/files/json_objects.h"
 #include "client/tool/files/json_record.h"
-#include "client/tool/files/redis_lines.h"
 #include "client/tool/files/tsv_reading.h"
 #include "client/tool/files/tsv_rows.h"
 
@@ -174,15 +173,19 @@ class JsonLineReader final : public RecordFile::Reader {
 /// Replaces each line of Redis data with the records that hold it.
 class RedisReader final : public RecordFile::Reader {
  public:
-  explicit RedisReader(std::unique_ptr<Reader> lines) : lines_(std::move(lines)) {}
+  RedisReader(std::unique_ptr<Reader> lines, std::shared_ptr<CollectionIds> ids)
+      : lines_(std::move(lines)), ids_(std::move(ids)) {}
   Result<bool> next(RecordFile::Entry& entry) override {
     if (taken_ == records_.size()) {
-      entry.is_of_collection = false;
       auto got = lines_->next(entry);
       if (!got || !*got || !entry.problem.empty() || entry.record.stored.empty()) return got;
       auto records = stored_records_of(entry.record);
       if (!records) {
         entry.problem = std::move(records.error().message);
+        return true;
+      }
+      if (!ids_->add(records->front())) {
+        entry.problem = "an earlier key has the same id; import each export by itself";
         return true;
       }
       records_ = *std::move(records);
@@ -192,13 +195,13 @@ class RedisReader final : public RecordFile::Reader {
       taken_ = records_.size() > 1 && std::exchange(head_, head) == head ? 1 : 0;
     }
     entry.line = line_;
-    entry.is_of_collection = records_.size() > 1;
     take(std::move(records_[taken_++]), entry);
     return true;
   }
 
  private:
   std::unique_ptr<Reader> lines_;
+  std::shared_ptr<CollectionIds> ids_;
   std::vector<FileRecord> records_;  // of the last line with Redis data
   std::size_t taken_ = 0;
   std::uint64_t line_ = 0;
@@ -376,7 +379,6 @@ Result<void> RecordFile::check(Reading& reading) {
     if (!*got) return {};
     if (entry.problem.empty()) {
       ++reading.good;
-      if (entry.is_of_collection) reading.has_redis_collections = true;
     } else if (++reading.problems.count <= problems_shown) {
       reading.problems.first.push_back(text_->name() + ", line " + std::to_string(entry.line) +
                                        ": " + entry.problem);
@@ -405,7 +407,7 @@ Result<void> RecordFile::read_tsv(Reading& reading) {
 Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start(Reading& reading) {
   auto lines = start_format(reading);
   if (!lines) return lines;
-  return std::make_unique<RedisReader>(*std::move(lines));
+  return std::make_unique<RedisReader>(*std::move(lines), reading.collections);
 }
 
 Result<std::unique_ptr<RecordFile::Reader>> RecordFile::start_format(Reading& reading) {

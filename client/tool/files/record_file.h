@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "client/tool/files/choice.h"
 #include "client/tool/files/csv_shape.h"
+#include "client/tool/files/redis_lines.h"
 #include "client/tool/files/text.h"
 
 namespace coterie::tool {
@@ -40,16 +41,15 @@ class RecordFile {
   /// Returns the number of good records at the beginning of the file that next() leaves out.
   [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
   [[nodiscard]] std::uint64_t title_lines() const { return reading_.title_lines; }
-  /// Returns true if the file has elements of a Redis list, set, hash or sorted set.
-  [[nodiscard]] bool has_redis_collections() const { return reading_.has_redis_collections; }
+  /// Returns the Redis lists, sets, hashes and sorted sets of the file.
+  [[nodiscard]] const CollectionIds& collections() const { return *reading_.collections; }
   /// Returns notes that tell the user where the file is ambiguous and could be parsed differently.
   [[nodiscard]] const std::vector<std::string>& notes() const { return reading_.notes; }
 
   struct Entry {
     FileRecord record;
     std::uint64_t line = 0;
-    std::string problem;            // why the entry cannot be used; empty if `record` is valid
-    bool is_of_collection = false;  // `record` belongs to a Redis collection
+    std::string problem;  // why the entry cannot be used; empty if `record` is valid
   };
   /// The interface of a parser for one file format.
   class Reader {
@@ -71,7 +71,7 @@ class RecordFile {
     CsvShape shape{};
     bool has_escapes = true;
     bool has_header = false;
-    bool has_redis_collections = false;
+    std::shared_ptr<CollectionIds> collections = std::make_shared<CollectionIds>();
     std::vector<std::string> notes{};
     std::optional<Error> refusal{};
     Problems problems{};

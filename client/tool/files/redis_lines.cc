@@ -97,4 +97,18 @@ Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
   return out;
 }
 
+bool CollectionIds::add(const FileRecord& head) {
+  const auto decoded = redis::head_in(head.sort_key, head.value);
+  if (!decoded || decoded->type == redis::Type::string) return true;
+  heads_.try_emplace({head.key, decoded->object}, head.sort_key + head.value);
+  return !clashes(head);
+}
+
+bool CollectionIds::clashes(const FileRecord& record) const {
+  const auto head = redis::head_in(record.sort_key, record.value);
+  if (!head || head->type == redis::Type::string) return false;
+  const auto found = heads_.find({record.key, head->object});
+  return found != heads_.end() && found->second != record.sort_key + record.value;
+}
+
 }  // namespace coterie::tool

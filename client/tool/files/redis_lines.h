@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -27,5 +29,20 @@ struct RedisPlace {
 /// Returns the records that hold the data of `line`, whose field `stored` is a result of to_text().
 /// The first of them is the head of the Redis key. Error: `invalid_argument`.
 [[nodiscard]] Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line);
+
+/// The collections of a file, by their ids. An import keeps the ids, and two collections with the
+/// same id in one partition key would share their elements.
+class CollectionIds {
+ public:
+  /// Remembers the id in `head`. Returns false if another collection has it.
+  [[nodiscard]] bool add(const FileRecord& head);
+  /// Returns true if `record` is the head of a collection whose id belongs to another one here.
+  [[nodiscard]] bool clashes(const FileRecord& record) const;
+  [[nodiscard]] bool empty() const { return heads_.empty(); }
+
+ private:
+  // Maps a partition key and an id to the sort key and the value of the head.
+  std::map<std::pair<Bytes, std::uint64_t>, Bytes> heads_;
+};
 
 }  // namespace coterie::tool
