@@ -48,10 +48,12 @@ class RedisCluster(Cluster):
 
 
 def wait_for_databases(peers):
-    """Waits for the epoch in which a new cluster stores its Redis databases."""
+    """Waits for the epochs in which a new cluster stores all its Redis databases."""
     def has_them(peer):
         ring = peer.get("/v1/ring?partition=0") or {"buckets": []}
-        return any(bucket["redis_database"] is not None for bucket in ring["buckets"])
+        stored = [bucket["redis_database"] is not None for bucket in ring["buckets"]
+                  if bucket["name"].startswith("redis")]
+        return stored and all(stored)
 
     wait_until(lambda: all(map(has_them, peers)), "the Redis databases in the epoch")
 
