@@ -10,6 +10,7 @@ import subprocess
 import threading
 import time
 import unittest
+import urllib.request
 
 import redis
 
@@ -274,6 +275,26 @@ class Backups(unittest.TestCase):
                 process.send_signal(signal.SIGCONT)
                 self.assertIn("hold data", json.load(process.stdout)["error"]["message"])
             self.assertEqual(buckets(cluster), before)
+
+    def test_a_restore_deletes_a_staging_bucket_whose_order_came_late(self):
+        with RedisCluster(peers=1, partitions=16) as cluster:
+            cluster.start()
+            wait_for_databases(cluster.peers)
+            directory = cluster.path("backups")
+            fill(connect(cluster), "hash", 2 * FIELDS)
+            admin(cluster, "backup", directory)
+            before = set(buckets(cluster))
+            with held(cluster, lambda: set(buckets(cluster)) != before, "restore", directory,
+                      "--replace") as process:
+                late = urllib.request.Request(
+                    f"http://{cluster.peers[0].address('admin')}/v1/changes",
+                    json.dumps({"action": "stage_bucket", "name": "late",
+                                "revision_base": 0}).encode(),
+                    {"Content-Type": "application/json"})
+                urllib.request.urlopen(late, timeout=30).close()
+                process.send_signal(signal.SIGCONT)
+                self.assertEqual(process.wait(), 0)
+            self.assertEqual(set(buckets(cluster)), before)
 
     def test_revisions_rise_across_restores_and_very_high_ones_get_a_warning(self):
         def restore(cluster, *words):

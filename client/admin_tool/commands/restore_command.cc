@@ -72,15 +72,18 @@ void announce_restore(const Options& options, const Backups& backups,
   complain(options, exit_well, words);
 }
 
-/// Deletes the staging buckets whose names start with `staging_prefix` followed by `run`. Returns
-/// the exit code.
-int delete_staging_buckets(const Options& options, const std::string& run) {
+enum class Staged : std::uint8_t { by_this_run, by_other_runs };
+
+/// Deletes staging buckets. Those of the restore `run` have it in their names. Returns the exit
+/// code.
+int delete_staging_buckets(const Options& options, const std::string& run, Staged which) {
   const auto asked = ask(options, buckets_path);
   if (!asked) return asked.error();
   const Json ring = Json::parse(asked->body);
   for (const auto& bucket : ring.at("buckets")) {
     const auto name = bucket.at("name").get<std::string>();
-    if (!name.starts_with(std::string(staging_prefix) + run)) continue;
+    const bool is_own = name.starts_with(std::string(staging_prefix) + run);
+    if (!name.starts_with(staging_prefix) || is_own != (which == Staged::by_this_run)) continue;
     const Json order = {{"action", "delete_bucket"}, {"name", name}, {"confirmed", true}};
     if (const auto answer = tell_changes(options, order.dump()); !answer) return answer.error();
   }
@@ -119,8 +122,9 @@ class RestoreSteps {
     }
     // Check once more that the buckets to be replaced are empty. Clients may have written to them
     // while the staging buckets were being filled.
-    for (const auto step : {&Self::stage, &Self::warn_of_high_revisions, &Self::fill,
-                            &Self::check_empty, &Self::add_accounts, &Self::finish}) {
+    for (const auto step :
+         {&Self::delete_leftovers, &Self::stage, &Self::warn_of_high_revisions, &Self::fill,
+          &Self::delete_leftovers, &Self::check_empty, &Self::add_accounts, &Self::finish}) {
       if (const int code = (this->*step)(); code != exit_well) {
         clean_up();
         return code;
@@ -134,7 +138,7 @@ class RestoreSteps {
     Options plain = options_;
     // The failed step has already printed a JSON document, so do not print a second one.
     plain.json = false;
-    if (delete_staging_buckets(plain, run_) == exit_well) return;
+    if (delete_staging_buckets(plain, run_, Staged::by_this_run) == exit_well) return;
     complain(plain, exit_well,
              "staging buckets may be left. The next restore deletes them, and so does "
              "`cluster-admin bucket delete`");
@@ -227,12 +231,14 @@ class RestoreSteps {
                         "only other buckets, name them with --bucket.");
   }
 
-  /// Deletes the staging buckets of interrupted restores, and creates new ones.
+  /// Deletes the staging buckets of interrupted restores. This runs twice, because the last order
+  /// of a killed restore may still take effect after the first time.
+  int delete_leftovers() { return delete_staging_buckets(options_, run_, Staged::by_other_runs); }
+
   int stage() {
     const auto asked = ask(options_, buckets_path);
     if (!asked) return asked.error();
     const Json ring = Json::parse(asked->body);
-    if (const int code = delete_staging_buckets(options_, ""); code != exit_well) return code;
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
       Json order = staging_order(i, ring.at("cluster").at("replicas"));
       // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
