@@ -234,6 +234,23 @@ class Keys(WithCluster):
         self.assertEqual([client.hget(key, "field") for key in ("mine", "one", "two")],
                          ["value", "new", None])
 
+    def test_an_import_leaves_no_collection_half_old_and_half_new(self):
+        self.start(1)
+        client, lines = self.client(ATOMIC), pathlib.Path(self.cluster.path("lines.jsonl"))
+        client.zadd("scores", {"a": 1, "b": 2})
+        exported = self.tool("export", "--json", "--bucket=redis-atomic")
+        lines.write_text(exported)
+        client.zadd("scores", {"a": 5})
+        code, _, errors = run([COTERIE, "import", "--bucket=redis-atomic", str(lines),
+                               *self.cluster.seeds()])
+        self.assertEqual(code, 2, errors)
+        self.assertEqual(client.zrange("scores", 0, -1), ["b", "a"])
+
+        client.flushdb()
+        lines.write_text(exported.replace('{"key"', '{"expires_ms":1,"key"'))
+        self.tool("import", "--bucket=redis-atomic", str(lines))
+        self.assertEqual(self.tool("export", "--raw", "--bucket=redis-atomic"), "")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -88,7 +88,8 @@ std::uint64_t records_left(const RecordFile& file) {
   return file.total() - file.skipped();
 }
 
-/// Fails if the bucket has another Redis collection with the id of one in the file.
+/// Fails if the bucket has Redis data that the file lacks, under the id of a collection in the
+/// file.
 Result<void> check_ids(const CollectionIds& ids, const std::string& bucket,
                        client::Client& client) {
   if (ids.empty()) return {};

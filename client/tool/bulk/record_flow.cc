@@ -62,13 +62,14 @@ void RecordFlow::stop() {
 }
 
 void RecordFlow::perform(Job& job) {
-  if (job.record.expires_ms != 0) {
-    const WallTime expires{std::chrono::milliseconds(job.record.expires_ms)};
-    job.time_to_live = std::min(expires - parts_.clock.wall_now(), limits::time_to_live_most);
-    if (job.time_to_live <= 0ms) {
+  const FileRecord& record = job.record;
+  if (const auto expires_ms = std::max(record.expires_ms, record.owner_expires_ms)) {
+    const auto left = WallTime(std::chrono::milliseconds(expires_ms)) - parts_.clock.wall_now();
+    if (left <= 0ms) {
       ++tally_.expired;
       return end(job);
     }
+    if (record.expires_ms != 0) job.time_to_live = std::min(left, limits::time_to_live_most);
   }
   parts_.perform(job);
 }

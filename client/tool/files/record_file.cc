@@ -184,7 +184,7 @@ class RedisReader final : public RecordFile::Reader {
         entry.problem = std::move(records.error().message);
         return true;
       }
-      if (!ids_->add(records->front())) {
+      if (!ids_->add(*records)) {
         entry.problem = "an earlier key has the same id; import each export by itself";
         return true;
       }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/base64.h"
+#include "base/hash.h"
 #include "client/tool/files/excerpt.h"
 #include "ring/redis/partition_key.h"
 
@@ -47,6 +48,10 @@ std::optional<RedisPlace> place_of(std::string_view text) {
   return to_text(place) == text ? std::optional(std::move(place)) : std::nullopt;
 }
 
+std::uint64_t hash_of(const FileRecord& record) {
+  return hash64(record.value, hash64(record.sort_key, hash64(record.key)));
+}
+
 }  // namespace
 
 std::string to_text(const RedisPlace& place) {
@@ -74,7 +79,8 @@ Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
                    .sort_key = std::move(sort_key),
                    .value = std::move(value),
                    // Only the head expires, so that PERSIST and EXPIRE need change no element.
-                   .expires_ms = out.empty() ? line.expires_ms : 0});
+                   .expires_ms = out.empty() ? line.expires_ms : 0,
+                   .owner_expires_ms = out.empty() ? 0 : line.expires_ms});
   };
   if (place->type == redis::Type::string) {
     add(redis::head_key(line.key), static_cast<char>(place->type) + line.value);
@@ -97,14 +103,21 @@ Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
   return out;
 }
 
-bool CollectionIds::add(const FileRecord& head) {
+bool CollectionIds::add(const std::vector<FileRecord>& records) {
+  const FileRecord& head = records.front();
   const auto decoded = redis::head_in(head.sort_key, head.value);
   if (!decoded || decoded->type == redis::Type::string) return true;
   heads_.try_emplace({head.key, decoded->object}, head.sort_key + head.value);
-  return !clashes(head);
+  if (clashes(head)) return false;
+  for (std::size_t i = 1; i < records.size(); ++i) element_hashes_.insert(hash_of(records[i]));
+  return true;
 }
 
 bool CollectionIds::clashes(const FileRecord& record) const {
+  if (const auto element = redis::element_in(record.sort_key)) {
+    return heads_.contains({record.key, element->object}) &&
+           !element_hashes_.contains(hash_of(record));
+  }
   const auto head = redis::head_in(record.sort_key, record.value);
   if (!head || head->type == redis::Type::string) return false;
   const auto found = heads_.find({record.key, head->object});

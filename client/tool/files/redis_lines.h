@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -34,15 +35,17 @@ struct RedisPlace {
 /// same id in one partition key would share their elements.
 class CollectionIds {
  public:
-  /// Remembers the id in `head`. Returns false if another collection has it.
-  [[nodiscard]] bool add(const FileRecord& head);
-  /// Returns true if `record` is the head of a collection whose id belongs to another one here.
+  /// Remembers a result of stored_records_of(). Returns false if another collection has its id.
+  [[nodiscard]] bool add(const std::vector<FileRecord>& records);
+  /// Returns true if `record` is a head or an element with the id of a collection here, but is not
+  /// a record of that collection.
   [[nodiscard]] bool clashes(const FileRecord& record) const;
   [[nodiscard]] bool empty() const { return heads_.empty(); }
 
  private:
   // Maps a partition key and an id to the sort key and the value of the head.
   std::map<std::pair<Bytes, std::uint64_t>, Bytes> heads_;
+  std::unordered_set<std::uint64_t> element_hashes_;
 };
 
 }  // namespace coterie::tool
