@@ -25,7 +25,8 @@ class Alarm {
     if (at_ && *at_ <= at) return;
     timers_.cancel(timer_);
     at_ = at;
-    timer_ = timers_.start(std::max(Duration{0}, at - clock_.now()), [this] {
+    const Instant now = clock_.now();
+    timer_ = timers_.start(std::max(at, now) - now, [this] {
       at_.reset();
       ring_();
     });
