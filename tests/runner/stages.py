@@ -13,8 +13,12 @@ THREADED = ("unit base", "unit env", "unit admin", "unit storage threads", "unit
             "unit client threads")
 
 
-# The first check runs only these process tests, because they show most in a short time.
-FIRST_PROCESS_TESTS = ("process lifecycle", "process crash")
+# The first check runs only these tests, because they show most for the time that they take to
+# compile.
+FIRST_TESTS = ("unit base", "unit wire", "unit ring", "unit storage", "unit coordinator",
+               "unit registers", "unit replica", "unit transfer", "unit node", "unit redis",
+               "unit redis port", "sim cluster", "sim cluster registers", "sim cluster corpus",
+               "process lifecycle", "process crash")
 
 
 def chosen_stages(options):
@@ -50,15 +54,9 @@ def quick(options, tally, traces):
 
 
 def first(options, tally, traces):
-    """g++, optimized: unit tests, short simulations, some process tests"""
+    """g++, optimized: the main unit tests, short simulations, some process tests"""
     build = release_build(options)
-
-    def chosen(test):
-        if test.kind == "process":
-            return test.name in FIRST_PROCESS_TESTS
-        return "planted" not in test.suites
-
-    tests = prepare(build, chosen, options, tally, ["unit", "sim", "fuzz", *FIRST_PROCESS_TESTS])
+    tests = prepare(build, lambda test: test.name in FIRST_TESTS, options, tally, FIRST_TESTS)
     run_all(tests, options.jobs, tally, "small", traces)
 
 
