@@ -59,7 +59,7 @@ foreach name, suites : {
     args: ['-B', meson.current_source_dir() / name + '_test.py'],
     env: {'COTERIE_BUILD': meson.project_build_root()},
     depends: [coterie_node, coterie_tool, cluster_admin, client_example, coordination_example, power_loss, load] +
-             (name in ['lifecycle', 'crash'] ? [] : [coterie_bench]),
+             (name == 'daily' ? [coterie_bench] : []),
     suite: suites, timeout: 400,
     is_parallel: name in ['accounts', 'disk', 'faults', 'monitoring', 'owners', 'soak', 'first_session'])
 endforeach
