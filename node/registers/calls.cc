@@ -9,9 +9,19 @@
 namespace coterie::registers {
 namespace {
 
-Result<Bytes> run_function(Draft& draft, const Call& call) {
+/// Returns the error of a call's earlier run, if that run exceeded a limit at this revision. Such a
+/// run takes long. If each phase of a round repeated it, a rival would always interrupt the round.
+const Error* known_excess(const Draft& draft, const Answer* earlier) {
+  const bool is_known = earlier != nullptr && earlier->revision == draft.revision() &&
+                        !earlier->result && earlier->result.error().code == ErrorCode::too_large;
+  return is_known ? &earlier->result.error() : nullptr;
+}
+
+Result<Bytes> run_function(Draft& draft, const Call& call, const Answer* earlier) {
   draft.set_revision_base(call.revision_base);
-  auto result = call.function->run(draft, call.arguments);
+  const Error* excess = known_excess(draft, earlier);
+  auto result =
+      excess != nullptr ? std::unexpected(*excess) : call.function->run(draft, call.arguments);
   const std::size_t kept_bytes = result && !call.only_reads ? result->size() : 0;
   if (auto fits = draft.check_change(kept_bytes); !fits) result = std::unexpected(fits.error());
   if (!result || draft.is_stuck()) draft.undo();
@@ -34,7 +44,8 @@ Error lack_of_room(const Call& call) {
 }
 
 /// Executes a call. For a retry of a change that was already executed, returns the saved result.
-Answer run_once(Draft& draft, const Call& call) {
+/// `earlier` is the call's answer in the last run of the round, or null.
+Answer run_once(Draft& draft, const Call& call, const Answer* earlier) {
   Answer answer{.request = call.request};
   Outcomes& outcomes = draft.outcomes();
   if (call.function != nullptr && call.function->name == goodbye_function) {
@@ -54,7 +65,7 @@ Answer run_once(Draft& draft, const Call& call) {
     answer.result = std::unexpected(lack_of_room(call));
     answer.is_refused = true;
   } else if (call.function != nullptr) {
-    answer.result = run_function(draft, call);
+    answer.result = run_function(draft, call, earlier);
   }
   answer.revision = draft.revision();
   return answer;
@@ -78,7 +89,7 @@ std::uint64_t Calls::default_time_to_live_ms() const {
 }
 
 bool Calls::run(Draft& draft) {
-  answers_.clear();
+  const std::vector<Answer> before = std::exchange(answers_, {});
   bool must_propose = false;
   std::size_t answer_bytes = 0;
   for (std::size_t i = 0; i < in_round_ && !draft.is_stuck(); ++i) {
@@ -95,9 +106,11 @@ bool Calls::run(Draft& draft) {
       in_round_ = i;
       break;
     }
-    answers_.push_back(run_once(draft, call));
+    const bool has_run = i < before.size() && before[i].request == call.request;
+    answers_.push_back(run_once(draft, call, has_run ? &before[i] : nullptr));
     if (call.was_sent_again && !call.only_reads) draft.outcomes().pin(call.id.high);
     if (answers_.back().result) answer_bytes += answers_.back().result->size();
+    if (draft.is_stuck()) answers_.pop_back();  // it lacked a page, so it means nothing
   }
   return must_propose || draft.is_changed();
 }

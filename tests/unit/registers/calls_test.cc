@@ -103,4 +103,33 @@ TEST_CASE("a full register calls an outcome unknown only if it has proposed the 
   }
 }
 
+TEST_CASE("a call that exceeded a limit runs again only if the register has changed") {
+  static int runs;
+  runs = 0;
+  const Function too_long{.name = "too long",
+                          .run = [](Draft& draft, BytesView) -> Result<Bytes> {
+                            ++runs;
+                            (void)draft.get("key");
+                            return fail(ErrorCode::too_large, "too long");
+                          },
+                          .only_reads = nullptr};
+  Calls calls;
+  calls.add({.request = 1, .function = &too_long, .id = {1, 1}, .is_retry = true});
+  calls.begin_round();
+  const auto run_on = [&calls](Register contents) {
+    Draft draft(std::move(contents), {.key = "key"});
+    return calls.run(draft);
+  };
+
+  // A run that lacked a page says nothing about the limit.
+  run_on({.revision = 5, .height = 1, .links = {{.page = {1, 1}, .records = 1}}});
+  run_on({.revision = 5});
+  CHECK(runs == 2);
+  CHECK(run_on({.revision = 5}));  // the register still has to remember the answer
+  CHECK(runs == 2);
+  run_on({.revision = 6});
+  CHECK(runs == 3);
+  CHECK(calls.end_round().at(0).result.error().message == "too long");
+}
+
 }  // namespace coterie::registers::calls_test
