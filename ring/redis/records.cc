@@ -26,6 +26,8 @@ std::string_view name_of(Type type) {
       return "hash";
     case Type::sorted_set:
       return "zset";
+    case Type::stream:
+      return "stream";
   }
   return "none";
 }
@@ -105,6 +107,19 @@ double decode_score(BytesView bytes) {
   const auto score = std::bit_cast<double>((bits & score_sign) != 0 ? bits ^ score_sign : ~bits);
   // A missing record reads as empty bytes, which decode to NaN. NaN cannot be sorted, so use 0.
   return std::isnan(score) ? 0 : score;
+}
+
+std::string to_text(StreamId id) {
+  return std::to_string(id.ms) + '-' + std::to_string(id.sequence);
+}
+
+void write_id(ByteWriter& writer, StreamId id) {
+  writer.u64_sorted(id.ms);
+  writer.u64_sorted(id.sequence);
+}
+
+StreamId read_id(ByteReader& reader) {
+  return {reader.u64_sorted(), reader.u64_sorted()};
 }
 
 }  // namespace coterie::redis

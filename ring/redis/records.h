@@ -1,17 +1,27 @@
 #pragma once
 
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/bytes.h"
+#include "base/codec.h"
 
 /// The records that hold Redis keys in a register (docs/reference/storage-formats.md, Redis data).
 /// Each key has a *head*. A collection has further records for its elements, after all heads.
 namespace coterie::redis {
 
-enum class Type : std::uint8_t { string = 1, list = 2, set = 3, hash = 4, sorted_set = 5 };
+enum class Type : std::uint8_t {
+  string = 1,
+  list = 2,
+  set = 3,
+  hash = 4,
+  sorted_set = 5,
+  stream = 6
+};
 
 /// Returns the type's name as the Redis TYPE command reports it.
 [[nodiscard]] std::string_view name_of(Type type);
@@ -64,5 +74,29 @@ inline constexpr unsigned member_cursor_bits = 53;
 [[nodiscard]] Bytes encode_score(double score);
 /// Decodes the eight bytes of a sorted set's score.
 [[nodiscard]] double decode_score(BytesView bytes);
+
+/// Names an entry of a stream.
+struct StreamId {
+  std::uint64_t ms = 0;
+  std::uint64_t sequence = 0;
+
+  static constexpr StreamId max() { return {UINT64_MAX, UINT64_MAX}; }
+  [[nodiscard]] constexpr StreamId next() const {
+    return {sequence == UINT64_MAX ? ms + 1 : ms, sequence + 1};
+  }
+  [[nodiscard]] constexpr StreamId previous() const {
+    return {sequence == 0 ? ms - 1 : ms, sequence - 1};
+  }
+  constexpr auto operator<=>(const StreamId&) const = default;
+};
+/// Returns a text such as "1700000000000-0".
+[[nodiscard]] std::string to_text(StreamId id);
+
+/// The element key of a stream's entry is this byte and the entry's id.
+inline constexpr char stream_entry_mark = 1;
+inline constexpr std::size_t stream_id_bytes = 16;
+/// Writes an id so that the bytes sort like the ids.
+void write_id(ByteWriter& writer, StreamId id);
+StreamId read_id(ByteReader& reader);
 
 }  // namespace coterie::redis

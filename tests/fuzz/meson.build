@@ -23,6 +23,7 @@ fuzz_targets = [
   ['log_in', [admin, redis]],
   ['record', [storage]],
   ['redis', [redis]],
+  ['redis_dump', [redis_dump]],
   ['tls', [tls_files]],
   ['wire_header', [wire]],
   ['wire_message', [wire_reencode]],

@@ -30,6 +30,7 @@ ARROWS = {
     "ring/paxos": (*BASE, "ring"),
     "ring/plan": (*BASE, "ring", "ring/transition"),
     "ring/redis": (*BASE, "ring"),
+    "ring/redis/dump": (*BASE, "ring/redis"),
     "ring/transition": (*BASE, "ring"),
 
     "gossip": BASE,

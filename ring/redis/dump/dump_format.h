@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+
+/// The numbers of Redis' format. A dump is a Form, the value, a version u16, and a checksum u64.
+namespace coterie::redis::dump {
+
+enum class Form : std::uint8_t {
+  string = 0,
+  list = 1,
+  set = 2,
+  sorted_set_with_texts = 3,
+  hash = 4,
+  sorted_set = 5,
+  list_ziplist = 10,
+  set_of_integers = 11,
+  sorted_set_ziplist = 12,
+  hash_ziplist = 13,
+  list_of_ziplists = 14,
+  stream_5_0 = 15,
+  hash_listpack = 16,
+  sorted_set_listpack = 17,
+  list_of_listpacks = 18,
+  stream_7_0 = 19,
+  set_listpack = 20,
+  stream_7_2 = 21,
+};
+
+inline constexpr std::uint16_t version_5_0 = 9;
+inline constexpr std::uint16_t version_7_0 = 10;
+
+// The first byte of a length says how the rest is written. Below 0x40 it is the length. Below
+// 0x80, one more byte follows.
+inline constexpr std::uint8_t length_of_32_bits = 0x80;
+inline constexpr std::uint8_t length_of_64_bits = 0x81;
+
+// The flags of a stream's entry.
+inline constexpr std::int64_t entry_is_deleted = 1;
+inline constexpr std::int64_t entry_has_usual_names = 2;
+
+}  // namespace coterie::redis::dump

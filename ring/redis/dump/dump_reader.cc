@@ -1,0 +1,302 @@
+#include <liblzf/lzf.h>
+
+#include <algorithm>
+#include <bit>
+#include <charconv>
+#include <cmath>
+#include <limits>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/codec.h"
+#include "ring/redis/dump/dump_format.h"
+#include "ring/redis/dump/dumped.h"
+#include "ring/redis/dump/packed_lists.h"
+
+namespace coterie::redis {
+namespace dump {
+namespace {
+
+constexpr BytesView malformed = "ERR Bad data format";
+constexpr BytesView too_large = "ERR the value is too large to be restored in one command";
+constexpr BytesView unknown_form =
+    "ERR Bad data format: Coterie cannot store this kind of value, such as a hash whose fields "
+    "expire, a stream of Redis 8, or the data of a module";
+
+/// Reads the parts of a dump, and counts the memory that they take. After the first error, all
+/// reads return zeros and empty texts.
+class Source {
+ public:
+  Source(BytesView body, std::size_t most_bytes) : bytes(body), room_(most_bytes) {}
+
+  [[nodiscard]] bool ok() const { return error_.empty() && bytes.ok(); }
+  [[nodiscard]] BytesView error() const { return error_.empty() ? malformed : error_; }
+  void require(bool holds, BytesView why = malformed) {
+    if (!holds && ok()) error_ = why;
+  }
+  /// Returns false if there is no room for an item of this size.
+  bool reserve(std::uint64_t size) {
+    require(size < room_ && room_ - size >= sizeof(Bytes), too_large);
+    if (ok()) room_ -= size + sizeof(Bytes);
+    return ok();
+  }
+
+  std::uint64_t length() { return length_after(bytes.u8()); }
+  StreamId id_in_lengths() { return {length(), length()}; }
+
+  /// Reads a length, and calls `read` so many times.
+  void repeat(const auto& read) {
+    for (std::uint64_t left = length(); left > 0 && reserve(0); --left) read();
+  }
+
+  Bytes text() {
+    const unsigned code = bytes.u8();
+    Bytes out;
+    if (code == 0xc0) {
+      out = std::to_string(static_cast<std::int8_t>(bytes.u8()));
+    } else if (code == 0xc1) {
+      out = std::to_string(static_cast<std::int16_t>(bytes.u16()));
+    } else if (code == 0xc2) {
+      out = std::to_string(static_cast<std::int32_t>(bytes.u32()));
+    } else if (code == 0xc3) {
+      return unpacked_text();
+    } else {
+      out = bytes.raw(length_after(code));
+    }
+    return reserve(out.size()) ? out : Bytes();
+  }
+
+  /// Reads a text that holds a compact list, and appends its items.
+  void items(bool (*read)(BytesView, const TakeItem&), std::vector<Bytes>& out) {
+    require(read(text(), [&](BytesView item) {
+      if (reserve(item.size())) out.emplace_back(item);
+    }));
+  }
+
+  template <class Number>
+  Number number(BytesView digits) {
+    Number out = 0;
+    const auto [end, error] = std::from_chars(digits.begin(), digits.end(), out);
+    require(error == std::errc() && end == digits.end());
+    return out;
+  }
+
+  ByteReader bytes;
+
+ private:
+  std::uint64_t length_after(unsigned code) {
+    if (code < 0x40) return code;
+    if (code < 0x80) return (code & 63) << 8 | bytes.u8();
+    if (code == length_of_32_bits) return bytes.u32_sorted();
+    require(code == length_of_64_bits);
+    return ok() ? bytes.u64_sorted() : 0;
+  }
+
+  Bytes unpacked_text() {
+    const std::uint64_t packed_size = length();
+    const std::uint64_t size = length();
+    const BytesView packed = bytes.raw(packed_size);
+    // LZF makes at most 264 bytes from three.
+    require(!packed.empty() && size != 0 && size / 88 <= packed.size());
+    require(size <= UINT32_MAX && packed_size <= UINT32_MAX, too_large);
+    if (!reserve(size)) return {};
+    Bytes out(size, '\0');
+    require(lzf_decompress(packed.data(), static_cast<unsigned>(packed.size()), out.data(),
+                           static_cast<unsigned>(size)) == size);
+    return out;
+  }
+
+  std::size_t room_;
+  BytesView error_;
+};
+
+/// Reads the entries of one listpack of a stream; see listpack_of() in dump_writer.cc.
+void read_entries(Source& source, DumpedStream& stream) {
+  const Bytes key = source.text();
+  ByteReader key_reader(key);
+  const StreamId base = read_id(key_reader);
+  source.require(key_reader.finished());
+  std::vector<Bytes> items;
+  source.items(read_listpack, items);
+  std::size_t at = 0;
+  const auto next = [&]() -> BytesView {
+    source.require(at < items.size());
+    return source.ok() ? BytesView(items[at++]) : "";
+  };
+  const auto number = [&] {
+    return static_cast<std::uint64_t>(source.number<std::int64_t>(next()));
+  };
+  number();  // the counts of entries and of deleted entries
+  number();
+  std::vector<BytesView> usual_names;
+  for (std::uint64_t left = number(); left > 0 && source.ok(); --left)
+    usual_names.push_back(next());
+  source.require(number() == 0);
+  while (at < items.size() && source.ok()) {
+    const auto flags = static_cast<std::int64_t>(number());
+    DumpedStream::Entry entry{.id = {base.ms + number(), base.sequence + number()}};
+    const bool is_usual = (flags & entry_has_usual_names) != 0;
+    const std::uint64_t pairs = is_usual ? usual_names.size() : number();
+    for (std::uint64_t i = 0; i < pairs && source.ok(); ++i) {
+      const BytesView name = is_usual ? usual_names[i] : next();
+      if (is_usual) source.reserve(name.size());
+      entry.fields.emplace_back(name);
+      entry.fields.emplace_back(next());
+    }
+    number();  // the count of this entry's items
+    if ((flags & entry_is_deleted) != 0) continue;
+    source.require(pairs != 0 &&
+                   entry.id > (stream.entries.empty() ? StreamId{} : stream.entries.back().id));
+    stream.entries.push_back(std::move(entry));
+  }
+}
+
+DumpedStream::Group read_group(Source& source, Form form) {
+  DumpedStream::Group group{.name = source.text(), .last = source.id_in_lengths()};
+  if (form != Form::stream_5_0) group.read = static_cast<std::int64_t>(source.length());
+  source.require(group.read >= -1);
+  // The group lists its pending entries, and each consumer then names its own.
+  std::map<StreamId, DumpedStream::Pending> unowned;
+  source.repeat([&] {
+    const DumpedStream::Pending pending{read_id(source.bytes), source.bytes.u64(), source.length()};
+    source.require(unowned.emplace(pending.id, pending).second);
+  });
+  std::set<Bytes> names;
+  source.repeat([&] {
+    DumpedStream::Consumer consumer{.name = source.text(), .seen_ms = source.bytes.u64()};
+    source.require(names.insert(consumer.name).second);
+    if (form == Form::stream_7_2) source.bytes.u64();  // when it last got an entry
+    source.repeat([&] {
+      const auto found = unowned.extract(read_id(source.bytes));
+      source.require(!found.empty());
+      if (found) consumer.pending.push_back(found.mapped());
+    });
+    group.consumers.push_back(std::move(consumer));
+  });
+  source.require(unowned.empty());
+  return group;
+}
+
+DumpedStream read_stream(Source& source, Form form) {
+  DumpedStream stream;
+  source.repeat([&] { read_entries(source, stream); });
+  stream.added = source.length();
+  stream.last = source.id_in_lengths();
+  source.require(stream.added == stream.entries.size() &&
+                 (stream.entries.empty() || stream.entries.back().id <= stream.last));
+  if (form != Form::stream_5_0) {
+    source.id_in_lengths();  // the id of the first entry
+    stream.last_deleted = source.id_in_lengths();
+    stream.added = source.length();
+    source.require(stream.added <= INT64_MAX);
+  }
+  std::set<Bytes> names;
+  source.repeat([&] {
+    stream.groups.push_back(read_group(source, form));
+    source.require(names.insert(stream.groups.back().name).second);
+  });
+  return stream;
+}
+
+double read_score_as_text(Source& source) {
+  const unsigned size = source.bytes.u8();
+  if (size < 254) return source.number<double>(source.bytes.raw(size));
+  return std::numeric_limits<double>::infinity() * (size == 254 ? 1 : -1);
+}
+
+Dumped read_sorted_set(Source& source, Form form) {
+  Dumped out{.type = Type::sorted_set};
+  if (form == Form::sorted_set || form == Form::sorted_set_with_texts) {
+    source.repeat([&] {
+      out.items.push_back(source.text());
+      out.scores.push_back(form == Form::sorted_set ? std::bit_cast<double>(source.bytes.u64())
+                                                    : read_score_as_text(source));
+    });
+  } else {
+    std::vector<Bytes> pairs;
+    source.items(form == Form::sorted_set_ziplist ? read_ziplist : read_listpack, pairs);
+    source.require(pairs.size() % 2 == 0);
+    for (std::size_t i = 0; i + 1 < pairs.size(); i += 2) {
+      out.items.push_back(std::move(pairs[i]));
+      out.scores.push_back(source.number<double>(pairs[i + 1]));
+    }
+  }
+  source.require(std::ranges::none_of(out.scores, [](double score) { return std::isnan(score); }));
+  return out;
+}
+
+/// Reads one part of a long list. It is a listpack, or a single large element.
+void read_list_part(Source& source, std::vector<Bytes>& items) {
+  const std::uint64_t kind = source.length();
+  source.require(kind == 1 || kind == 2);
+  kind == 1 ? items.push_back(source.text()) : source.items(read_listpack, items);
+}
+
+Dumped read_value(Source& source, Form form) {
+  std::vector<Bytes> items;
+  const auto add_text = [&] { items.push_back(source.text()); };
+  switch (form) {
+    case Form::string:
+      return {.type = Type::string, .items = {source.text()}};
+    case Form::list:
+    case Form::set:
+      source.repeat(add_text);
+      return {.type = form == Form::list ? Type::list : Type::set, .items = std::move(items)};
+    case Form::list_ziplist:
+      source.items(read_ziplist, items);
+      return {.type = Type::list, .items = std::move(items)};
+    case Form::list_of_ziplists:
+      source.repeat([&] { source.items(read_ziplist, items); });
+      return {.type = Type::list, .items = std::move(items)};
+    case Form::list_of_listpacks:
+      source.repeat([&] { read_list_part(source, items); });
+      return {.type = Type::list, .items = std::move(items)};
+    case Form::set_of_integers:
+    case Form::set_listpack:
+      source.items(form == Form::set_listpack ? read_listpack : read_integer_set, items);
+      return {.type = Type::set, .items = std::move(items)};
+    case Form::hash:
+      source.repeat([&] {
+        add_text();
+        add_text();
+      });
+      return {.type = Type::hash, .items = std::move(items)};
+    case Form::hash_ziplist:
+    case Form::hash_listpack:
+      source.items(form == Form::hash_ziplist ? read_ziplist : read_listpack, items);
+      source.require(items.size() % 2 == 0);
+      return {.type = Type::hash, .items = std::move(items)};
+    case Form::sorted_set:
+    case Form::sorted_set_with_texts:
+    case Form::sorted_set_ziplist:
+    case Form::sorted_set_listpack:
+      return read_sorted_set(source, form);
+    case Form::stream_5_0:
+    case Form::stream_7_0:
+    case Form::stream_7_2:
+      return {.type = Type::stream, .stream = read_stream(source, form)};
+  }
+  source.require(false, unknown_form);
+  return {};
+}
+
+}  // namespace
+}  // namespace dump
+
+std::expected<Dumped, BytesView> read_dump(BytesView dump, std::size_t most_bytes) {
+  // The version is not checked. Later versions add forms, but do not change the known ones.
+  constexpr std::size_t footer_bytes = 10;
+  const BytesView body = dump.substr(0, std::max(dump.size(), footer_bytes) - footer_bytes);
+  Bytes sealed(body);
+  seal_dump(sealed, ByteReader(dump.substr(body.size())).u16());
+  if (sealed != dump) return std::unexpected("ERR DUMP payload version or checksum are wrong");
+  dump::Source source(body, most_bytes);
+  Dumped value = dump::read_value(source, dump::Form{source.bytes.u8()});
+  source.require(source.bytes.left() == 0 && (value.type == Type::stream || !value.items.empty()));
+  if (!source.ok()) return std::unexpected(source.error());
+  return value;
+}
+
+}  // namespace coterie::redis

@@ -1,0 +1,149 @@
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <span>
+#include <utility>
+
+#include "base/codec.h"
+#include "ring/redis/dump/dump_format.h"
+#include "ring/redis/dump/dumped.h"
+#include "ring/redis/dump/packed_lists.h"
+
+namespace coterie::redis {
+namespace dump {
+namespace {
+
+constexpr std::size_t entries_a_listpack = 100;
+
+/// The CRC-64 with the polynomial of Jones, as Redis computes it.
+std::uint64_t checksum_of(BytesView bytes) {
+  static constexpr auto table = [] {
+    std::array<std::uint64_t, 256> out{};
+    for (std::size_t byte = 0; byte < out.size(); ++byte) {
+      std::uint64_t sum = byte;
+      for (int bit = 0; bit < 8; ++bit) sum = sum >> 1 ^ ((sum & 1) != 0 ? 0x95ac9329ac4bc9b5 : 0);
+      out[byte] = sum;
+    }
+    return out;
+  }();
+  std::uint64_t sum = 0;
+  for (const char byte : bytes)
+    sum = table[(sum ^ static_cast<std::uint8_t>(byte)) & 255] ^ sum >> 8;
+  return sum;
+}
+
+void write_length(ByteWriter& writer, std::uint64_t length) {
+  if (length < 0x40) return writer.u8(static_cast<std::uint8_t>(length));
+  if (length < 0x4000) return writer.u16_sorted(static_cast<std::uint16_t>(0x4000 | length));
+  const bool is_long = length > UINT32_MAX;
+  writer.u8(is_long ? length_of_64_bits : length_of_32_bits);
+  is_long ? writer.u64_sorted(length) : writer.u32_sorted(static_cast<std::uint32_t>(length));
+}
+
+void write_text(ByteWriter& writer, BytesView text) {
+  write_length(writer, text.size());
+  writer.raw(text);
+}
+
+void write_lengths(ByteWriter& writer, StreamId id) {
+  write_length(writer, id.ms);
+  write_length(writer, id.sequence);
+}
+
+/// A listpack of entries begins with their number, the number of deleted ones, and the names that
+/// entries may leave out. Ids are differences from the first id.
+Bytes listpack_of(std::span<const DumpedStream::Entry> entries) {
+  ListpackWriter list;
+  const DumpedStream::Entry& first = entries.front();
+  list.integer(std::ssize(entries));
+  list.integer(0);
+  list.integer(std::ssize(first.fields) / 2);
+  for (std::size_t i = 0; i + 1 < first.fields.size(); i += 2) list.text(first.fields[i]);
+  list.integer(0);
+  for (const auto& [id, fields] : entries) {
+    list.integer(0);  // no flags
+    list.integer(static_cast<std::int64_t>(id.ms - first.id.ms));
+    list.integer(static_cast<std::int64_t>(id.sequence - first.id.sequence));
+    list.integer(std::ssize(fields) / 2);
+    for (const Bytes& field : fields) list.text(field);
+    list.integer(std::ssize(fields) + 4);  // the items of this entry
+  }
+  return list.finish();
+}
+
+void write_group(ByteWriter& writer, const DumpedStream::Group& group) {
+  write_text(writer, group.name);
+  write_lengths(writer, group.last);
+  write_length(writer, static_cast<std::uint64_t>(group.read));
+  std::size_t pending = 0;
+  for (const auto& consumer : group.consumers) pending += consumer.pending.size();
+  write_length(writer, pending);
+  for (const auto& consumer : group.consumers) {
+    for (const auto& [id, delivered_ms, deliveries] : consumer.pending) {
+      write_id(writer, id);
+      writer.u64(delivered_ms);
+      write_length(writer, deliveries);
+    }
+  }
+  write_length(writer, group.consumers.size());
+  for (const auto& consumer : group.consumers) {
+    write_text(writer, consumer.name);
+    writer.u64(consumer.seen_ms);
+    write_length(writer, consumer.pending.size());
+    for (const auto& each : consumer.pending) write_id(writer, each.id);
+  }
+}
+
+void write_stream(ByteWriter& writer, const DumpedStream& stream) {
+  write_length(writer, (stream.entries.size() + entries_a_listpack - 1) / entries_a_listpack);
+  for (std::span rest = stream.entries; !rest.empty();) {
+    const auto some = rest.first(std::min(rest.size(), entries_a_listpack));
+    write_length(writer, stream_id_bytes);
+    write_id(writer, some.front().id);
+    write_text(writer, listpack_of(some));
+    rest = rest.subspan(some.size());
+  }
+  write_length(writer, stream.entries.size());
+  write_lengths(writer, stream.last);
+  write_lengths(writer, stream.entries.empty() ? StreamId{} : stream.entries.front().id);
+  write_lengths(writer, stream.last_deleted);
+  write_length(writer, stream.added);
+  write_length(writer, stream.groups.size());
+  for (const auto& group : stream.groups) write_group(writer, group);
+}
+
+Form form_of(Type type) {
+  if (type == Type::string) return Form::string;
+  if (type == Type::list) return Form::list;
+  if (type == Type::set) return Form::set;
+  if (type == Type::hash) return Form::hash;
+  return type == Type::sorted_set ? Form::sorted_set : Form::stream_7_0;
+}
+
+}  // namespace
+}  // namespace dump
+
+Bytes write_dump(const Dumped& value) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.u8(std::to_underlying(dump::form_of(value.type)));
+  if (value.type == Type::stream) {
+    dump::write_stream(writer, value.stream);
+  } else if (value.type != Type::string) {
+    dump::write_length(writer, value.items.size() / (value.type == Type::hash ? 2 : 1));
+  }
+  for (std::size_t i = 0; i < value.items.size(); ++i) {
+    dump::write_text(writer, value.items[i]);
+    if (value.type == Type::sorted_set) writer.u64(std::bit_cast<std::uint64_t>(value.scores[i]));
+  }
+  seal_dump(out, value.type == Type::stream ? dump::version_7_0 : dump::version_5_0);
+  return out;
+}
+
+void seal_dump(Bytes& body, std::uint16_t version) {
+  ByteWriter writer(body);
+  writer.u16(version);
+  writer.u64(dump::checksum_of(body));
+}
+
+}  // namespace coterie::redis

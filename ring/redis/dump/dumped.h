@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <expected>
+#include <vector>
+
+#include "base/bytes.h"
+#include "ring/redis/records.h"
+
+namespace coterie::redis {
+
+struct DumpedStream {
+  struct Entry {
+    StreamId id = {};
+    std::vector<Bytes> fields = {};  ///< names and values in turn
+
+    bool operator==(const Entry&) const = default;
+  };
+  struct Pending {
+    StreamId id = {};
+    std::uint64_t delivered_ms = 0;
+    std::uint64_t deliveries = 0;
+
+    bool operator==(const Pending&) const = default;
+  };
+  struct Consumer {
+    Bytes name = {};
+    std::uint64_t seen_ms = 0;
+    std::vector<Pending> pending = {};
+
+    bool operator==(const Consumer&) const = default;
+  };
+  struct Group {
+    Bytes name = {};
+    StreamId last = {};
+    std::int64_t read = -1;  ///< the number of entries up to `last`, or -1 if that is unknown
+    std::vector<Consumer> consumers = {};
+
+    bool operator==(const Group&) const = default;
+  };
+
+  std::vector<Entry> entries = {};  ///< in ascending order of their ids
+  StreamId last = {};
+  StreamId last_deleted = {};
+  std::uint64_t added = 0;
+  std::vector<Group> groups = {};
+
+  bool operator==(const DumpedStream&) const = default;
+};
+
+/// The value of one Redis key, without its name and expiry.
+struct Dumped {
+  Type type = Type::string;
+  /// The text of a string, the elements of a list, the members of a set or sorted set, or the names
+  /// and values of a hash in turn.
+  std::vector<Bytes> items = {};
+  std::vector<double> scores = {};  ///< of a sorted set: one for each item
+  DumpedStream stream = {};
+
+  bool operator==(const Dumped&) const = default;
+};
+
+/// Reads the answer of a DUMP of Redis or Valkey. The value may take about `most_bytes` of
+/// memory. The error is the text for a Redis client.
+[[nodiscard]] std::expected<Dumped, BytesView> read_dump(BytesView dump, std::size_t most_bytes);
+/// Returns a dump that Redis 5 and later can restore. A stream needs Redis 7.
+[[nodiscard]] Bytes write_dump(const Dumped& value);
+/// Appends the version and the checksum, with which a dump ends.
+void seal_dump(Bytes& body, std::uint16_t version);
+
+}  // namespace coterie::redis
