@@ -60,6 +60,12 @@ inline constexpr std::size_t redis_scan_elements = 10'000;
 inline constexpr std::size_t redis_combined_elements = 1'000'000;
 /// The maximum total size of the inputs to one BITOP, union, intersection or difference.
 inline constexpr std::size_t redis_combined_bytes = 64U << 20;
+/// XREADGROUP stops at this many entries or bytes of one stream, so that a consumer with a long
+/// backlog gets it in parts that fit into one change each.
+inline constexpr std::size_t redis_delivered_entries = 5000;
+inline constexpr std::size_t redis_delivered_bytes = 2U << 20;
+/// The memory that the value of one RESTORE may take when it is unpacked.
+inline constexpr std::size_t redis_restored_bytes = 64U << 20;
 /// The LCS command fails if the product of the lengths of its two strings exceeds this.
 inline constexpr std::size_t redis_lcs_cells = 16U << 20;
 /// Matching a text against a pattern may take this many steps, plus redis_pattern_steps_a_byte for
@@ -78,6 +84,9 @@ inline constexpr std::size_t redis_script_answer_bytes = 16U << 20;
 /// The maximum total number of interpreter steps for the scripts in one request
 /// (node/redis/lua/sandbox.h).
 inline constexpr std::size_t redis_script_steps = 20'000'000;
+/// A script has used at least one step for each such span of processor time. This catches the work
+/// that has no price in steps, such as a command on a large string.
+inline constexpr auto redis_script_step_time = std::chrono::nanoseconds(50);
 /// The maximum nesting depth of a script's reply, a Lua table passed to cjson.encode, or a Lua
 /// pattern.
 inline constexpr std::size_t redis_script_depth = 200;

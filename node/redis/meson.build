@@ -2,8 +2,8 @@
 lua = [cpp.find_library('lua5.1-cjson'), cpp.find_library('lua5.1-bitop'),
   dependency('lua5.1-c++', include_type: 'system')]
 lua_lib = static_library('coterie_lua',
-  'lua/library.cc', 'lua/pattern_steps.cc', 'lua/sandbox.cc', 'lua/script.cc',
-  'lua/values.cc',
+  'lua/library.cc', 'lua/message_pack.cc', 'lua/pattern_steps.cc', 'lua/sandbox.cc', 'lua/script.cc',
+  'lua/structs.cc', 'lua/values.cc',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, storage, lua, dependency('nettle', include_type: 'system')])
 redis_commands_lib = static_library('coterie_redis_commands',
@@ -15,12 +15,19 @@ redis_commands_lib = static_library('coterie_redis_commands',
   'commands/run.cc', 'commands/server.cc', 'commands/sets.cc',
   'commands/sort.cc', 'commands/sorted_set.cc',
   'commands/sorted_sets.cc', 'commands/strings.cc',
-  'commands/transactions.cc',
-  'formats/glob.cc', 'formats/keyspace.cc', 'formats/numbers.cc',
+  'commands/subcommands.cc', 'commands/transactions.cc',
+  'commands/counters.cc', 'commands/dumps.cc',
+  'commands/geo/geo.cc', 'commands/geo/geo_search.cc', 'commands/geo/geohash.cc',
+  'commands/streams/entry_commands.cc', 'commands/streams/group_commands.cc',
+  'commands/streams/info_command.cc', 'commands/streams/read_commands.cc', 'commands/streams/stream.cc',
+  'commands/streams/stream_words.cc', 'commands/streams/streams.cc',
+  'formats/glob.cc', 'formats/hyperloglog.cc', 'formats/keyspace.cc', 'formats/numbers.cc',
   'formats/reply.cc', 'formats/request.cc',
   'lua/scripts.cc',
-  include_directories: root, implicit_include_directories: false, dependencies: registers)
-redis_commands = declare_dependency(link_with: [redis_commands_lib, lua_lib], dependencies: registers)
+  include_directories: root, implicit_include_directories: false, dependencies: [registers, redis_dump],
+  override_options: one_unit)
+redis_commands = declare_dependency(link_with: [redis_commands_lib, lua_lib],
+  dependencies: [registers, redis_dump])
 
 redis_lib = static_library('coterie_redis',
   'redis_port.cc',
@@ -31,7 +38,7 @@ redis_lib = static_library('coterie_redis',
   'server/batch.cc',
   'server/blocked.cc', 'server/connection_commands.cc', 'server/context.cc', 'server/eventual.cc',
   'server/extension.cc', 'server/reader.cc', 'server/routing.cc', 'server/server.cc',
-  'server/session.cc', 'server/subcommands.cc', 'server/transaction.cc', 'server/waits.cc',
+  'server/session.cc', 'server/transaction.cc', 'server/waits.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false,
   dependencies: [node, accounts, redis_commands])
 redis = declare_dependency(link_with: redis_lib, include_directories: root,

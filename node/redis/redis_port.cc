@@ -1,6 +1,7 @@
 #include "node/redis/redis_port.h"
 
 #include <array>
+#include <ctime>
 #include <memory>
 #include <utility>
 
@@ -20,6 +21,16 @@ struct PortState {
   InterimChoices interim;
   Adoption::Propose propose;
 };
+
+Duration thread_cpu_time() {
+  timespec time{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+Result<Bytes> run_with_clock(registers::Draft& draft, BytesView arguments) {
+  return run(draft, arguments, thread_cpu_time);
+}
 
 /// Returns the error reply for a refused connection. Both messages below are standard Redis errors,
 /// which clients recognize and retry.
@@ -55,7 +66,7 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
 
 std::span<const registers::Function> register_functions() {
   static constexpr registers::Function function{
-      .name = function_name, .run = run, .only_reads = only_reads};
+      .name = function_name, .run = run_with_clock, .only_reads = only_reads};
   return {&function, 1};
 }
 

@@ -3,6 +3,7 @@
 COTERIE_SEED chooses other commands, and COTERIE_ROUNDS multiplies their number.
 """
 
+import itertools
 import os
 import socket
 import subprocess
@@ -10,6 +11,7 @@ import sys
 import unittest
 
 from generated_commands import ALL_FORMS, KEYS, Generator
+from sample_scripts import SCRIPTS
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
 from cluster import PATIENCE, wait_until  # noqa: E402
@@ -19,10 +21,12 @@ from redis_cluster import ATOMIC, PLAIN, RedisCluster, answers_ping  # noqa: E40
 SEED = int(os.environ.get("COTERIE_SEED", "1"))
 ROUNDS = int(os.environ.get("COTERIE_ROUNDS", "1"))
 READ_ALL = {"string": "GET", "none": "GET", "hash": "HGETALL", "set": "SMEMBERS",
-            "list": "LRANGE 0 -1", "zset": "ZRANGE 0 -1 WITHSCORES"}
+            "list": "LRANGE 0 -1", "zset": "ZRANGE 0 -1 WITHSCORES",
+            "stream": "XRANGE - +"}
 # For answers without an order: how many neighbouring items belong together.
 UNORDERED = {"HGETALL": 2, "HKEYS": 1, "HVALS": 1, "SMEMBERS": 1, "SUNION": 1, "SINTER": 1,
              "SDIFF": 1, "HSCAN": 2, "SSCAN": 1, "ZSCAN": 2}
+WITH_SUBCOMMANDS = {"OBJECT", "MEMORY", "XGROUP", "XINFO"}
 # For answers that depend on the clock: their units in a second.
 TIMED = {"TTL": 1, "EXPIRETIME": 1, "PTTL": 1000, "PEXPIRETIME": 1000}
 
@@ -69,6 +73,20 @@ def groups(items, size):
     return list(zip(*[iter(items)] * size))
 
 
+def without_times(answer, words):
+    """Blanks the integers of XINFO and XPENDING that are times or describe the memory of Redis."""
+    kind, items = answer
+    if not isinstance(items, list):
+        return kind, "time" if kind == ":" and len(items) == len("1700000000000") else items
+    items = [without_times(item, words) for item in items]
+    for at, (_, name) in enumerate(items[:-1]):
+        if name in ("idle", "radix-tree-keys", "radix-tree-nodes"):
+            items[at + 1] = (":", "any")
+    if words[0] == "XPENDING" and [each[0] for each in items] == list("$$::"):
+        items[2] = (":", int(items[2][1]) > 900_000)
+    return kind, items
+
+
 def ask(client, words):
     """Returns the answer, without what docs/reference/redis.md allows to differ. A scan runs to
     its end."""
@@ -83,6 +101,11 @@ def ask(client, words):
             answer[1].extend(more)
     if name.startswith(("Z", "BZ")):
         answer = mapped(answer, lambda text: "0" if text == "-0" else text)
+    if name in ("XINFO", "XPENDING"):
+        return without_times(answer, words)
+    if name.startswith(("GEOSEARCH", "GEORADIUS")) and answer[0] == "*":
+        is_sorted = {"ASC", "DESC", "COUNT", "count"} & set(words)
+        return answer if is_sorted else (answer[0], sorted(answer[1]))
     if name in UNORDERED:
         return answer[0], sorted(groups(answer[1], UNORDERED[name]))
     return mapped(answer, bool) if name in ("OBJECT", "MEMORY") else answer
@@ -111,13 +134,21 @@ class Comparison(unittest.TestCase):
         if ours != theirs:
             self.fail(f"seed {SEED}: {words[:20]}\nCoterie: {ours!s:.600}\nRedis: {theirs!s:.600}")
 
+    def is_counter(self, key):
+        return self.theirs("GETRANGE", key, "0", "3")[1] == "HYLL"
+
     def read_all(self, key):
         """Returns the command that reads all of the key."""
+        if self.is_counter(key):
+            return ["PFCOUNT", key]
         name, *rest = READ_ALL[self.theirs("TYPE", key)[1]].split()
         return [name, key, *rest]
 
     def compare(self, words):
         name = words[0]
+        if not name.startswith(("PF", "DEL", "PEXPIRETIME")) and any(
+                self.is_counter(word) for word in set(words) & set(KEYS)):
+            return None  # equal counters may have different bytes
         if len(words) > 1 and ("RAND" in name or name == "SPOP"):
             return self.compare_random(words)
         if len(words) > 1 and (name == "ZLEXCOUNT" or any("BYLEX" in word for word in words)):
@@ -155,11 +186,11 @@ class Comparison(unittest.TestCase):
         for words in (self.read_all(key), ["PEXPIRETIME", key], *generator.refill(key)):
             self.compare(words)
 
-    def run_commands(self, version, database, count, size, wrong_share):
+    def run_commands(self, version, database, count, size, wrong_share, prefix=""):
         for client in (self.ours, self.theirs):
             self.assertNotEqual(client("HELLO", str(version))[0], "-")
             self.assertEqual(client("SELECT", str(database)), ("+", "OK"))
-        generator = Generator(SEED * 10 + version, size)
+        generator = Generator(SEED * 10 + version, size, prefix)
         for key in KEYS:
             self.renew(generator, key)
         for number in range(count * ROUNDS):
@@ -179,13 +210,76 @@ class Comparison(unittest.TestCase):
     def test_collections_of_many_pages(self):
         self.run_commands(version=2, database=PLAIN, count=400, size=1500, wrong_share=0)
 
+    def test_streams(self):
+        for version in (2, 3):
+            self.run_commands(version, ATOMIC, count=2000, size=6, wrong_share=0.15, prefix="X")
+
+    def test_places(self):
+        self.run_commands(version=3, database=ATOMIC, count=1200, size=40, wrong_share=0.1,
+                          prefix="GEO")
+
+    def test_counters_of_both_forms_are_merged_by_the_other_server(self):
+        for size in (0, 1, 100, 1500, 3000, 60_000):
+            for client in (self.ours, self.theirs):
+                client("DEL", "{c}own")
+                client("PFADD", "{c}own", *(f"element {number}" for number in range(size)))
+            for source, target in ((self.ours, self.theirs), (self.theirs, self.ours)):
+                target("SET", "{c}other", source("GET", "{c}own")[1])
+            for words in (["PFCOUNT", "{c}own"], ["PFCOUNT", "{c}other"], ["STRLEN", "{c}own"],
+                          ["PFCOUNT", "{c}own", "{c}other"], ["PFADD", "{c}other", "element 0"]):
+                self.same([size, *words], self.ours(*words), self.theirs(*words))
+
+    def test_dumps_are_restored_by_the_other_server(self):
+        # Redis has compact forms for small collections, and for those of integers.
+        self.addCleanup(self.theirs, "CONFIG", "SET", "zset-max-listpack-entries", "0")
+        self.theirs("CONFIG", "SET", "zset-max-listpack-entries", "128")
+        numbers = [str(sign * 2**power + step) for power in range(63) for sign in (1, -1)
+                   for step in (-1, 0)]
+        for size, (source, target) in itertools.product(
+                (4, 600), ((self.ours, self.theirs), (self.theirs, self.ours))):
+            generator = Generator(SEED, size)
+            for key in KEYS[::2]:
+                for words in generator.refill(key):
+                    source(*words)
+            source("XDEL", "{t}stream0", "2")
+            source("RPUSH", "{t}list0", *numbers, "long" * 5000)
+            source("SADD", "{t}integers", *numbers[:size])
+            for key in (*KEYS[::2], "{t}integers"):
+                dump = source("DUMP", key)[1]
+                self.assertEqual(target("RESTORE", key, "0", dump, "REPLACE"), ("+", "OK"), key)
+                self.compare(self.read_all(key))
+            self.compare(["XINFO", "STREAM", "{t}stream0", "FULL", "COUNT", "0"])
+            for rest in (["0", dump], ["-1", dump, "REPLACE"], ["0", dump[:-1], "REPLACE"],
+                         ["9", dump, "REPLACE", "ABSTTL"], ["0", dump, "FREQ", "256"]):
+                self.compare(["RESTORE", key, *rest])
+                self.compare(["EXISTS", key])
+
+    def test_scripts(self):
+        for version in "23":
+            for client in (self.ours, self.theirs):
+                client("HELLO", version)
+            for script in SCRIPTS:
+                ours, theirs = (client("EVAL", script, "0") for client in (self.ours, self.theirs))
+                if ours[0] == theirs[0] == "-" and not script.startswith("#!"):
+                    continue  # the texts of Lua's errors differ
+                self.same([script], ours, theirs)
+
+    def test_ranges_of_names_in_small_sets_with_several_scores(self):
+        self.addCleanup(self.theirs, "CONFIG", "SET", "zset-max-listpack-entries", "0")
+        self.theirs("CONFIG", "SET", "zset-max-listpack-entries", "128")
+        generator = Generator(SEED, 5)
+        for _ in range(200):
+            form = "ZRANGEBYLEX|ZREVRANGEBYLEX|ZLEXCOUNT|ZREMRANGEBYLEX {t}zset0 edge edge"
+            for words in (*generator.refill("{t}zset0"), generator.expand(form)):
+                self.same(words, self.ours(*words), self.theirs(*words))
+
     def test_sort_stores_only_under_its_own_tag(self):
         self.ours("RPUSH", "source", "1")
         self.assertIn("CROSSSLOT", self.ours("SORT", "source", "STORE", "other")[1])
         self.assertEqual(self.ours("SORT", "source", "STORE", "{source}2"), (":", "1"))
 
     def test_arity_and_keys_in_the_table(self):
-        for name in sorted({form.split()[0] for form in ALL_FORMS} - {"OBJECT", "MEMORY"}):
+        for name in sorted({form.split()[0] for form in ALL_FORMS} - WITH_SUBCOMMANDS):
             ours, theirs = (client("COMMAND", "INFO", name)[1][0][1]
                             for client in (self.ours, self.theirs))
             self.same([name], ours[:2] + ours[3:6], theirs[:2] + theirs[3:6])

@@ -91,10 +91,44 @@ ZUNIONSTORE|ZINTERSTORE zset 3 zset zset set [WEIGHTS score score score] [AGGREG
 ZDIFF 2 zset|set zset|set [WITHSCORES]
 ZDIFFSTORE zset 2 zset zset|set
 ZINTERCARD 2 zset zset|set [LIMIT count]
+XADD stream [NOMKSTREAM] [MAXLEN count] later member value [member value]
+XADD stream MINID [=] id later member value
+XTRIM stream MAXLEN|MINID [=] count [LIMIT count]
+XDEL stream id [id]
+XLEN stream
+XRANGE stream -|id|span +|id|span [COUNT count]
+XREVRANGE stream +|id|span -|id|span [COUNT count]
+XSETID stream id|later [ENTRIESADDED count] [MAXDELETEDID id]
+XREAD [COUNT count] [BLOCK 2] STREAMS stream stream id|$ id
+XREADGROUP GROUP group who [COUNT count] [BLOCK 2] [NOACK] STREAMS stream >|>|id
+XREADGROUP GROUP group who COUNT 2 STREAMS stream stream > >|0
+XGROUP CREATE|SETID stream group id|0|$ [MKSTREAM] [ENTRIESREAD count]
+XGROUP CREATECONSUMER|DELCONSUMER stream group who
+XGROUP DESTROY stream group
+XACK stream group id [id] [id]
+XPENDING stream group
+XPENDING stream group [IDLE 0|900000] -|span +|span count [who]
+XCLAIM stream group who 0|900000 id [id] [IDLE 1000000] [RETRYCOUNT count] [FORCE] [JUSTID]
+XCLAIM stream group who 0 id LASTID id
+XAUTOCLAIM stream group who 0|900000 -|id|span [COUNT count] [JUSTID]
+XINFO STREAM|GROUPS stream
+XINFO STREAM stream FULL [COUNT count]
+XINFO CONSUMERS stream group
+PFADD counter [member] [member member]
+PFCOUNT|PFMERGE counter [counter] [counter]
+GEOADD places [NX|XX] [CH] east north member [east north member]
+GEOPOS|GEOHASH places [member] [member]
+GEODIST places member member [unit]
+GEOSEARCH places FROMMEMBER member BYRADIUS length unit ASC|DESC [COUNT count] [WITHDIST]
+GEOSEARCH places FROMLONLAT east north BYBOX length length unit [WITHCOORD] [WITHHASH] [WITHDIST]
+GEOSEARCHSTORE places places FROMLONLAT east north BYRADIUS length unit [COUNT count]
+GEORADIUS|GEORADIUS_RO places east north length unit [WITHDIST] [COUNT count] [STORE places]
+GEORADIUSBYMEMBER|GEORADIUSBYMEMBER_RO places member length unit [WITHCOORD] [STORE places]
 """
 ALL_FORMS = [f"{name} {line.split(' ', 1)[1]}" for line in FORMS.strip().splitlines()
              for name in line.split()[0].split("|")]
-KINDS = ("string", "hash", "list", "set", "zset", "names")  # all scores in `names` are equal
+# All scores in `names` are equal.
+KINDS = ("string", "hash", "list", "set", "zset", "names", "stream", "counter", "places")
 KEYS = [f"{{t}}{kind}{number}" for kind in KINDS for number in (0, 1)]
 LEAST, MOST = str(-2**63), str(2**63 - 1)
 ODD_WORDS = ("", "x", "0", "1", "-1", "01", "+1", " 1", "1.5", "nan", "inf", "1e999", "(", "a\r\nb",
@@ -103,9 +137,10 @@ SHORT_MEMBERS = ("a", "ab", "b", "1", "-2", "10", "2.5", "a*", "\xff\r\n")
 
 
 class Generator:
-    """Collections get about `size` elements."""
+    """Collections get about `size` elements. The commands' names begin with `prefix`."""
 
-    def __init__(self, seed: int, size: int) -> None:
+    def __init__(self, seed: int, size: int, prefix: str = "") -> None:
+        self.forms = [form for form in ALL_FORMS if form.startswith(prefix)]
         self.random = random.Random(seed)
         self.size = size
 
@@ -116,7 +151,7 @@ class Generator:
         return f"{number}." + "0" * (number % 97)
 
     def word(self, name: str) -> str:
-        choice, between = self.random.choice, self.random.randint
+        choice, between, uniform = self.random.choice, self.random.randint, self.random.uniform
         name = choice(name.split("|"))
         if name == "key" or (name in KINDS and self.random.random() < 0.05):
             return choice(KEYS)
@@ -135,6 +170,15 @@ class Generator:
             "time": lambda: str(choice((-1, 5, 6, 7, 8)) * 10**12 + between(0, 10**5) * 10**6),
             "offset": lambda: choice(("", "", "#")) + str(between(0, 20)),
             "width": lambda: choice("iu") + str(choice((1, 2, 7, 8, 33, 63, 64))),
+            "id": lambda: str(between(0, self.size + 1)) + choice(("", "-0", "-0", "-1")),
+            "span": lambda: "(" + self.word("id"),
+            "later": lambda: str(self.size + between(0, 9)) + choice(("", "-1", "-*", "-*")),
+            "group": lambda: choice(("g", "g", "g", "g\xff")),
+            "who": lambda: choice(("ann", "bob", "")),
+            "east": lambda: str(uniform(*choice(((-180, 180), (179, 180), (-180, -179))))),
+            "north": lambda: str(uniform(*choice(((-60, 60), (50, 51))))),
+            "length": lambda: str(10 ** uniform(0, 3.3)),
+            "unit": lambda: choice(("m", "km", "KM", "mi", "ft")),
             "pattern": lambda: "".join(self.random.choices("****?ab1[]^-\\", k=between(1, 4))),
         }
         return makers[name]() if name in makers else name
@@ -145,15 +189,22 @@ class Generator:
 
     def refill(self, key: str) -> list[list[str]]:
         """Returns commands that give the key new contents of its own kind."""
+        if "stream" in key:
+            return [["DEL", key], ["XGROUP", "CREATE", key, "g", "0", "MKSTREAM"],
+                    *(["XADD", key, str(1 + number), *self.expand("member value")]
+                      for number in range(min(self.size, 150))),
+                    ["XREADGROUP", "GROUP", "g", "ann", "COUNT", str(self.size // 2), "STREAMS",
+                     key, ">"]]
         name, form = {"string": ("SET", "value"), "hash": ("HSET", "member value"),
                       "list": ("RPUSH", "member"), "set": ("SADD", "member"),
+                      "counter": ("PFADD", "member"), "places": ("GEOADD", "east north member"),
                       "zset": ("ZADD", "score member"), "names": ("ZADD", "3 member")}[key[3:-1]]
         repeats = 1 if name == "SET" else self.size
         return [["DEL", key], [name, key, *self.expand(f"{form} " * repeats)]]
 
     def command(self, wrong_share: float) -> list[str]:
         while True:
-            words = self.expand(self.random.choice(ALL_FORMS))
+            words = self.expand(self.random.choice(self.forms))
             while self.random.random() < wrong_share:
                 at = self.random.randint(1, len(words))
                 odd = self.random.choice(self.random.choice((ODD_WORDS, ODD_WORDS, words)))
@@ -168,6 +219,11 @@ def is_comparable(words: list[str]) -> bool:
     if name.startswith(("BL", "BR", "BZ")) and len(words) > 1:
         timeout = words[1 if name.endswith("MPOP") else -1]
         return timeout in ("0.002", "", "x", "-1", "nan", *KEYS)
+    if name.startswith("XREAD") and "BLOCK" in words[:-1]:
+        return all(after in ("2", "", "x", "-1") for word, after in zip(words, words[1:])
+                   if word == "BLOCK")
+    if name == "XADD" and "*" in words:
+        return False
     if name.endswith(("EXPIRE", "SETEX")) or {"EX", "PX"} & set(words):
         return not any(re.fullmatch(r"[1-9]\d{0,6}", word) for word in words)
     if name.endswith("SCAN") and len(words) > 2:

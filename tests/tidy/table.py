@@ -71,7 +71,10 @@ ARROWS = {
     "node/process": (*MACHINE, *CONTROL, "storage/engine", "storage/table", "node/accounts",
                      "node/native", "node/service/*", "node/shard"),
     "node/redis": (*REDIS, "node/registers"),
-    "node/redis/commands": (*RING, "storage/records", "node/redis/formats", "node/registers"),
+    "node/redis/commands": (*RING, "storage/records", "node/redis/formats", "node/registers",
+                            "node/redis/commands/streams"),
+    "node/redis/commands/geo": (*RING, "node/redis/commands", "node/redis/formats"),
+    "node/redis/commands/streams": (*RING, "node/redis/commands", "node/redis/formats"),
     "node/redis/formats": (*RING, "storage/records", "node/registers"),
     "node/redis/keyless": REDIS,
     "node/redis/lua": (*BASE, "ring/redis", "node/redis/commands", "node/redis/formats"),
@@ -137,7 +140,7 @@ TESTS = "tests"
 
 # Decisions only: no clock, socket, thread, file or random device, and no unordered iteration.
 PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "node/coordinator/*", "node/replica",
-                "node/registers", "node/redis/commands", "node/redis/formats", "node/redis/lua")
+                "node/registers", "node/redis/commands/*", "node/redis/formats", "node/redis/lua")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/transfer/purge/purge_round",)
 

@@ -1,10 +1,12 @@
 #include "client/tool/bulk/redis_export.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <string>
 #include <vector>
 
+#include "base/base64.h"
 #include "ring/redis/partition_key.h"
 
 namespace coterie::tool {
@@ -69,10 +71,15 @@ bool RedisDecoder::decode(const client::ScanRecord& record, Registers& registers
 void RedisDecoder::take_element(Collection& collection, BytesView element_key, const Bytes& value) {
   FileRecord out{
       .key = collection.key, .sort_key = {}, .value = value, .expires_ms = collection.expires_ms};
-  if (element_key.size() < member_cursor_bytes) return;
-  const BytesView name = element_key.substr(member_cursor_bytes);
   const redis::Type type = collection.place.type;
-  if (type == redis::Type::list) {
+  if (type != redis::Type::stream && element_key.size() < member_cursor_bytes) return;
+  const BytesView name = element_key.substr(std::min(member_cursor_bytes, element_key.size()));
+  if (type == redis::Type::stream) {
+    collection.place.position = element_key;
+    ByteReader reader(element_key);
+    if (reader.u8() == redis::stream_entry_mark) out.sort_key = to_text(redis::read_id(reader));
+    out.value = to_base64(value);
+  } else if (type == redis::Type::list) {
     collection.place.position = element_key;
     out.sort_key = std::to_string(collection.next_index++);
   } else if (type == redis::Type::set) {

@@ -23,6 +23,7 @@ namespace coterie::tool {
 /// | set | | the member |
 /// | hash | the field | its value |
 /// | sorted set | the member | its score |
+/// | stream | the id, if the element is an entry | the stored element in base64 |
 class RedisDecoder {
  public:
   using Take = std::function<void(const FileRecord&, redis::Type)>;

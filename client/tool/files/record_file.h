@@ -41,7 +41,7 @@ class RecordFile {
   /// Returns the number of good records at the beginning of the file that next() leaves out.
   [[nodiscard]] std::uint64_t skipped() const { return skipped_; }
   [[nodiscard]] std::uint64_t title_lines() const { return reading_.title_lines; }
-  /// Returns the Redis lists, sets, hashes and sorted sets of the file.
+  /// Returns the Redis lists, sets, hashes, sorted sets and streams of the file.
   [[nodiscard]] const CollectionIds& collections() const { return *reading_.collections; }
   /// Returns notes that tell the user where the file is ambiguous and could be parsed differently.
   [[nodiscard]] const std::vector<std::string>& notes() const { return reading_.notes; }

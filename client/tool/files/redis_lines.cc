@@ -30,19 +30,24 @@ bool read_whole(std::string_view text, Number& number) {
   return error == std::errc() && end == text.end();
 }
 
+bool has_position(redis::Type type) {
+  return type == redis::Type::list || type == redis::Type::stream;
+}
+
 std::optional<RedisPlace> place_of(std::string_view text) {
   using enum redis::Type;
   RedisPlace place{.is_atomic = text.starts_with(atomic_place), .type = string};
   std::string_view rest = text;
   next_part(rest);
   const std::string_view name = next_part(rest);
-  for (const auto type : {list, set, hash, sorted_set}) {
+  for (const auto type : {list, set, hash, sorted_set, stream}) {
     if (redis::name_of(type) == name) place.type = type;
   }
   if (place.type != string && !read_whole(next_part(rest), place.object)) return std::nullopt;
-  if (place.type == list) {
+  if (has_position(place.type)) {
     auto position = from_base64(rest);
-    if (!position || position->empty() || position->size() % 8 != 0) return std::nullopt;
+    if (!position || position->empty()) return std::nullopt;
+    if (place.type == list && position->size() % 8 != 0) return std::nullopt;
     place.position = *std::move(position);
   }
   return to_text(place) == text ? std::optional(std::move(place)) : std::nullopt;
@@ -58,7 +63,7 @@ std::string to_text(const RedisPlace& place) {
   std::string out(place.is_atomic ? atomic_place : tags_place);
   out += redis::name_of(place.type);
   if (place.type != redis::Type::string) out += ':' + std::to_string(place.object);
-  if (place.type == redis::Type::list) out += ':' + to_base64(place.position);
+  if (has_position(place.type)) out += ':' + to_base64(place.position);
   return out;
 }
 
@@ -90,6 +95,10 @@ Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
   const Bytes prefix = redis::element_prefix(place->object);
   if (place->type == redis::Type::list) {
     add(prefix + place->position, line.value);
+  } else if (place->type == redis::Type::stream) {
+    auto value = from_base64(line.value);
+    if (!value) return fail(ErrorCode::invalid_argument, "its value is not in base64");
+    add(prefix + place->position, *std::move(value));
   } else if (place->type == redis::Type::set) {
     add(prefix + redis::member_key(line.value), {});
   } else if (place->type == redis::Type::hash) {

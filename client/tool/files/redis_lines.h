@@ -19,7 +19,7 @@ struct RedisPlace {
   bool is_atomic = false;  ///< the layout of the bucket
   redis::Type type{};
   std::uint64_t object = 0;  ///< the id of a collection
-  Bytes position{};          ///< the key of a list's element
+  Bytes position{};          ///< the key of an element of a list or stream
 };
 
 /// Returns a text such as "redis:string", "redis-atomic:hash:3" or "redis:list:0:gAAAAAAAAAA=".

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/redis_limits.h"
+#include "node/redis/commands/streams/read_commands.h"
 #include "node/redis/formats/numbers.h"
 
 namespace coterie::redis {
@@ -54,6 +55,15 @@ void check_timeout(Invocation& call, std::size_t index) {
   if (*seconds < 0 || *seconds * 1000 >= 0x1p63L) call.fail("ERR timeout is negative");
 }
 
+std::optional<double> wait_seconds(const Command& command, Words words) {
+  if ((command.flags & blocking) == 0) return std::nullopt;
+  if (command.keys.find == keys_of_xread) {
+    const auto ms = block_option(words);
+    return ms ? std::optional(read_number(*ms).value_or(0) / 1000) : std::nullopt;
+  }
+  return read_number(command.keys.counted_at != 0 ? words[1] : words.back()).value_or(0);
+}
+
 End read_end(Invocation& call, std::size_t index, Type type) {
   if (call.is(index, type == Type::list ? "right" : "max")) return End::back;
   if (!call.is(index, type == Type::list ? "left" : "min")) call.fail(syntax_error);
@@ -82,6 +92,7 @@ std::optional<BytesView> key_to_pop(Invocation& call, Words keys, Type type, boo
     const auto present = call.data.find(key);
     if (!present) continue;
     if (present->type == type) return key;
+    if (call.has_waited) continue;
     call.fail(wrong_type);
     return std::nullopt;
   }

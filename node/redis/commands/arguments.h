@@ -41,6 +41,9 @@ void expire_at(Keyspace& data, BytesView key, std::int64_t time_ms);
 /// Validates the timeout argument of a blocking command. The waiting itself is handled by the
 /// client's connection.
 void check_timeout(Invocation& call, std::size_t index);
+/// Returns how long the command waits for data, or nullopt if it never waits. 0 means for ever. An
+/// invalid timeout gives any number, because the command refuses it when it runs.
+[[nodiscard]] std::optional<double> wait_seconds(const Command& command, Words words);
 
 /// One end of a list or a sorted set. Redis commands call the front LEFT for a list, and MIN for a
 /// sorted set.

@@ -22,19 +22,6 @@ Bytes lower(BytesView text) {
 // Redis quotes at most this many bytes of an unknown command in its error message.
 constexpr std::size_t shown_bytes = 128;
 
-/// Returns the destination key of a SORT command, which follows its last STORE option.
-std::optional<BytesView> destination_of_sort(Words words) {
-  std::optional<BytesView> key;
-  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
-    if (is_word(words[i], "store")) {
-      key = words[++i];
-    } else if (is_word(words[i], "by") || is_word(words[i], "get")) {
-      ++i;
-    }
-  }
-  return key;
-}
-
 }  // namespace
 
 void Invocation::fail(BytesView error) {
@@ -91,7 +78,8 @@ std::optional<Value> Invocation::string(BytesView key) {
 std::span<const Group> all_groups() {
   static const std::array groups = {
       key_commands(),         string_commands(),     bit_commands(),        hash_commands(),
-      list_commands(),        set_commands(),        sorted_set_commands(), script_commands(),
+      list_commands(),        set_commands(),        sorted_set_commands(), stream_commands(),
+      counter_commands(),     geo_commands(),        dump_commands(),       script_commands(),
       transaction_commands(), connection_commands(), pubsub_commands(),     server_commands(),
   };
   return groups;
@@ -134,6 +122,7 @@ std::optional<Bytes> refusal(Words words) {
 
 std::optional<std::vector<BytesView>> keys_of(const Command& command, Words words) {
   const Keys& keys = command.keys;
+  if (keys.find != nullptr) return keys.find(words);
   std::vector<BytesView> out;
   if (keys.counted_at != 0) {
     const auto at = static_cast<std::size_t>(keys.counted_at);
@@ -151,9 +140,6 @@ std::optional<std::vector<BytesView>> keys_of(const Command& command, Words word
   const int last = keys.last < 0 ? size + keys.last : std::min(keys.last, size - 1);
   for (int i = keys.first; i <= last; i += keys.step) {
     out.push_back(words[static_cast<std::size_t>(i)]);
-  }
-  if (command.name == "sort") {
-    if (const auto destination = destination_of_sort(words)) out.push_back(*destination);
   }
   return out;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/instant.h"
 #include "base/random.h"
 #include "node/redis/formats/keyspace.h"
 #include "node/redis/formats/reply.h"
@@ -16,11 +17,16 @@ namespace coterie::redis {
 /// The name of a command and its arguments, as the client sent them.
 using Words = std::span<const BytesView>;
 
+/// Returns the processor time that the calling thread has used.
+using CpuClock = Duration (*)();
+
 /// The side effects of one request's commands, besides changed data and answers.
 struct Effects {
   /// The messages to publish, encoded as pairs of length-prefixed strings: channel, then message.
   Bytes published;
   std::uint64_t script_steps = 0;  ///< the execution steps that scripts have used so far
+  CpuClock cpu_clock = nullptr;    ///< limits scripts; if it is null, only their steps do
+  Bytes next_try;                  ///< see Answer::next_try
   /// If a command sets this, the whole request fails with this error message and changes nothing.
   std::string_view abort_reason;
 };
@@ -33,6 +39,9 @@ inline constexpr BytesView not_a_number = "ERR value is not a valid float";
 inline constexpr BytesView syntax_error = "ERR syntax error";
 inline constexpr BytesView no_such_key = "ERR no such key";
 inline constexpr BytesView not_positive = "ERR value is out of range, must be positive";
+inline constexpr BytesView between_databases =
+    "ERR a key cannot go to another database in one step, because each database is a bucket of its "
+    "own; use DUMP and RESTORE";
 inline constexpr BytesView string_too_long =
     "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
@@ -46,6 +55,8 @@ struct Invocation {
   /// Set by a blocking command, such as BLPOP, that finds no data. The command answers as if it had
   /// timed out, and the caller may execute it again.
   bool must_wait = false;
+  bool has_waited = false;  ///< see Request::has_waited
+  bool is_in_script = false;
   /// True if commands may treat this register as the whole Redis database. If false, commands that
   /// need all keys, such as DBSIZE, are refused.
   bool is_whole_database = false;
@@ -87,6 +98,13 @@ struct Keys {
   /// For example, `ZUNIONSTORE destination numkeys key...` has counted_at = 2, and first = 1 for
   /// the destination.
   int counted_at = 0;
+  /// If set, it replaces the fields above in keys_of(). They then say only what COMMAND INFO shows.
+  std::optional<std::vector<BytesView>> (*find)(Words words) = nullptr;
+
+  /// Returns true if the command can have keys. A particular call may still have none.
+  [[nodiscard]] constexpr bool are_possible() const {
+    return first != 0 || counted_at != 0 || find != nullptr;
+  }
 };
 
 /// How the replies are combined when a command's keys have different partition keys. Such a command
@@ -133,7 +151,7 @@ constexpr Command data_row(std::string_view name, int arity, std::uint32_t flags
                            Keys keys = one_key, Split split = Split::never) {
   return {.name = name,
           .arity = arity,
-          .flags = keys.counted_at == 0 ? flags : flags | movablekeys,
+          .flags = keys.counted_at == 0 && keys.find == nullptr ? flags : flags | movablekeys,
           .keys = keys,
           .split = split,
           .run = function,
@@ -155,6 +173,10 @@ struct Group {
 [[nodiscard]] Group list_commands();
 [[nodiscard]] Group set_commands();
 [[nodiscard]] Group sorted_set_commands();
+[[nodiscard]] Group stream_commands();
+[[nodiscard]] Group counter_commands();
+[[nodiscard]] Group geo_commands();
+[[nodiscard]] Group dump_commands();
 [[nodiscard]] Group script_commands();
 [[nodiscard]] Group transaction_commands();
 [[nodiscard]] Group connection_commands();

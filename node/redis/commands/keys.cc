@@ -90,9 +90,7 @@ void renamenx(Invocation& call) {
 
 void copy(Invocation& call) {
   for (std::size_t i = 3; i < call.words.size(); ++i) {
-    if (call.has_value(i, "db")) {
-      return call.fail("ERR Copying to another database is not allowed in cluster mode");
-    }
+    if (call.has_value(i, "db")) return call.fail(between_databases);
     if (!call.is(i, "replace")) return call.fail(syntax_error);
   }
   const BytesView from = call.words[1];
@@ -120,6 +118,7 @@ void other_subcommand(Invocation& call, const Bytes& name, const Bytes& usage) {
 BytesView encoding_of(const Value& value) {
   if (value.type == Type::list) return "quicklist";
   if (value.type == Type::sorted_set) return "skiplist";
+  if (value.type == Type::stream) return "stream";
   if (value.type != Type::string) return "hashtable";
   if (read_integer(value.text)) return "int";
   return value.text.size() <= 44 ? "embstr" : "raw";
@@ -203,7 +202,8 @@ constexpr std::array commands = {
              two_keys),
     data_row("copy", -3, write, copy, "Copies a key with its expiry.", two_keys),
     data_row("sort", -2, write | movablekeys, sort_elements,
-             "Returns or stores the elements of a collection in order."),
+             "Returns or stores the elements of a collection in order.",
+             {.first = 1, .last = 1, .find = keys_of_sort}),
     data_row("sort_ro", -2, readonly | movablekeys, sort_elements,
              "Returns the elements of a collection in order."),
     data_row("object", -2, readonly, object, "Describes a key in the terms of Redis.",

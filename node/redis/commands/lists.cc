@@ -66,13 +66,11 @@ void mpop(Invocation& call) {
 
 void move_element(Invocation& call, End from, End to, bool blocks) {
   if (blocks) check_timeout(call, call.words.size() - 1);
+  if (blocks && !key_to_pop(call, call.words.subspan(1, 1), Type::list, true)) return;
   auto source = List::open(call, call.words[1]);
   if (!source) return;
   const std::size_t size = source->size();
-  if (size == 0) {
-    call.must_wait = blocks;
-    return blocks ? call.reply.null_array() : call.reply.null();
-  }
+  if (size == 0) return call.reply.null();
   auto destination = List::open(call, call.words[2]);
   if (!destination) return;
   // Push before popping. If source and destination are the same list, popping first could empty it,

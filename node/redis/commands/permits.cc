@@ -80,7 +80,7 @@ BytesView denial(BytesView permits, const Command& command, Words words) {
     if (may_use_channels(permits, command.name, words)) return {};
     return "NOPERM the user's roles do not allow this command for one of its channels";
   }
-  if (command.keys.first != 0 || command.keys.counted_at != 0 || command.name == "script") {
+  if (command.keys.are_possible() || command.name == "script") {
     if (may_use_keys(permits, command, words)) return {};
     return "NOPERM the user's roles do not allow this command for one of its keys";
   }

@@ -33,21 +33,63 @@ RangeBound read_range_bound(Invocation& call, std::size_t index, RangeBy by) {
   return bound;
 }
 
-/// Counts the members below the bound, and those at the bound if `with_equal` is set.
-std::size_t count_below(const SortedSet& set, RangeBy by, const RangeBound& bound,
-                        bool with_equal) {
-  if (by == RangeBy::score) {
-    constexpr double infinity = std::numeric_limits<double>::infinity();
-    if (with_equal && bound.score == infinity) return set.size();
-    return set.rank({.score = with_equal ? std::nextafter(bound.score, infinity) : bound.score});
+/// Counts the members below the score of the bound, and those at it if `with_equal` is set.
+std::size_t count_below(const SortedSet& set, const RangeBound& bound, bool with_equal) {
+  constexpr double infinity = std::numeric_limits<double>::infinity();
+  if (with_equal && bound.score == infinity) return set.size();
+  return set.rank({.score = with_equal ? std::nextafter(bound.score, infinity) : bound.score});
+}
+
+/// Returns true if `name` is below the bound, or at it and `with_equal` is set.
+bool is_below(BytesView name, const RangeBound& bound, bool with_equal) {
+  if (bound.word == "-" || bound.word == "+") return bound.word == "+";
+  return with_equal ? name <= bound.word.substr(1) : name < bound.word.substr(1);
+}
+
+/// Returns the first rank for which `holds` is false, by a binary search.
+std::size_t first_without(std::size_t size, const auto& holds) {
+  std::size_t low = 0;
+  for (std::size_t high = size; low < high;) {
+    const std::size_t middle = low + (high - low) / 2;
+    holds(middle) ? low = middle + 1 : high = middle;
   }
-  if (bound.word == "-" || set.size() == 0) return 0;
-  if (bound.word == "+") return set.size();
-  Bytes name(bound.word.substr(1));
-  if (with_equal) name += '\0';
-  // Redis defines lexicographic ranges only for sets whose members all have the same score, so use
-  // the first member's score.
-  return set.rank({.score = set.at(0).score, .name = name});
+  return low;
+}
+
+/// Redis walks through sorted sets up to this size, and searches in larger ones. The result differs
+/// only if the names do not rise with the scores.
+constexpr std::size_t walked_members = 128;
+
+Slice ranks_of_names(const SortedSet& set, const RangeBound& start, const RangeBound& stop,
+                     End from) {
+  const auto is_before = [&](std::size_t rank) {
+    return is_below(set.at(rank).name, start, start.is_open);
+  };
+  const auto is_not_after = [&](std::size_t rank) {
+    return is_below(set.at(rank).name, stop, !stop.is_open);
+  };
+  const std::size_t size = set.size();
+  if (size == 0 || is_before(size - 1) || !is_not_after(0)) return {};
+  std::size_t first = 0;
+  std::size_t end = size;
+  const double score = set.at(0).score;
+  if (score == set.at(size - 1).score) {
+    const auto rank_of = [&](const RangeBound& bound, bool with_equal) {
+      return set.rank({score, Bytes(bound.word.substr(1)) + Bytes(with_equal ? 1 : 0, '\0')});
+    };
+    if (start.word != "-") first = rank_of(start, start.is_open);
+    if (stop.word != "+") end = rank_of(stop, !stop.is_open);
+  } else if (size > walked_members) {
+    first = first_without(size, is_before);
+    end = first_without(size, is_not_after);
+  } else if (from == End::front) {
+    while (first < size && is_before(first)) ++first;
+    for (end = first; end < size && is_not_after(end);) ++end;
+  } else {
+    while (end > 0 && !is_not_after(end - 1)) --end;
+    for (first = end; first > 0 && !is_before(first - 1);) --first;
+  }
+  return {.first = first, .count = std::max(end, first) - first};
 }
 
 struct OpenedRange {
@@ -63,15 +105,17 @@ std::optional<OpenedRange> open_range(Invocation& call, std::size_t key_index, R
   RangeBound stop = read_range_bound(call, key_index + 2, by);
   auto set = SortedSet::open(call, call.words[key_index]);
   if (!set) return std::nullopt;
+  if (by != RangeBy::rank && from == End::back) std::swap(start, stop);
   Slice ranks;
   if (by == RangeBy::rank) {
     const std::size_t size = set->size();
     ranks = slice_of(start.rank, stop.rank, size);
     if (from == End::back) ranks.first = size - ranks.end();
+  } else if (by == RangeBy::name) {
+    ranks = ranks_of_names(*set, start, stop, from);
   } else {
-    if (from == End::back) std::swap(start, stop);
-    ranks.first = count_below(*set, by, start, start.is_open);
-    ranks.count = std::max(count_below(*set, by, stop, !stop.is_open), ranks.first) - ranks.first;
+    ranks.first = count_below(*set, start, start.is_open);
+    ranks.count = std::max(count_below(*set, stop, !stop.is_open), ranks.first) - ranks.first;
   }
   return OpenedRange{.set = std::move(*set), .ranks = ranks};
 }

@@ -27,7 +27,7 @@ void execute(const Request& request, Invocation& call) {
 
 }  // namespace
 
-Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
+Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clock) {
   const auto request = decode_request(arguments);
   if (!request) return std::unexpected(request.error());
   Keyspace data(draft);
@@ -43,6 +43,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
   }
   if (request->is_transaction) reply.array(request->commands.size());
   Effects effects;
+  effects.cpu_clock = cpu_clock;
   SmallVector<std::size_t, 16> sizes;
   for (const auto& words : request->commands) {
     const std::size_t before = reply.bytes().size();
@@ -50,6 +51,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
                     .words = words,
                     .reply = reply,
                     .random = random,
+                    .has_waited = request->has_waited,
                     .is_whole_database = request->is_whole_database,
                     .effects = &effects,
                     .permits = request->permits};
@@ -72,6 +74,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments) {
   }
   answer.reply = reply.bytes();
   answer.published = effects.published;
+  if (answer.must_wait) answer.next_try = effects.next_try;
   if (!answer.cut_replies(sizes)) return fail(ErrorCode::internal, "a command gave no answer");
   return encode(answer);
 }

@@ -73,7 +73,12 @@ std::vector<Scored> elements_to_sort(Invocation& call) {
 }  // namespace
 
 void sort_elements(Invocation& call) {
-  const SortOptions options = read_sort_options(call);
+  SortOptions options = read_sort_options(call);
+  // As in Redis, a script or STORE gets the same order from equal sets.
+  if (!options.sorts && (call.is_in_script || options.destination) &&
+      call.data.holds(call.words[1], Type::set)) {
+    options.sorts = options.is_alphabetic = true;
+  }
   // SORT runs on the register of its source key. A STORE key with a different hash tag belongs to
   // another register, so later commands would never find the result.
   if (options.destination && !call.is_whole_database &&
@@ -102,6 +107,19 @@ void sort_elements(Invocation& call) {
     return call.reply.count(chosen.size());
   }
   answer_scored(call.reply, chosen, false);
+}
+
+std::optional<std::vector<BytesView>> keys_of_sort(Words words) {
+  std::vector<BytesView> keys{words[1]};
+  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
+    if (is_word(words[i], "store")) {
+      keys.resize(1);
+      keys.push_back(words[++i]);
+    } else if (is_word(words[i], "by") || is_word(words[i], "get")) {
+      ++i;
+    }
+  }
+  return keys;
 }
 
 }  // namespace coterie::redis

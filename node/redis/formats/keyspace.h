@@ -24,10 +24,10 @@ struct Value {
   std::uint64_t object = 0;  ///< the collection's id, part of its elements' sort keys
 };
 
-/// The elements of one list, set, hash or sorted set. An element is a key and a value, whose
-/// meaning depends on the collection's type. Elements are sorted by key. Removing the last one also
-/// removes the collection's Redis key. Returned views are valid as long as the Draft that was
-/// passed to the constructor.
+/// The elements of one list, set, hash, sorted set or stream. An element is a key and a value,
+/// whose meaning depends on the collection's type. Elements are sorted by key. Removing the last
+/// one also removes the collection's Redis key. Returned views are valid as long as the Draft that
+/// was passed to the constructor.
 class Elements {
  public:
   struct Element {
@@ -78,6 +78,10 @@ class Keyspace {
   explicit Keyspace(registers::Draft& draft) : draft_(draft) {}
 
   [[nodiscard]] std::optional<Value> find(BytesView key) const;
+  [[nodiscard]] bool holds(BytesView key, Type type) const {
+    const auto present = find(key);
+    return present && present->type == type;
+  }
 
   // The next four functions access the Redis keys by index, in the order of their hashes. An
   // expired key may still occupy an index. When find() removes such a key, the indexes of all later

@@ -17,9 +17,15 @@ void Reply::boolean(bool value) {
 }
 
 void Reply::number(double value) {
-  const Bytes text = print_number(value);
+  decimal(print_number(value));
+}
+
+void Reply::verbatim(BytesView format, BytesView text) {
   if (version_ == Version::resp2) return bulk(text);
-  line(',', text);
+  head('=', text.size() + 4);
+  out_ += (Bytes(format.substr(0, 3)) + "   ").substr(0, 3) + ':';
+  out_ += text;
+  out_ += "\r\n";
 }
 
 void Reply::bulk(BytesView bytes) {

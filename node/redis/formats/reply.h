@@ -26,6 +26,13 @@ class Reply {
   void count(std::size_t value) { head(':', value); }
   void boolean(bool value);
   void number(double value);
+  /// Writes a number that the caller has formatted.
+  void decimal(BytesView digits) { version_ == Version::resp2 ? bulk(digits) : line(',', digits); }
+  void big_number(BytesView digits) {
+    version_ == Version::resp2 ? bulk(digits) : line('(', digits);
+  }
+  /// Writes a text for people. `format` has three letters, such as "txt".
+  void verbatim(BytesView format, BytesView text);
   void bulk(BytesView bytes);
   void bulk_or_null(std::optional<BytesView> bytes) { bytes ? bulk(*bytes) : null(); }
   void null();

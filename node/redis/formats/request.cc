@@ -16,9 +16,11 @@ constexpr std::uint8_t format_with_permits = 2;
 constexpr std::uint8_t transaction_bit = 1;
 constexpr std::uint8_t only_reads_bit = 2;
 constexpr std::uint8_t whole_database_bit = 4;
+constexpr std::uint8_t waited_bit = 8;
 // The flag bits of an encoded answer.
 constexpr std::uint8_t must_wait_bit = 1;
 constexpr std::uint8_t aborted_bit = 2;
+constexpr std::uint8_t next_try_bit = 4;  // only for commands that older nodes never send
 
 }  // namespace
 
@@ -29,7 +31,8 @@ Bytes encode(const Request& request) {
   writer.u8(std::to_underlying(request.version));
   writer.u8(static_cast<std::uint8_t>((request.is_transaction ? transaction_bit : 0) |
                                       (request.only_reads ? only_reads_bit : 0) |
-                                      (request.is_whole_database ? whole_database_bit : 0)));
+                                      (request.is_whole_database ? whole_database_bit : 0) |
+                                      (request.has_waited ? waited_bit : 0)));
   writer.u64(request.seed);
   if (request.permits) writer.sized(*request.permits);
   writer.varint(request.watched.size());
@@ -70,6 +73,7 @@ Result<Request> decode_request(BytesView bytes) {
   out.is_transaction = (bits & transaction_bit) != 0;
   out.only_reads = (bits & only_reads_bit) != 0;
   out.is_whole_database = (bits & whole_database_bit) != 0;
+  out.has_waited = (bits & waited_bit) != 0;
   out.seed = reader.u64();
   if (written_as == format_with_permits) out.permits = reader.sized();
   for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
@@ -92,11 +96,13 @@ Bytes encode(const Answer& answer) {
   Bytes out;
   ByteWriter writer(out);
   writer.u8(static_cast<std::uint8_t>((answer.must_wait ? must_wait_bit : 0) |
-                                      (answer.is_aborted ? aborted_bit : 0)));
+                                      (answer.is_aborted ? aborted_bit : 0) |
+                                      (answer.next_try.empty() ? 0 : next_try_bit)));
   writer.varint(answer.replies.size());
   for (const BytesView reply : answer.replies) writer.varint(reply.size());
   writer.sized(answer.reply);
   writer.sized(answer.published);
+  if (!answer.next_try.empty()) writer.sized(answer.next_try);
   return out;
 }
 
@@ -112,6 +118,7 @@ Result<Answer> decode_answer(BytesView bytes) {
   out.is_aborted = (bits & aborted_bit) != 0;
   out.reply = reader.sized();
   out.published = reader.sized();
+  if ((bits & next_try_bit) != 0) out.next_try = reader.sized();
   if (!reader.finished() || !out.cut_replies(sizes)) {
     return fail(ErrorCode::internal, "the owner's answer is malformed");
   }

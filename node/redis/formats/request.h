@@ -37,6 +37,9 @@ struct Request {
   /// the layout `atomic`. If false, all keys of a script must share one hash tag, and
   /// commands such as DBSIZE are refused.
   bool is_whole_database = false;
+  /// True if the blocking command has found no data before. A key that has got another type since
+  /// then is no error, and the client goes on waiting.
+  bool has_waited = false;
   std::uint64_t seed = 0;  ///< the random seed for commands such as SPOP
   std::vector<Watched> watched;
   std::vector<std::vector<BytesView>> commands;
@@ -71,6 +74,9 @@ struct Answer {
   /// The messages that the caller must publish, encoded as pairs of length-prefixed strings:
   /// channel, then message.
   BytesView published = {};
+  /// If this is not empty, it replaces the blocking command in later tries. It is encoded by
+  /// append_command(). XREAD uses it to fix the meaning of "$".
+  BytesView next_try = {};
 
   /// Splits `reply` into the replies to the individual commands, and stores them in `replies`.
   /// `sizes` gives their lengths in bytes. Extra bytes at the start of `reply` are skipped. Returns

@@ -4,8 +4,8 @@
 
 #include "base/codec.h"
 #include "base/redis_limits.h"
+#include "node/redis/commands/subcommands.h"
 #include "node/redis/formats/glob.h"
-#include "node/redis/server/subcommands.h"
 
 namespace coterie::redis {
 namespace {

@@ -6,8 +6,8 @@
 #include <map>
 #include <string>
 
+#include "node/redis/commands/subcommands.h"
 #include "node/redis/keyless/facts.h"
-#include "node/redis/server/subcommands.h"
 #include "ring/token.h"
 
 namespace coterie::redis {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "node/redis/commands/subcommands.h"
 #include "node/redis/formats/glob.h"
 #include "node/redis/keyless/facts.h"
-#include "node/redis/server/subcommands.h"
 
 namespace coterie::redis {
 namespace {
@@ -92,7 +92,7 @@ void write_command_names(CommandList listed, Words filter, Reply& reply) {
 void write_command_keys(Words words, Reply& reply) {
   const Command* command = find_command(words[0]);
   if (command == nullptr) return reply.error("ERR Invalid command specified");
-  if (command->keys.first == 0 && command->keys.counted_at == 0) {
+  if (!command->keys.are_possible()) {
     return reply.error("ERR The command has no key arguments");
   }
   if (refusal(words)) return reply.error("ERR Invalid number of arguments specified for command");

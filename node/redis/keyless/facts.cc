@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "node/redis/commands/server.h"
+#include "node/redis/commands/subcommands.h"
 #include "node/redis/formats/glob.h"
 #include "node/redis/formats/numbers.h"
-#include "node/redis/server/subcommands.h"
 
 namespace coterie::redis {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "base/redis_limits.h"
 #include "node/redis/commands/server.h"
+#include "node/redis/commands/subcommands.h"
 #include "node/redis/lua/script.h"
-#include "node/redis/server/subcommands.h"
 
 namespace coterie::redis {
 

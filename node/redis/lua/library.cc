@@ -7,7 +7,9 @@
 #include <lua.hpp>
 
 #include "base/redis_limits.h"
+#include "node/redis/lua/message_pack.h"
 #include "node/redis/lua/pattern_steps.h"
+#include "node/redis/lua/structs.h"
 
 extern "C" int luaopen_bit(lua_State* state);
 extern "C" int luaopen_cjson(lua_State* state);
@@ -325,6 +327,8 @@ void open_library(lua_State* state, Random& random) {
     lua_setfield(state, -2, each.name);
   }
   open_json(state);
+  open_message_pack(state);
+  open_structs(state);
   close_globals(state);
   lua_settop(state, top);
 }

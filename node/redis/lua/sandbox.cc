@@ -12,18 +12,27 @@ namespace {
 
 constexpr int instructions_a_hook = 100;
 constexpr std::uint64_t steps_an_allocation = 8;
-/// Scripts with large values use up their budget of steps faster, because a single Lua instruction
-/// can compare or concatenate whole strings. If a script's largest allocation is three times this
-/// size, each instruction costs three extra steps.
+/// Reading the clock is slow, so only one call of the hook in so many does it.
+constexpr std::size_t hooks_a_clock = 256;
+/// A single instruction can compare whole strings. So each so many bytes of a script's largest
+/// allocation make it read the clock more often.
 constexpr std::size_t large_value_bytes = 32U << 10;
+constexpr std::string_view out_of_memory = "the script needs too much memory; nothing was changed";
 
 }  // namespace
 
-Sandbox::Sandbox() : state_(lua_newstate(allocate, this)) {
+Sandbox::Sandbox(std::uint64_t spent, CpuClock cpu_clock)
+    : steps_before_(spent),
+      steps_(spent),
+      cpu_clock_(cpu_clock),
+      began_(cpu_clock == nullptr ? Duration() : cpu_clock()),
+      until_clock_(hooks_a_clock),
+      state_(lua_newstate(allocate, this)) {
   check(state_ != nullptr, "an empty interpreter fits into the memory of a script");
   const auto count = [](lua_State* state, lua_Debug* /*where*/) {
     Sandbox& self = of(state);
-    self.spend(instructions_a_hook * (1 + self.largest_bytes_ / large_value_bytes));
+    self.until_clock_ -= std::min(self.until_clock_, 1 + self.largest_bytes_ / large_value_bytes);
+    self.spend(instructions_a_hook);
   };
   lua_sethook(state_, count, LUA_MASKCOUNT, instructions_a_hook);
 }
@@ -51,8 +60,18 @@ bool Sandbox::protect(std::function<void(lua_State*)> work) {
 
 void Sandbox::spend(std::uint64_t steps) {
   if (!exceeded_.empty()) return stop(exceeded_);
+  if (cpu_clock_ != nullptr && until_clock_ == 0) {
+    const auto timed =
+        static_cast<std::uint64_t>((cpu_clock_() - began_) / limits::redis_script_step_time);
+    steps_ = std::max(steps_, steps_before_ + timed);
+    until_clock_ = hooks_a_clock;
+  }
   if (steps > steps_left()) return stop("the script runs for too long; nothing was changed");
   steps_ += steps;
+}
+
+void Sandbox::check_buffer(std::size_t bytes) {
+  if (bytes_ + bytes > limits::redis_script_memory_bytes) stop(out_of_memory);
 }
 
 void Sandbox::stop(std::string_view why) {
@@ -73,7 +92,7 @@ void* Sandbox::allocate(void* self, void* block, std::size_t before, std::size_t
     return nullptr;
   }
   if (after > before && box.bytes_ + (after - before) > limits::redis_script_memory_bytes) {
-    box.exceeded_ = "the script needs too much memory; nothing was changed";
+    box.exceeded_ = out_of_memory;
     if (!box.is_lenient_) return nullptr;
   }
   void* moved = std::realloc(block, after);
@@ -98,6 +117,16 @@ int push_field(lua_State* state, const char* name) {
   lua_pushstring(state, name);
   lua_rawget(state, -2);
   return lua_type(state, -1);
+}
+
+void set_library(lua_State* state, const char* name,
+                 std::initializer_list<std::pair<const char*, int (*)(lua_State*)>> functions) {
+  lua_createtable(state, 0, static_cast<int>(functions.size()));
+  for (const auto& [field, function] : functions) {
+    lua_pushcfunction(state, function);
+    lua_setfield(state, -2, field);
+  }
+  lua_setglobal(state, name);
 }
 
 }  // namespace coterie::redis::lua

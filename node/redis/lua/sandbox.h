@@ -3,22 +3,27 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <string_view>
+#include <utility>
 
 #include "base/bytes.h"
+#include "node/redis/commands/command.h"
 
 struct lua_State;
 
 namespace coterie::redis::lua {
 
-/// A bare Lua interpreter with limits on memory and CPU use. CPU use is counted in steps, because
-/// register functions cannot measure time. One step is roughly one simple Lua instruction.
+/// A bare Lua interpreter with limits on memory and CPU use. CPU use is counted in steps, so that a
+/// script meets the same limit on every machine. One step is roughly one simple Lua instruction.
+/// A clock adds steps only if the work takes much longer than its steps say.
 class Sandbox {
  public:
   /// Copying this many bytes counts as one step.
   static constexpr std::size_t bytes_a_step = 16;
 
-  Sandbox();
+  /// `spent` is the number of steps that earlier scripts of the request have used.
+  explicit Sandbox(std::uint64_t spent = 0, CpuClock cpu_clock = nullptr);
   Sandbox(const Sandbox&) = delete;
   Sandbox& operator=(const Sandbox&) = delete;
   ~Sandbox();
@@ -30,6 +35,10 @@ class Sandbox {
   /// Charges `steps` to the script's step budget. Raises a Lua error if the script has exceeded any
   /// of its limits, now or earlier.
   void spend(std::uint64_t steps);
+  /// Makes the next spend() read the clock. Call this after work of an unknown length.
+  void expect_delay() { until_clock_ = 0; }
+  /// Raises a Lua error if a buffer of this size, outside of Lua, would exceed the memory limit.
+  void check_buffer(std::size_t bytes);
   /// Raises an error that the script cannot catch. `why` must be a literal.
   void stop(std::string_view why);
   /// In lenient mode, an allocation over the memory limit succeeds, and the next spend() raises the
@@ -45,7 +54,11 @@ class Sandbox {
 
   std::size_t bytes_ = 0;
   std::size_t largest_bytes_ = 0;  // the size of the largest allocation so far
-  std::uint64_t steps_ = 0;
+  std::uint64_t steps_before_;     // those of earlier scripts
+  std::uint64_t steps_;
+  CpuClock cpu_clock_;
+  Duration began_;
+  std::size_t until_clock_;  // how many more calls of the hook need not read the clock
   bool is_lenient_ = false;
   std::string_view exceeded_;
   lua_State* state_;
@@ -57,5 +70,8 @@ void push_text(lua_State* state, BytesView text);
 /// Looks up `name` in the table at the top of the Lua stack, bypassing metamethods. Pushes the
 /// value and returns its type.
 int push_field(lua_State* state, const char* name);
+/// Sets a global table of functions.
+void set_library(lua_State* state, const char* name,
+                 std::initializer_list<std::pair<const char*, int (*)(lua_State*)>> functions);
 
 }  // namespace coterie::redis::lua

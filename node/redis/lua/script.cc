@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <expected>
 #include <lua.hpp>
 #include <string>
 #include <utility>
@@ -81,15 +82,21 @@ void execute_stack(lua_State* state, Running& running, Reply& reply) {
     words.push_back(text_at(state, i));
     Sandbox::of(state).spend(steps_a_word + words.back().size() / 4);
   }
+  if (words.size() == 1 && is_word(words[0], "ping")) return reply.status("PONG");
+  if (words.size() == 2 && (is_word(words[0], "ping") || is_word(words[0], "echo"))) {
+    return reply.bulk(words[1]);
+  }
   if (const BytesView error = objection(running, words); !error.empty()) return reply.error(error);
   const Invocation& outer = running.call;
   Invocation inner{.data = outer.data,
                    .words = words,
                    .reply = reply,
                    .random = outer.random,
+                   .is_in_script = true,
                    .is_whole_database = outer.is_whole_database,
                    .effects = outer.effects};
   find_command(words[0])->run(inner);
+  Sandbox::of(state).expect_delay();
   if (outer.data.is_stuck()) Sandbox::of(state).stop("the script uses too much data");
   if (!outer.effects->abort_reason.empty()) Sandbox::of(state).stop(outer.effects->abort_reason);
 }
@@ -100,6 +107,7 @@ int call_command(lua_State* state) {
   Reply reply(running.spoken);
   const std::uint64_t reads = running.call.data.reads();
   execute_stack(state, running, reply);
+  lua_settop(state, 0);  // the arguments may have filled the stack
   Sandbox::of(state).spend(steps_a_record * (running.call.data.reads() - reads));
   BytesView written = reply.bytes();
   Sandbox::of(state).spend(steps_a_command + written.size() / Sandbox::bytes_a_step);
@@ -150,6 +158,27 @@ int confirm_replication(lua_State* state) {
   return 1;
 }
 
+/// Implements redis.set_repl(), which has no effect, because all owners get all writes.
+int ignore_replication(lua_State* state) {
+  const lua_Integer targets = luaL_checkinteger(state, 1);
+  return targets < 0 || targets > 3 ? luaL_error(state, "Invalid replication flags.") : 0;
+}
+
+/// Implements redis.acl_check_cmd(), which says whether the user's roles allow a command.
+int check_roles(lua_State* state) {
+  std::vector<BytesView> words;
+  for (int i = 1; i <= lua_gettop(state); ++i) words.push_back(text_at(state, i));
+  Sandbox::of(state).spend(steps_a_command + steps_a_word * words.size());
+  if (words.empty() || find_command(words[0]) == nullptr) {
+    return luaL_error(state, "Invalid command passed to redis.acl_check_cmd()");
+  }
+  const auto& permits = running_in(state).call.permits;
+  const bool is_allowed =
+      !permits || (!refusal(words) && denial(*permits, *find_command(words[0]), words).empty());
+  lua_pushboolean(state, is_allowed ? 1 : 0);
+  return 1;
+}
+
 /// Records the line at which the script failed, before Lua unwinds the stack.
 int note_line(lua_State* state) {
   lua_Debug where{};
@@ -184,25 +213,75 @@ void set_globals(lua_State* state, Running& running) {
       {"setresp", choose_version},
       {"log", drop_log},
       {"replicate_commands", confirm_replication},
+      {"set_repl", ignore_replication},
+      {"acl_check_cmd", check_roles},
   });
   lua_newtable(state);
   for (const luaL_Reg& each : functions) {
     push_function(state, running, each.func);
     lua_setfield(state, -2, each.name);
   }
-  for (int i = 0; const char* level : {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"}) {
-    lua_pushinteger(state, i++);
-    lua_setfield(state, -2, level);
+  static constexpr auto numbers =
+      std::to_array<std::pair<const char*, int>>({{"LOG_DEBUG", 0},
+                                                  {"LOG_VERBOSE", 1},
+                                                  {"LOG_NOTICE", 2},
+                                                  {"LOG_WARNING", 3},
+                                                  {"REPL_NONE", 0},
+                                                  {"REPL_AOF", 1},
+                                                  {"REPL_SLAVE", 2},
+                                                  {"REPL_REPLICA", 2},
+                                                  {"REPL_ALL", 3},
+                                                  {"REDIS_VERSION_NUM", 0x07'00'00}});
+  for (const auto& [name, number] : numbers) {
+    lua_pushinteger(state, number);
+    lua_setfield(state, -2, name);
   }
+  push_text(state, "7.0.0");
+  lua_setfield(state, -2, "REDIS_VERSION");
   lua_setglobal(state, "redis");
   set_words(state, "KEYS", running.script.keys);
   set_words(state, "ARGV", running.script.arguments);
 }
 
-/// Returns the script's shebang line, such as "#!lua flags=no-writes", or an empty view if it has
-/// none.
-BytesView shebang_of(BytesView text) {
-  return text.starts_with("#!lua") ? text.substr(0, text.find('\n')) : BytesView();
+/// The first line of a script, such as "#!lua flags=no-writes".
+struct Shebang {
+  BytesView line = {};  // empty if the script has none
+  bool only_reads = false;
+};
+
+/// Removes the text up to the next separator from `rest`, and returns it.
+BytesView take_until(BytesView& rest, BytesView separators) {
+  const BytesView part = rest.substr(0, rest.find_first_of(separators));
+  rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+  return part;
+}
+
+std::expected<Shebang, Bytes> shebang_of(BytesView text) {
+  // These flags allow what Coterie always allows, or forbid what it never needs.
+  static constexpr auto ignored =
+      std::to_array<BytesView>({"allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"});
+  const auto refuse = [](BytesView why, BytesView word) {
+    return std::unexpected("ERR " + Bytes(why) + ": " + Bytes(word.substr(0, error_bytes)));
+  };
+  if (!text.starts_with("#!")) return Shebang{};
+  if (!text.contains('\n')) return std::unexpected("ERR Invalid script shebang");
+  Shebang out{.line = text.substr(0, text.find('\n'))};
+  BytesView rest = out.line;
+  if (const BytesView engine = take_until(rest, " \t\r"); engine != "#!lua") {
+    return refuse("Unexpected engine in script shebang", engine);
+  }
+  while (!rest.empty()) {
+    BytesView option = take_until(rest, " \t\r");
+    if (option.empty()) continue;
+    if (!option.starts_with("flags=")) return refuse("Unknown lua shebang option", option);
+    for (take_until(option, "="); !option.empty();) {
+      const BytesView flag = take_until(option, ",");
+      out.only_reads = out.only_reads || flag == "no-writes";
+      if (flag == "no-writes" || std::ranges::count(ignored, flag) != 0) continue;
+      return refuse("Unexpected flag in script shebang", flag);
+    }
+  }
+  return out;
 }
 
 /// Compiles the script and pushes it onto the Lua stack as a function. On failure, returns the
@@ -212,7 +291,9 @@ std::optional<Bytes> compile(lua_State* state, BytesView text) {
   if (text.size() > limits::redis_script_bytes) {
     return failed + "it has more than " + std::to_string(limits::redis_script_bytes) + " bytes";
   }
-  text.remove_prefix(shebang_of(text).size());
+  const auto shebang = shebang_of(text);
+  if (!shebang) return shebang.error();
+  text.remove_prefix(shebang->line.size());
   if (text.starts_with(LUA_SIGNATURE[0])) return failed + "bytecode is not allowed";
   // Stop the garbage collector while compiling. Otherwise it could free the script's name, which
   // the parser of Lua 5.1 still uses but does not protect.
@@ -236,13 +317,17 @@ Bytes describe_failure(lua_State* state, const Running& running) {
 void run_script(Invocation& call, const Script& script) {
   Effects& effects = *call.effects;
   Running running{.call = call, .script = script};
-  if (shebang_of(script.text).contains("no-writes")) running.script.only_reads = true;
+  if (const auto shebang = shebang_of(script.text); shebang && !shebang->line.empty()) {
+    if (script.only_reads && !shebang->only_reads) {
+      return call.reply.error("ERR Can not execute a script with write flag using *_ro command.");
+    }
+    running.script.only_reads = shebang->only_reads;
+  }
   Random random = call.random.fork();
   Reply reply(call.reply.version());
-  Sandbox box;
+  Sandbox box(effects.script_steps, effects.cpu_clock);
   const bool has_ended = box.protect([&](lua_State* state) {
-    box.spend(effects.script_steps + steps_a_start +
-              2 * std::min(script.text.size(), limits::redis_script_bytes));
+    box.spend(steps_a_start + 2 * std::min(script.text.size(), limits::redis_script_bytes));
     push_function(state, running, note_line);
     if (const auto error = compile(state, script.text)) return reply.error(*error);
     set_globals(state, running);

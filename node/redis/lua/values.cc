@@ -57,6 +57,17 @@ void write_table(lua_State* state, Version spoken, Reply& reply, std::size_t dep
   if (has_field(state, "err", LUA_TSTRING)) return reply.error(text_at(state, -1));
   if (has_field(state, "ok", LUA_TSTRING)) return reply.status(text_at(state, -1));
   if (has_field(state, "double", LUA_TNUMBER)) return reply.number(lua_tonumber(state, -1));
+  if (has_field(state, "big_number", LUA_TSTRING)) return reply.big_number(text_at(state, -1));
+  if (has_field(state, "verbatim_string", LUA_TTABLE)) {
+    const int table = lua_gettop(state);
+    if (has_field(state, "format", LUA_TSTRING)) {
+      lua_pushvalue(state, table);
+      if (has_field(state, "string", LUA_TSTRING)) {
+        return reply.verbatim(text_at(state, table + 1), text_at(state, -1));
+      }
+    }
+    lua_settop(state, table - 1);
+  }
   if (has_field(state, "map", LUA_TTABLE)) return write_pairs(state, true, spoken, reply, depth);
   if (has_field(state, "set", LUA_TTABLE)) return write_pairs(state, false, spoken, reply, depth);
   int size = 0;  // an array ends at its first nil

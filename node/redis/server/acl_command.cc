@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/env/mailbox.h"
+#include "node/redis/commands/subcommands.h"
 #include "node/redis/server/acl_rules.h"
-#include "node/redis/server/subcommands.h"
 
 namespace coterie::redis {
 namespace {

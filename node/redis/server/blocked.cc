@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/redis_limits.h"
-#include "node/redis/formats/numbers.h"
+#include "node/redis/commands/arguments.h"
 #include "node/redis/formats/request.h"
 #include "node/redis/server/eventual.h"
 #include "node/redis/server/reader.h"
@@ -17,10 +17,8 @@ void Blocked::start(const Command& command, Words words, Done done) {
   done_ = std::move(done);
   if (const auto planned = plan(words); !planned) return finish(error_reply(planned.error()));
   append_command(words_, words);
-  // An invalid timeout is rejected later, when the command runs. A timeout of more than about 30
-  // years is treated as infinite.
-  const double seconds =
-      read_number(command.keys.counted_at != 0 ? words[1] : words.back()).value_or(0);
+  // A timeout of more than about 30 years is treated as infinite.
+  const double seconds = wait_seconds(command, words).value_or(0);
   if (seconds > 0 && seconds < 1e9) {
     timer_ =
         context_.timers.start(std::chrono::ceil<Duration>(std::chrono::duration<double>(seconds)),
@@ -36,9 +34,10 @@ Refusable<void> Blocked::plan(Words words) {
     add_attempt(route.key.value_or(""), words);
     return {};
   }
-  // The keys are in different registers. A command with a fixed number of keys, such as BLMOVE,
-  // cannot be split into one command per key, so it is refused.
-  if (command_->arity > 0) return std::unexpected(Bytes(cross_slot));
+  // The keys are in different registers. Only a pop can be split into one command per key,
+  // because it takes from a single key. BLMOVE and XREAD are refused.
+  if (command_->arity > 0 || command_->keys.find != nullptr)
+    return std::unexpected(Bytes(cross_slot));
   const auto keys = *keys_of(*command_, words);
   const auto counted_at = static_cast<std::size_t>(command_->keys.counted_at);
   const std::size_t key_at = counted_at + 1;
@@ -66,7 +65,9 @@ void Blocked::add_attempt(BytesView key, Words words) {
 }
 
 void Blocked::attempt(std::size_t index) {
-  auto call = call_for(context_, database_, attempts_[index].where.second, {.version = version_});
+  auto call = call_for(
+      context_, database_, attempts_[index].where.second,
+      {.version = version_, .only_reads = !may_write(*command_), .has_waited = has_waited_});
   call.arguments += attempts_[index].command;
   context_.requests.apply(
       std::move(call), [self = shared_from_this(), index](const Result<wire::ApplyReply>& reply) {
@@ -83,6 +84,7 @@ void Blocked::on_answer(std::size_t index, const Result<wire::ApplyReply>& reply
   }
   timeout_reply_ = answer->reply;
   attempts_[index].seen = reply->revision;
+  if (!answer->next_try.empty()) attempts_[index].command = answer->next_try;
   if (end_ == End::interrupted || end_ == End::abandoned) return finish({});
   if (index + 1 < attempts_.size()) return attempt(index + 1);
   end_ == End::timed_out ? finish(timeout_reply_) : wait();
@@ -95,6 +97,7 @@ bool Blocked::move_to_new_bucket() {
   next->permits = database_.permits;
   database_ = *std::move(next);
   attempts_.clear();
+  has_waited_ = false;
   bytes_ = 0;
   ByteReader reader(words_);
   if (const auto planned = plan(read_command(reader))) {
@@ -106,7 +109,7 @@ bool Blocked::move_to_new_bucket() {
 }
 
 void Blocked::wait() {
-  is_waiting_ = true;
+  is_waiting_ = has_waited_ = true;
   ++context_.own_counters().blocked;
   for (const Attempt& each : attempts_) {
     waits_.add(each.where, ticket_, each.seen, [self = shared_from_this()] {

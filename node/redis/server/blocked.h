@@ -68,6 +68,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   TimerId timer_;
   End end_ = End::none;
   bool is_waiting_ = false;
+  bool has_waited_ = false;
 };
 
 }  // namespace coterie::redis

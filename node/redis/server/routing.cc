@@ -9,7 +9,8 @@ namespace coterie::redis {
 
 Route route_of(const Database& database, const Command& command, Words words) {
   const Keys& row = command.keys;
-  if (row.first == 1 && row.last == 1 && row.counted_at == 0) return {.key = words[1]};
+  if (row.first == 1 && row.last == 1 && row.counted_at == 0 && row.find == nullptr)
+    return {.key = words[1]};
   const auto keys = keys_of(command, words);
   if (!keys || keys->empty()) return {};
   const auto is_apart = [&](BytesView key) { return !database.are_together(keys->front(), key); };

@@ -10,7 +10,7 @@ namespace coterie::redis {
 
 /// Returns true if the command can have keys. A particular call may still have none.
 [[nodiscard]] inline bool takes_keys(const Command& command) {
-  return command.keys.first != 0 || command.keys.counted_at != 0;
+  return command.keys.are_possible();
 }
 
 [[nodiscard]] inline bool may_write(const Command& command) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/local_client_limits.h"
+#include "node/redis/commands/arguments.h"
 #include "node/redis/server/acl_command.h"
 #include "node/redis/server/connection_commands.h"
 
@@ -23,9 +24,9 @@ bool may_be_rewritten(const Command& command) {
   return command.name.starts_with("eval") || command.name == "copy";
 }
 
-bool goes_in_batch(const Command& command) {
+bool goes_in_batch(const Command& command, Words words) {
   if (command.name.starts_with("eval")) return true;
-  return command.run != nullptr && takes_keys(command) && (command.flags & blocking) == 0 &&
+  return command.run != nullptr && takes_keys(command) && !wait_seconds(command, words) &&
          command.name != "watch";
 }
 
@@ -162,7 +163,7 @@ void Session::dispatch(Words words) {
       return refuse(error);
   }
   if (run_in_transaction(*command, words)) return;
-  if (goes_in_batch(*command)) return begin_batch(*command, words);
+  if (goes_in_batch(*command, words)) return begin_batch(*command, words);
   if ((command->flags & blocking) != 0 && takes_keys(*command)) return block(*command, words);
   if (!run_without_keys(*command, words)) begin_batch(*command, words);
 }
@@ -177,7 +178,7 @@ void Session::begin_batch(const Command& first, Words words) {
   while (!batch_->is_full()) {
     const Words next = input_.peek().value_or(Words());
     const Command* command = next.empty() ? nullptr : accepted_command(next);
-    if (command == nullptr || !goes_in_batch(*command)) return;
+    if (command == nullptr || !goes_in_batch(*command, next)) return;
     if (access_ != nullptr && !access_->objection(*command, next).empty()) return;
     pop_command();
     add_to_batch(*command, next);

@@ -8,6 +8,8 @@
 #include "base/redis_limits.h"
 #include "node/redis/commands/list.h"
 #include "node/redis/formats/glob.h"
+#include "ring/redis/dump/dumped.h"
+#include "ring/redis/dump/packed_lists.h"
 #include "tests/unit/redis/commands/session.h"
 
 using namespace coterie;
@@ -196,4 +198,150 @@ TEST_CASE("patterns match any bytes, in bounded time") {
   constexpr std::size_t steps = limits::redis_pattern_steps_a_byte;
   CHECK(matches('*' + Bytes(steps - 1, 'a') + 'b', text + 'b'));
   CHECK_FALSE(matches('*' + Bytes(steps + 1, 'a') + 'b', text + 'b'));
+}
+
+TEST_CASE("the ids of a stream follow the clock, and never go back") {
+  Session session;
+  CHECK(session("xadd s * f 1") == "$9\r\n1000000-0\r\n");
+  session.pass(-5ms);
+  CHECK(session("xadd s * f 2") == "$9\r\n1000000-1\r\n");
+  session.pass(6ms);
+  CHECK(session("xadd s * f 3") == "$9\r\n1000001-0\r\n");
+}
+
+TEST_CASE("a pending entry can be claimed once it has been idle for long enough") {
+  Session session;
+  session("xgroup create s g 0 mkstream");
+  session("xadd s 1 f 1");
+  session("xreadgroup group g ann streams s >");
+  session.pass(999ms);
+  CHECK(session("xclaim s g bob 1000 1 justid") == "*0\r\n");
+  session.pass(1ms);
+  CHECK(session("xclaim s g bob 1000 1 justid") == "*1\r\n$3\r\n1-0\r\n");
+  CHECK(session("xclaim s g eve 1000 1 justid") == "*0\r\n");
+}
+
+TEST_CASE("a consumer gets a long backlog in parts, and each entry once") {
+  Session session;
+  session("xgroup create s g 0 mkstream");
+  std::size_t added = 0;
+  SUBCASE("many entries") {
+    added = limits::redis_delivered_entries + 1;
+    session.run({"eval", "for i = 1, ARGV[1] do redis.call('xadd', KEYS[1], i, 'f', 1) end", "1",
+                 "s", std::to_string(added)});
+  }
+  SUBCASE("large entries") {
+    for (; added < 3; ++added)
+      session.run({"xadd", "s", "*", "f", Bytes(limits::redis_delivered_bytes / 2, 'x')});
+  }
+  const Bytes head = "*1\r\n*2\r\n$1\r\ns\r\n*";
+  CHECK(session("xreadgroup group g c streams s >")
+            .starts_with(head + std::to_string(added - 1) + '\r'));
+  CHECK(session("xreadgroup group g c streams s >").starts_with(head + "1\r"));
+  CHECK(session("xreadgroup group g c streams s 0")
+            .starts_with(head + std::to_string(added - 1) + '\r'));
+  CHECK(session("xpending s g").starts_with("*4\r\n:" + std::to_string(added) + '\r'));
+}
+
+TEST_CASE("the count of a stream's entries does not overflow") {
+  Session session;
+  session("xadd s 1 f 1");
+  session("xsetid s 9 entriesadded 9223372036854775807");
+  session("xadd s * f 1");
+  CHECK(session("xinfo stream s").contains(":9223372036854775807\r"));
+}
+
+TEST_CASE("a listpack of Redis and one of Valkey give the same items") {
+  const Bytes large(16378, 'x');
+  for (const BytesView back_size : {BytesView("\0\xff\xff", 3), BytesView("\x7f\xff")}) {
+    Bytes listpack;
+    ByteWriter writer(listpack);
+    writer.u32(static_cast<std::uint32_t>(large.size() + back_size.size() + 15));
+    writer.u16(2);
+    writer.u8(0xf0);
+    writer.u32(16378);
+    writer.raw(large + Bytes(back_size) + "\x81z\x02\xff");
+    std::vector<Bytes> items;
+    CHECK(dump::read_listpack(listpack, [&items](BytesView item) { items.emplace_back(item); }));
+    CHECK(items == std::vector<Bytes>{large, "z"});
+  }
+}
+
+TEST_CASE("RESTORE reads the ziplists of Redis 6") {
+  // The hash {a: 12, b: -2, c: 300}, with each integer in another form.
+  Bytes dump(
+      "\x0d\x1d\x1d\0\0\0\x18\0\0\0\x06\0"
+      "\0\x01"
+      "a\x03\xfd\x02\x01"
+      "b\x03\xfe\xfe\x03\x01"
+      "c\x03\xc0\x2c\x01\xff",
+      31);
+  seal_dump(dump, 9);
+  Session session;
+  CHECK(session.run({"restore", "h", "0", dump}) == "+OK\r\n");
+  CHECK(session("hmget h a b c") == "*3\r\n$2\r\n12\r\n$2\r\n-2\r\n$3\r\n300\r\n");
+}
+
+TEST_CASE("a stream is stored as the page on formats says") {
+  registers::Draft draft({}, {.now = WallTime(7ms), .key = "key"});
+  const Request request{.commands = {{"xadd", "s", "1-2", "f", "v"},
+                                     {"xgroup", "create", "s", "g", "0"},
+                                     {"xreadgroup", "group", "g", "c", "streams", "s", ">"}}};
+  REQUIRE(run(draft, encode(request)));
+  const Bytes id = Bytes(7, 0) + '\1' + Bytes(7, 0) + '\2';
+  const std::vector<std::pair<Bytes, Bytes>> elements = {{Bytes(1, 0), id + Bytes(16, 0) + '\1'},
+                                                         {'\1' + id, "\2\1f\1v"},
+                                                         {"\2g", id + '\2'},
+                                                         {"\3\1gc", "\7"},
+                                                         {"\4\1g" + id, "\1c\7\1"},
+                                                         {"\5\1g\1c" + id, ""}};
+  REQUIRE(draft.size() == 1 + elements.size());
+  CHECK(draft.at(0).value == Bytes("\6\0", 2));
+  for (std::size_t i = 1; const auto& [key, value] : elements) {
+    CHECK(draft.at(i).sort_key == element_prefix(0) + key);
+    CHECK(draft.at(i++).value == value);
+  }
+}
+
+TEST_CASE("a stream leaves no records behind") {
+  Session session;
+  session("xgroup create s g 0 mkstream");
+  for (int i = 0; i < 250; ++i) session("xadd s * f 1");
+  session("xreadgroup group g ann streams s >");
+  CHECK(session("xtrim s maxlen ~ 20 limit 150") == ":100\r\n");
+  CHECK(session("xtrim s maxlen ~ 20") == ":100\r\n");
+  CHECK(session("xtrim s maxlen ~ 0") == ":50\r\n");
+  session("xgroup destroy s g");
+  CHECK(session.records == 2);  // the head, and the state of the stream
+  session("pexpire s 1");
+  session.pass(1ms);
+  CHECK(session("exists s") == ":0\r\n");
+  CHECK(session.records == 0);
+}
+
+TEST_CASE("a large sorted set whose names rise with its scores has ranges of names") {
+  Session session;
+  for (int i = 100; i < 400; ++i) session.run({"zadd", "z", std::to_string(i), std::to_string(i)});
+  CHECK(session("zlexcount z (150 [250") == ":100\r\n");
+}
+
+TEST_CASE("a search finds the places on both sides of the date line, and on it") {
+  Session session;
+  session("geoadd p 179.99 10 west 180 10 on -179.99 10 east 179 10 far");
+  CHECK(session("geosearch p fromlonlat -179.98 10 byradius 5 km asc") ==
+        "*3\r\n$4\r\neast\r\n$2\r\non\r\n$4\r\nwest\r\n");
+}
+
+TEST_CASE("RESTORE refuses a small dump that unpacks to too much") {
+  // A string in LZF: one byte, and then many copies of 264 bytes.
+  const std::uint32_t copies = limits::redis_restored_bytes / 264 + 1;
+  Bytes dump("\0\xc3\x80", 3);
+  ByteWriter writer(dump);
+  writer.u32_sorted(2 + 3 * copies);
+  writer.u8(0x80);
+  writer.u32_sorted(1 + 264 * copies);
+  writer.raw({"\0x", 2});
+  for (std::uint32_t i = 0; i < copies; ++i) writer.raw({"\xe0\xff\0", 3});
+  seal_dump(dump, 10);
+  CHECK(Session().run({"restore", "k", "0", dump}).contains("too large"));
 }

@@ -29,16 +29,26 @@ constexpr BytesView cheap =
     "smismember s 5 6,spop s 2,srandmember s 2,smove s new 5,sscan s 0,sinter s few,sdiff few s,"
     "sinterstore s s few,sdiffstore s few s,sintercard 2 s s limit 2,zadd z 1 a,zincrby z 9 5,"
     "zrem z 5,zcard z,zscore z 5,zmscore z 5 6,zrank z 5,zrevrank z 5,zcount z 3 inf,"
-    "zlexcount z [1 +,zrange z -9 -5,zrangestore z z 3 5,zrevrange z 3 5,"
-    "zrangebyscore z 0 inf limit 1500 2,zrevrangebyscore z 9 5,zrangebylex z - [1,"
-    "zrevrangebylex z [1 -,zremrangebyrank z 0 -1,zremrangebyscore z 5 6,zremrangebylex z - [0,"
+    "zlexcount n [1 +,zrange z -9 -5,zrangestore z z 3 5,zrevrange z 3 5,"
+    "zrangebyscore z 0 inf limit 1500 2,zrevrangebyscore z 9 5,zrangebylex n - [1,"
+    "zrevrangebylex n [1 -,zremrangebyrank z 0 -1,zremrangebyscore z 5 6,zremrangebylex n - [0,"
     "zpopmin z,zpopmax z 2,zmpop 1 z min,bzpopmin z 0,bzpopmax z 0,bzmpop 0 1 z max,"
     "zrandmember z 2 withscores,zscan z 0,zinter 2 z few,zdiff 2 few z,zinterstore z 2 z few,"
-    "zdiffstore z 2 few z,zintercard 2 z s limit 2";
+    "zdiffstore z 2 few z,zintercard 2 z s limit 2,xadd x maxlen 5 9999 a 1,xtrim x minid 9,xdel x "
+    "5,"
+    "xlen x,xrange x 5 9,xrevrange x + - count 2,xsetid x 9999,xread count 2 streams x 5,"
+    "xreadgroup group g c count 2 streams x 0,xreadgroup group g d count 2 streams x >,"
+    "xgroup destroy x g,xack x g 5,xpending x g,xpending x g 5 + 2 c,xclaim x g d 0 5,"
+    "xautoclaim x g d 0 5 count 2,xinfo stream x,xinfo groups x,pfadd p a,pfcount p,pfmerge p new,"
+    "geoadd z 1 1 a,geopos z 5,geohash z 5,geodist z 5 6,georadius z 1 1 1 m,georadius_ro z 1 1 1 "
+    "m,"
+    "geosearch z frommember 5 byradius 9 m count 2 any,georadiusbymember z 5 9 m count 2 any,"
+    "georadiusbymember_ro z 5 9 m count 2 any,geosearchstore l z fromlonlat 1 1 bybox 1 1 m";
 // These commands read a whole collection.
 constexpr BytesView costly =
     "copy z new,sort l store l,sort_ro z,hgetall h,hkeys h,hvals h,smembers s,sunion s few,"
-    "sunionstore s s few,zunion 2 z s,zunionstore z 2 z s";
+    "sunionstore s s few,zunion 2 z s,zunionstore z 2 z s,dump l,dump z,dump x,xrange x - +,"
+    "xgroup delconsumer x g c,xinfo stream x full count 0";
 
 std::vector<Bytes> parts_of(BytesView text, char separator) {
   std::istringstream stream{Bytes(text)};
@@ -60,16 +70,22 @@ class Filled {
  public:
   Filled(int elements, std::size_t page_bytes) : page_bytes_(page_bytes) {
     registers::Draft draft({}, {.page_bytes = page_bytes, .key = "key"});
-    Bytes singles, pairs;
+    Bytes singles, pairs, ties;
     for (int i = 0; i < elements; ++i) {
       const Bytes word = ' ' + std::to_string(i);
       singles += word;
+      ties += " 0" + word;
       pairs.append(word).append(word);
     }
-    for (const Bytes& line : {"rpush l" + singles, "sadd s" + singles, "hset h" + pairs,
-                              "zadd z" + pairs, Bytes("set t 12"), Bytes("sadd few 5 a")}) {
+    for (const Bytes& line :
+         {"rpush l" + singles, "sadd s" + singles, "hset h" + pairs, "zadd z" + pairs,
+          "zadd n" + ties, Bytes("set t 12"), Bytes("sadd few 5 a")}) {
       answer_to(draft, line);
     }
+    answer_to(draft, "pfadd p b");
+    answer_to(draft, "xgroup create x g 0 mkstream");
+    for (int i = 0; i < elements; ++i) answer_to(draft, "xadd x " + std::to_string(i + 1) + " a 1");
+    answer_to(draft, "xreadgroup group g c count " + std::to_string(elements - 3) + " streams x >");
     draft.finish();
     Register contents = draft.close({.counter = 1});
     for (const HeldPage& held : contents.held) pages[held.page.number] = held.record;
@@ -117,7 +133,8 @@ TEST_CASE("every command on data ends, whichever page is missing") {
     tried.insert(parts_of(line, ' ')[0]);
   }
   for (const Group& group : {key_commands(), string_commands(), bit_commands(), hash_commands(),
-                             list_commands(), set_commands(), sorted_set_commands()}) {
+                             list_commands(), set_commands(), sorted_set_commands(),
+                             stream_commands(), counter_commands(), geo_commands()}) {
     for (const Command& each : group.commands)
       CHECK_MESSAGE(tried.contains(Bytes(each.name)), Bytes(each.name));
   }

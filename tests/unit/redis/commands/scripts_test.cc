@@ -63,6 +63,9 @@ TEST_CASE("a script that exceeds a limit fails as a whole") {
            "local t = {} for i = 1, 60 do t = {t, t} end cjson.encode(t)",
            "local t = {('x'):rep(1e3)} for i = 1, 60 do t = {t, t} end return t",
            "local t = {} t[1] = t return t",
+           "local t = {} for i = 1, 9 do t[i] = t end cmsgpack.pack(t)",
+           "local s, t = ('x'):rep(1e6), {} for i = 1, 100 do t[i] = s end cmsgpack.pack(t)",
+           "while true do struct.size((' '):rep(1e4)) end",
        }) {
     CAPTURE(script);
     CHECK(evaluated(script).ends_with("nothing was changed"));
@@ -82,6 +85,31 @@ TEST_CASE("ordinary work fits into the limits of a script") {
   CHECK(evaluated("local n = 0 for i = 1, 1e6 do n = n + 1 end return n") == ":1000000\r\n");
   CHECK(evaluated("local t = {} for w in ('word,'):rep(1e4):gmatch('[^,]+') do table.insert(t, w) "
                   "end table.sort(t) return #cjson.decode(cjson.encode(t))") == ":10000\r\n");
+}
+
+TEST_CASE("a script may pass a command as many arguments as unpack() gives") {
+  std::vector<Bytes> words{"eval", "return redis.call('rpush', KEYS[1], unpack(ARGV))", "1", "k"};
+  words.resize(words.size() + 7997, "item");
+  CHECK(Session().run(words) == ":7997\r\n");
+}
+
+TEST_CASE("a script gets the members of a set in order, even with BY nosort") {
+  CHECK(evaluated("redis.call('sadd', KEYS[1], 'd', 'b', 'e', 'a', 'c') "
+                  "return table.concat(redis.call('sort', KEYS[1], 'by', 'nosort'))") ==
+        "$5\r\nabcde\r\n");
+}
+
+TEST_CASE("a script whose commands take long ends early") {
+  static Duration used;
+  const auto outcome = [](const char* script) {
+    registers::Draft draft({}, {.key = "key"});
+    const auto slow_clock = [] { return used += std::chrono::milliseconds(10); };
+    return run(draft, encode(Request{.commands = {{"eval", script, "1", "k"}}}), slow_clock);
+  };
+  CHECK(outcome("for i = 1, 10 do redis.call('bitcount', KEYS[1]) end"));
+  const auto ended = outcome("for i = 1, 200 do redis.call('bitcount', KEYS[1]) end");
+  REQUIRE_FALSE(ended);
+  CHECK(ended.error().message.contains("too long"));
 }
 
 TEST_CASE("the steps of a pattern count only the parts that Lua reaches") {

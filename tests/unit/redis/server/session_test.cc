@@ -110,6 +110,54 @@ TEST_CASE("a blocking command takes its first key with data, or ends at its time
   CHECK(rig("") == "*-1 ");
 }
 
+TEST_CASE("a waiting pop outlives a key of another type") {
+  for (const Bytes pop : {"BLPOP {a}1 {a}2 0\n", "BLMOVE {a}1 {a}2 LEFT LEFT 0\n"}) {
+    Rig rig;
+    CHECK(rig(pop, 2).empty());
+    CHECK(rig("SET {a}1 text\n") == "+OK ");
+    CHECK(rig("", 2).empty());
+    CHECK(rig(pop, 3).starts_with("-WRONGTYPE"));
+    CHECK(rig("DEL {a}1\nRPUSH {a}1 x\n") == ":1 :1 ");
+    CHECK(rig("", 2).ends_with("$1 x "));
+  }
+}
+
+TEST_CASE("XREAD with $ gets all entries that were added after it began") {
+  Rig rig;
+  CHECK(rig("XADD {a}s 1 f old\n") == "$3 1-0 ");
+  CHECK(rig("XREAD BLOCK 1500 STREAMS {a}s {a}t $ $\n", 2).empty());
+  SUBCASE("also if another key wakes it first") {
+    CHECK(rig("SET {a}t text\n") == "+OK ");
+    CHECK(rig("XADD {a}s 2 f a\nXADD {a}s 3 f b\n") == "$3 2-0 $3 3-0 ");
+    CHECK(rig("", 2) == "*1 *2 $4 {a}s *2 *2 $3 2-0 *2 $1 f $1 a *2 $3 3-0 *2 $1 f $1 b ");
+  }
+  SUBCASE("or it ends at its timeout") {
+    rig.timers.advance(1499ms);
+    CHECK(rig("", 2).empty());
+    rig.timers.advance(1ms);
+    CHECK(rig("", 2) == "*-1 ");
+  }
+}
+
+TEST_CASE("the waiting consumers of a group get each entry once, and do not wake each other") {
+  Rig rig;
+  CHECK(rig("XGROUP CREATE s g $ MKSTREAM\n") == "+OK ");
+  CHECK(rig("XREADGROUP GROUP g ann BLOCK 0 STREAMS s >\n", 2).empty());
+  CHECK(rig("XREADGROUP GROUP g bob BLOCK 0 STREAMS s >\n", 3).empty());
+  CHECK(rig.requests->sent < 10);
+  CHECK(rig("XADD s 1 f a\n") == "$3 1-0 ");
+  CHECK(rig("", 2) == "*1 *2 $1 s *1 *2 $3 1-0 *2 $1 f $1 a ");
+  CHECK(rig("", 3).empty());
+  SUBCASE("until the group is destroyed") {
+    CHECK(rig("XGROUP DESTROY s g\n") == ":1 ");
+    CHECK(rig("", 3).starts_with("-NOGROUP"));
+  }
+  SUBCASE("until the stream is deleted") {
+    CHECK(rig("DEL s\n") == ":1 ");
+    CHECK(rig("", 3).starts_with("-UNBLOCKED"));
+  }
+}
+
 TEST_CASE("a blocked client follows its database through a restore, and ends with it") {
   Rig rig;
   CHECK(rig("BLPOP a b 9\n", 2).empty());

@@ -1,9 +1,10 @@
 #pragma once
 
+#include <expected>
 #include <initializer_list>
 #include <string_view>
 
-#include "node/redis/server/context.h"
+#include "node/redis/commands/command.h"
 
 namespace coterie::redis {
 

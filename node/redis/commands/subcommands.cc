@@ -1,4 +1,4 @@
-#include "node/redis/server/subcommands.h"
+#include "node/redis/commands/subcommands.h"
 
 #include <cctype>
 
@@ -11,6 +11,12 @@ Bytes in_capitals(BytesView name) {
   return out;
 }
 
+std::unexpected<Bytes> refusing_subcommand(BytesView error) {
+  Reply reply(Version::resp2);
+  reply.error(error);
+  return std::unexpected(reply.take());
+}
+
 }  // namespace
 
 std::expected<std::string_view, Bytes> choose_subcommand(const Command& command, Words words,
@@ -18,13 +24,13 @@ std::expected<std::string_view, Bytes> choose_subcommand(const Command& command,
   for (const auto& [name, arity] : known) {
     if (!is_word(words[1], name)) continue;
     if (arity < 0 ? std::ssize(words) >= -arity : std::ssize(words) == arity) return name;
-    return std::unexpected(error_reply("ERR wrong number of arguments for '" + Bytes(command.name) +
-                                       "|" + Bytes(name) + "' command"));
+    return refusing_subcommand("ERR wrong number of arguments for '" + Bytes(command.name) + "|" +
+                               Bytes(name) + "' command");
   }
   const Bytes family = in_capitals(command.name);
   if (!is_word(words[1], "help")) {
-    return std::unexpected(error_reply("ERR unknown subcommand '" + Bytes(words[1].substr(0, 128)) +
-                                       "'. Try " + family + " HELP."));
+    return refusing_subcommand("ERR unknown subcommand '" + Bytes(words[1].substr(0, 128)) +
+                               "'. Try " + family + " HELP.");
   }
   Reply reply(Version::resp2);
   reply.array(known.size());
