@@ -160,8 +160,8 @@ struct Unpacker {
     if (code == 0xc2 || code == 0xc3) return lua_pushboolean(state, code == 0xc3 ? 1 : 0);
     if (code >= 0xca && code <= 0xd3) return lua_pushnumber(state, number(code));
     if (code >= 0xdc) return push_table(bits(code % 2 == 0 ? 2 : 4), code < 0xde, depth);
-    if (code < 0xd9) luaL_error(state, "Bad data format in input.");
-    push_text(state, take(bits(std::size_t{1} << (code - 0xd9))));
+    if (code >= 0xd9) return push_text(state, take(bits(std::size_t{1} << (code - 0xd9))));
+    luaL_error(state, "Bad data format in input.");
   }
 };
 

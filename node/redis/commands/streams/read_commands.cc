@@ -111,8 +111,9 @@ std::optional<StreamId> start_of(Invocation& call, const ReadOptions& options, s
 }
 
 std::size_t bytes_in(const Stream::Entry& entry) {
+  constexpr std::size_t framing_bytes = 16;  // of each field in the reply
   std::size_t bytes = 0;
-  for (const BytesView field : entry.fields) bytes += sizeof field + field.size();
+  for (const BytesView field : entry.fields) bytes += framing_bytes + field.size();
   return bytes;
 }
 
