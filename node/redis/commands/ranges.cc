@@ -33,7 +33,7 @@ RangeBound read_range_bound(Invocation& call, std::size_t index, RangeBy by) {
   return bound;
 }
 
-/// Counts the members below the score of the bound, and those at it if `with_equal` is set.
+/// Counts the members whose score is below the bound's. `with_equal` also counts equal scores.
 std::size_t count_below(const SortedSet& set, const RangeBound& bound, bool with_equal) {
   constexpr double infinity = std::numeric_limits<double>::infinity();
   if (with_equal && bound.score == infinity) return set.size();

@@ -14,8 +14,8 @@ constexpr int instructions_a_hook = 100;
 constexpr std::uint64_t steps_an_allocation = 8;
 /// Reading the clock is slow, so only one call of the hook in so many does it.
 constexpr std::size_t hooks_a_clock = 256;
-/// A single instruction can compare whole strings. So each so many bytes of a script's largest
-/// allocation make it read the clock more often.
+/// A single instruction can compare whole strings. So a script reads the clock more often if its
+/// largest allocation exceeds this size.
 constexpr std::size_t large_value_bytes = 32U << 10;
 constexpr std::string_view out_of_memory = "the script needs too much memory; nothing was changed";
 

@@ -44,7 +44,7 @@ class Format {
     return std::nullopt;
   }
 
-  /// Turns the bytes of a number from the order of the format to little-endian, or back.
+  /// Converts a number's bytes between little-endian and the byte order that the format names.
   [[nodiscard]] Bytes ordered(Bytes bytes) const {
     if (is_big_endian_) std::ranges::reverse(bytes);
     return bytes;
