@@ -1,4 +1,5 @@
-// Any dump is refused or read within the memory limit, and what was read survives another dump.
+// The reader refuses a dump, or reads it within the memory limit. If the value is then dumped and
+// read again, it is the same.
 
 #include <cstddef>
 #include <cstdint>

@@ -74,8 +74,8 @@ void announce_restore(const Options& options, const Backups& backups,
 
 enum class Staged : std::uint8_t { by_this_run, by_other_runs };
 
-/// Deletes staging buckets. Those of the restore `run` have it in their names. Returns the exit
-/// code.
+/// Deletes the staging buckets of this restore, or of all others. This restore's buckets have
+/// `run` in their names. Returns the exit code.
 int delete_staging_buckets(const Options& options, const std::string& run, Staged which) {
   const auto asked = ask(options, buckets_path);
   if (!asked) return asked.error();

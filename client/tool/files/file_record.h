@@ -17,7 +17,7 @@ struct FileRecord {
   /// Empty, unless the fields above are Redis data. Then it says how that is stored
   /// (redis_lines.h).
   std::string stored{};
-  /// When the Redis key expires of which this record is an element. 0 means never.
+  /// For an element of a Redis collection: when the collection's key expires. 0 means never.
   std::uint64_t owner_expires_ms = 0;
 
   bool operator==(const FileRecord&) const = default;

@@ -14,7 +14,7 @@ namespace message_pack {
 namespace {
 
 constexpr std::uint64_t steps_an_item = 8;
-/// As in Redis, deeper tables are packed as nil. That also ends a table that contains itself.
+/// As in Redis, a table below this depth is packed as nil. So a cyclic table cannot loop for ever.
 constexpr int packed_depth = 16;
 
 /// Writes a code, and then the lowest `bytes` bytes of `bits`, the highest first.

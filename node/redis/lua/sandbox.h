@@ -14,9 +14,9 @@ struct lua_State;
 
 namespace coterie::redis::lua {
 
-/// A bare Lua interpreter with limits on memory and CPU use. CPU use is counted in steps, so that a
-/// script meets the same limit on every machine. One step is roughly one simple Lua instruction.
-/// A clock adds steps only if the work takes much longer than its steps say.
+/// A bare Lua interpreter with limits on memory and CPU use. CPU use is counted in steps. One step
+/// is roughly one simple Lua instruction. Slow work is also charged by its processor time
+/// (limits::redis_script_step_time), so a slow machine may refuse a script that a fast one runs.
 class Sandbox {
  public:
   /// Copying this many bytes counts as one step.

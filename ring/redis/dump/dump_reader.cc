@@ -25,8 +25,8 @@ constexpr BytesView unknown_form =
     "ERR Bad data format: Coterie cannot store this kind of value, such as a hash whose fields "
     "expire, a stream of Redis 8, or the data of a module";
 
-/// Reads the parts of a dump, and counts the memory that they take. After the first error, all
-/// reads return zeros and empty texts.
+/// Reads the parts of a dump, and counts the memory that they take. It keeps the first
+/// error. After an error, texts are empty and repeat() stops.
 class Source {
  public:
   Source(BytesView body, std::size_t most_bytes) : bytes(body), room_(most_bytes) {}

@@ -50,8 +50,8 @@ void write_lengths(ByteWriter& writer, StreamId id) {
   write_length(writer, id.sequence);
 }
 
-/// A listpack of entries begins with their number, the number of deleted ones, and the names that
-/// entries may leave out. Ids are differences from the first id.
+/// Packs stream entries. The listpack begins with the number of entries, the number of deleted
+/// entries, and the field names of the first entry. Each id is stored relative to the first id.
 Bytes listpack_of(std::span<const DumpedStream::Entry> entries) {
   ListpackWriter list;
   const DumpedStream::Entry& first = entries.front();

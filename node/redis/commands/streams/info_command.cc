@@ -31,7 +31,7 @@ void describe_progress(Reply& reply, const Stream& stream, const ConsumerGroup& 
   read < 0 ? reply.null() : reply.integer(added - read);
 }
 
-/// Writes two fields: the number of pending entries, and the first of them.
+/// Writes two fields: the number of pending entries, and a list of the first `most` of them.
 void describe_pending(Reply& reply, const ConsumerGroup& group, std::optional<BytesView> consumer,
                       std::size_t most) {
   const Slice places = group.pending_in({}, consumer);

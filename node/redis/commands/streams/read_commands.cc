@@ -173,7 +173,8 @@ std::optional<std::vector<Stream::Entry>> read_stream(Invocation& call, const Re
   return entries;
 }
 
-/// Makes the later tries of an XREAD that waits use today's last id in place of "$".
+/// Replaces each "$" with the stream's current last id, for the later tries of a waiting XREAD.
+/// Otherwise each try would skip the entries that were added since the try before it.
 void fix_last_ids(Invocation& call, const ReadOptions& options,
                   std::span<const std::optional<StreamId>> starts) {
   if (std::ranges::count(options.ids, "$") == 0) return;

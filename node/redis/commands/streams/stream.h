@@ -112,7 +112,7 @@ class Stream {
   /// The stream must exist.
   ConsumerGroup add_group(BytesView name, const ConsumerGroup::Progress& progress);
 
-  /// Returns true if an entry may have been deleted that follows `id` or is that entry.
+  /// Returns true if XDEL may have removed an entry with this id or a higher one.
   [[nodiscard]] bool has_gaps_from(StreamId id) const;
   /// Returns how many entries were ever added up to `id`, or -1 if deletes hide that.
   [[nodiscard]] std::int64_t added_through(StreamId id) const;
