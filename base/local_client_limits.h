@@ -11,6 +11,8 @@ namespace coterie::limits {
 inline constexpr std::size_t local_arrived_bytes = 64U << 20;
 /// The timeout for the first attempt of a request.
 inline constexpr auto local_try_time = std::chrono::seconds(2);
+/// Each attempt of a transaction gets this much more time for each further partition key.
+inline constexpr auto local_key_time = std::chrono::milliseconds(1);
 /// A local client stops retrying a failed request this long after the first attempt.
 inline constexpr auto local_retry_time = std::chrono::seconds(10);
 /// A request that waits until a register changes, as for BLPOP, is answered after this time at the

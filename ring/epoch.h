@@ -57,6 +57,8 @@ struct EpochContents {
   /// The revisions of a new linearizable bucket begin above this number. Deleting a bucket raises
   /// the number, so that a key's revision cannot go backwards in a re-created bucket.
   std::uint64_t next_revision_base = 0;
+  /// True if all members know transactions over several partition keys. It is never cleared.
+  bool has_transactions = false;
 
   /// Returns the number of copies per partition after the changes in progress have finished. It
   /// differs from `replicas` only during a resize, which always covers all partitions.

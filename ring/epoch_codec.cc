@@ -20,7 +20,9 @@ constexpr std::uint16_t format_raised = 3;
 // The format version for epochs during a resize, or after a bucket was deleted or restored.
 constexpr std::uint16_t format_deleted = 4;
 // The format version for epochs in which a bucket has Redis settings.
-constexpr std::uint16_t format = 5;
+constexpr std::uint16_t format_redis = 5;
+// The format version for epochs that allow transactions. It has the same fields as the last one.
+constexpr std::uint16_t format = 6;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -31,7 +33,8 @@ void write(ByteWriter& writer, const Id128<Tag>& id) {
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
-  if (has_redis_settings(contents.buckets)) return format;
+  if (contents.has_transactions) return format;
+  if (has_redis_settings(contents.buckets)) return format_redis;
   const bool is_resizing = contents.new_replicas() != contents.replicas;
   if (is_resizing || contents.highest_deleted_bucket != BucketId{}) return format_deleted;
   const bool is_restored = std::ranges::any_of(
@@ -126,7 +129,7 @@ Bytes encode_contents(const EpochContents& contents) {
   for (const Bucket& bucket : contents.buckets) {
     write(writer, bucket, version >= format_raised);
     if (version >= format_deleted) writer.varint(bucket.revision_base);
-    if (version < format) continue;
+    if (version < format_redis) continue;
     writer.u8(std::to_underlying(bucket.redis_layout));
     writer.varint(bucket.redis_database ? *bucket.redis_database + 1ULL : 0);
   }
@@ -185,6 +188,7 @@ class Decoder {
 
   void read_head() {
     format_ = reader_.u16();
+    out_.has_transactions = format_ >= format;
     out_.number.lineage = reader_.u32();
     out_.number.number = reader_.u64();
     out_.cluster = read_id<ClusterId>();
@@ -259,7 +263,7 @@ class Decoder {
     bucket.durability = static_cast<Durability>(durability);
     bucket.resolver = static_cast<Resolver>(resolver);
     bucket.default_ttl = std::chrono::milliseconds(ttl_ms);
-    return format_ == format ? read_redis_settings(bucket) : Result<void>();
+    return format_ >= format_redis ? read_redis_settings(bucket) : Result<void>();
   }
 
   Result<void> read_redis_settings(Bucket& bucket) {

@@ -29,6 +29,9 @@ Result<void> check_constants(const Epoch& base, const Epoch& next) {
   if (next.replicas() != base.replicas() && next.replicas() != base.new_replicas()) {
     return refuse_next("replicas change only when a resize finishes");
   }
+  if (base.contents().has_transactions && !next.contents().has_transactions) {
+    return refuse_next("transactions cannot be turned off");
+  }
   return {};
 }
 

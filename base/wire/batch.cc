@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/hash.h"
 #include "base/limits.h"
+#include "base/transaction_limits.h"
 
 namespace coterie::wire {
 namespace {
@@ -62,7 +64,29 @@ Result<void> check_step(const Step& step) {
   return {};
 }
 
+Result<Batch> read_steps(ByteReader& reader, std::size_t most) {
+  if (reader.u8() != format) return malformed("the batch");
+  const std::uint64_t count = reader.varint();
+  if (count > most) {
+    return fail(ErrorCode::too_large, "a batch may have " + std::to_string(most) + " steps");
+  }
+  if (count == 0 || count > reader.left() / step_least) return malformed("the batch");
+  Batch out;
+  out.steps.reserve(count);
+  for (std::uint64_t i = 0; i < count; ++i) {
+    out.steps.push_back(read_batch_step(reader));
+    if (auto good = check_step(out.steps.back()); reader.ok() && !good) {
+      return std::unexpected(good.error());
+    }
+  }
+  return out;
+}
+
 }  // namespace
+
+bool is_better_home(BytesView one, BytesView other) {
+  return std::pair(hash64(one), one) < std::pair(hash64(other), other);
+}
 
 bool Batch::only_reads() const {
   return std::ranges::all_of(steps, [](const Step& step) { return step.action == Action::read; });
@@ -83,6 +107,12 @@ Bytes encode(const Batch& batch) {
     writer.u64(static_cast<std::uint64_t>(step.amount));
     writer.varint(step.time_to_live_ms);
   }
+  return out;
+}
+
+Bytes encode(const Transact& transact) {
+  Bytes out = encode(transact.batch);
+  for (const BytesView key : transact.partition_keys) ByteWriter(out).sized(key);
   return out;
 }
 
@@ -147,22 +177,25 @@ Result<RangeReply> decode_range_reply(BytesView bytes) {
 
 Result<Batch> decode_batch(BytesView bytes) {
   ByteReader reader(bytes);
-  if (reader.u8() != format) return malformed("the batch");
-  const std::uint64_t count = reader.varint();
-  if (count > limits::batch_steps) {
-    return fail(ErrorCode::too_large,
-                "a batch may have " + std::to_string(limits::batch_steps) + " steps");
-  }
-  if (count > reader.left() / step_least) return malformed("the batch");
-  Batch out;
-  out.steps.reserve(count);
-  for (std::uint64_t i = 0; i < count; ++i) {
-    out.steps.push_back(read_batch_step(reader));
-    if (auto good = check_step(out.steps.back()); reader.ok() && !good) {
-      return std::unexpected(good.error());
+  auto out = read_steps(reader, limits::batch_steps);
+  if (out && !reader.finished()) return malformed("the batch");
+  return out;
+}
+
+Result<Transact> decode_transact(BytesView bytes) {
+  ByteReader reader(bytes);
+  auto batch = read_steps(reader, limits::transaction_keys);
+  if (!batch) return std::unexpected(batch.error());
+  Transact out{.partition_keys = {}, .batch = *std::move(batch)};
+  while (reader.ok() && out.partition_keys.size() < out.batch.steps.size()) {
+    const BytesView key = out.partition_keys.emplace_back(reader.sized());
+    if (reader.ok() && (key.empty() || key.size() > limits::register_key_bytes)) {
+      return fail(key.empty() ? ErrorCode::invalid_argument : ErrorCode::too_large,
+                  "a partition key of a linearizable bucket must have 1 to " +
+                      std::to_string(limits::register_key_bytes) + " bytes");
     }
   }
-  if (!reader.finished() || count == 0) return malformed("the batch");
+  if (!reader.finished()) return malformed("the transaction");
   return out;
 }
 

@@ -57,6 +57,20 @@ struct Batch {
   [[nodiscard]] bool only_reads() const;
 };
 
+/// The name of the function that runs a Transact.
+inline constexpr BytesView transact_function = "transact";
+
+/// A batch whose steps have partition keys of their own, all in one bucket. The answer is a
+/// BatchReply.
+struct Transact {
+  std::vector<BytesView> partition_keys;  ///< one for each step
+  Batch batch;                            ///< at most limits::transaction_keys steps
+};
+
+/// Returns true if a transaction over both partition keys is sent to the first. The choice depends
+/// on the keys alone, so that a retry meets the first attempt, and rivals meet at one coordinator.
+[[nodiscard]] bool is_better_home(BytesView one, BytesView other);
+
 /// The state of a record after its step. If the batch was not applied, the state before the batch.
 struct StepResult {
   bool is_present = false;
@@ -95,12 +109,14 @@ struct RangeReply {
 };
 
 [[nodiscard]] Bytes encode(const Batch& batch);
+[[nodiscard]] Bytes encode(const Transact& transact);
 [[nodiscard]] Bytes encode(const RangeRead& range);
 [[nodiscard]] Bytes encode(const RangeReply& reply);
 [[nodiscard]] Bytes encode(const BatchReply& reply);
 /// These functions decode what encode() wrote. The decoded values point into `bytes`. Errors:
 /// corrupt; too_large (too many steps, or a key that is too long).
 [[nodiscard]] Result<Batch> decode_batch(BytesView bytes);
+[[nodiscard]] Result<Transact> decode_transact(BytesView bytes);
 [[nodiscard]] Result<BatchReply> decode_batch_reply(BytesView bytes);
 [[nodiscard]] Result<RangeRead> decode_range(BytesView bytes);
 [[nodiscard]] Result<RangeReply> decode_range_reply(BytesView bytes);

@@ -38,10 +38,15 @@ inline constexpr std::size_t large_frame_bytes = 256U << 20;
 /// The node's gossip has its name.
 inline constexpr std::uint64_t node_name_feature = 16384;
 
+/// The node takes part in transactions over several partition keys, and can read the epochs and
+/// registers that they leave.
+inline constexpr std::uint64_t transactions_feature = 32768;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
-    redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature;
+    redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature |
+    transactions_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

@@ -281,7 +281,9 @@ void Control::note_copies(const WeakCopies& copies) {
   const auto partitions = epochs_.newest()->partitions();
   gossip_.note_unsure(mark_partitions(copies.unsure, partitions),
                       mark_partitions(copies.without_votes, partitions));
-  if (is_member() && !restored()) fences_.look(copies);
+  if (!is_member() || restored()) return;
+  fences_.look(copies);
+  orders_.look_at_versions();
 }
 
 void Control::order(topology::Order order, Answered done) {

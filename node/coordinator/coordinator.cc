@@ -56,7 +56,8 @@ void Coordinator::apply(const Request& request, BytesView key, const wire::Apply
                   .bucket = request.bucket,
                   .partition = request.placement.partition,
                   .key = key,
-                  .apply = apply},
+                  .apply = apply,
+                  .has_transactions = request.has_transactions},
                  now);
 }
 
@@ -162,8 +163,9 @@ void Coordinator::on_time(const Now& now) {
         is_hedge ? scans_.on_hedge(parts, now) : scans_.on_deadline(parts.operation, now);
         break;
       case Kind::apply:
-        is_hedge ? applies_.on_late(parts.operation, now)
-                 : applies_.on_deadline(parts.operation, now);
+        if (parts.purpose == Purpose::overdue) applies_.on_look(parts.operation, now);
+        if (parts.purpose == Purpose::hedge) applies_.on_late(parts.operation, now);
+        if (!is_hedge) applies_.on_deadline(parts.operation, now);
         break;
     }
   }

@@ -46,6 +46,7 @@ class Coordinator {
     const Placement& placement;
     /// If true, the cursor that a scan returns must not reveal keys of other buckets.
     bool hides_other_buckets = false;
+    bool has_transactions = false;  ///< see EpochContents::has_transactions
   };
 
   /// These functions serve a put, a get and a scan. Each call leads to exactly one reply() or
@@ -63,6 +64,12 @@ class Coordinator {
   /// Brings all owners of a register up to date with its newest contents.
   void repair(PartitionId partition, BytesView key, const Now& now) {
     applies_.repair(partition, key, now);
+  }
+
+  /// Handles the answer to Outbox::send_errand().
+  void on_errand(std::uint64_t id, const registers::Errand& errand, const Result<BytesView>& answer,
+                 const Now& now) {
+    applies_.on_errand(id, errand, answer, now);
   }
 
   /// Wakes the requests that wait for a change of this register. Call this when this node's copy of

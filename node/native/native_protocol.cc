@@ -38,8 +38,10 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
 /// old owners serve requests until it finishes.
 std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epoch) {
   const bool hides_changes = epoch->is_resizing() || needs_deletion_support(epoch->contents());
-  if (!hides_changes && !has_redis_settings(epoch->buckets())) return epoch;
+  const bool has_more = has_redis_settings(epoch->buckets()) || epoch->contents().has_transactions;
+  if (!hides_changes && !has_more) return epoch;
   EpochContents contents = epoch->contents();
+  contents.has_transactions = false;
   contents.highest_deleted_bucket = {};
   contents.next_revision_base = 0;
   for (Bucket& bucket : contents.buckets) {

@@ -2,34 +2,54 @@
 
 #include <algorithm>
 #include <ranges>
+#include <tuple>
 #include <utility>
 
 #include "base/limits.h"
+#include "node/registers/transactions/other_drafts.h"
 
 namespace coterie::registers {
 namespace {
 
+using Role = Function::Role;
+using State = Queued::State;
+
+Role role_of(const Call& call) {
+  return call.function == nullptr ? Role::plain : call.function->role;
+}
+
 /// Returns the error of a call's earlier run, if that run exceeded a limit at this revision. Such a
 /// run takes long. If each phase of a round repeated it, a rival would always interrupt the round.
-const Error* known_excess(const Draft& draft, const Answer* earlier) {
-  const bool is_known = earlier != nullptr && earlier->revision == draft.revision() &&
-                        !earlier->result && earlier->result.error().code == ErrorCode::too_large;
+const Error* known_excess(const Draft& draft, const std::optional<Answer>& earlier) {
+  const bool is_known = earlier && earlier->revision == draft.revision() && !earlier->result &&
+                        earlier->result.error().code == ErrorCode::too_large;
   return is_known ? &earlier->result.error() : nullptr;
 }
 
-Result<Bytes> run_function(Draft& draft, const Call& call, const Answer* earlier) {
+/// Runs a call's function as one change. Returns nullopt if it has missed another register or one
+/// of its pages. The writes of a member then stay, so that the next members guess well.
+std::optional<Result<Bytes>> run_function(Draft& draft, OtherDrafts& others, const Queued& each) {
+  const Call& call = each.call;
   draft.set_revision_base(call.revision_base);
-  const Error* excess = known_excess(draft, earlier);
+  const Error* known = each.refusal ? &*each.refusal : known_excess(draft, each.answer);
   auto result =
-      excess != nullptr ? std::unexpected(*excess) : call.function->run(draft, call.arguments);
+      known != nullptr ? std::unexpected(*known) : call.function->run(draft, call.arguments);
   const std::size_t kept_bytes = result && !call.only_reads ? result->size() : 0;
   if (auto fits = draft.check_change(kept_bytes); !fits) result = std::unexpected(fits.error());
-  if (!result || draft.is_stuck()) draft.undo();
-  bool is_kept = !call.only_reads && (draft.has_written() || call.is_retry);
+  if (auto fits = others.check_change(); !fits) result = std::unexpected(fits.error());
+  const bool is_guess = others.is_guessing();
+  if (!result || draft.is_stuck() || (is_guess && each.state != State::member)) {
+    draft.undo();
+    others.undo();
+  }
+  const bool has_written = draft.has_written() || others.has_written();
+  bool is_kept = !call.only_reads && (has_written || call.is_retry);
 #ifdef COTERIE_PLANT_FORGOTTEN_FAILURE  // a bug planted on purpose, which a test must find
-  is_kept = is_kept && draft.has_written();
+  is_kept = is_kept && has_written;
 #endif
   draft.finish();
+  others.finish();
+  if (is_guess) return std::nullopt;
   if (is_kept) draft.outcomes().remember(call.id, draft.revision(), result);
   return result;
 }
@@ -44,17 +64,19 @@ Error lack_of_room(const Call& call) {
 }
 
 /// Executes a call. For a retry of a change that was already executed, returns the saved result.
-/// `earlier` is the call's answer in the last run of the round, or null.
-Answer run_once(Draft& draft, const Call& call, const Answer* earlier) {
+/// Returns nullopt if the call needs its function, and that may not run or has missed something.
+std::optional<Answer> run_once(Draft& draft, OtherDrafts& others, const Queued& each,
+                               bool may_run) {
+  const Call& call = each.call;
   Answer answer{.request = call.request};
   Outcomes& outcomes = draft.outcomes();
   if (call.function != nullptr && call.function->name == goodbye_function) {
     outcomes.end(call.id.high);
-    return {call.request, draft.revision(), call.function->run(draft, call.arguments)};
+    return Answer{call.request, draft.revision(), call.function->run(draft, call.arguments)};
   }
   if (!call.only_reads) {
     if (auto known = outcomes.find(call.id)) {
-      return {call.request, known->revision, std::move(known->result)};
+      return Answer{call.request, known->revision, std::move(known->result)};
     }
     outcomes.forget(call.id.high, call.answered_through);
     outcomes.make_room(call.id);
@@ -65,78 +87,266 @@ Answer run_once(Draft& draft, const Call& call, const Answer* earlier) {
     answer.result = std::unexpected(lack_of_room(call));
     answer.is_refused = true;
   } else if (call.function != nullptr) {
-    answer.result = run_function(draft, call, earlier);
+    auto result = may_run ? run_function(draft, others, each) : std::nullopt;
+    if (!result) return std::nullopt;
+    answer.result = *std::move(result);
   }
   answer.revision = draft.revision();
   return answer;
 }
 
+/// Returns what orders transactions: the lower one is older, and wins.
+std::pair<std::uint64_t, std::uint64_t> age_of(const RegisterLock& lock) {
+  return {lock.priority, lock.holder};
+}
+
+bool waits_as(const Queued& each, Role role) {
+  return each.is_in_round && each.state == State::own && role_of(each.call) == role;
+}
+
 }  // namespace
 
+/// The state of one run().
+struct Calls::Run {
+  Draft& draft;
+  std::size_t answer_bytes = 0;
+  bool has_answers = false;
+  bool must_propose = false;
+
+  void execute(Queued& each, OtherDrafts& others, bool may_run) {
+    auto answer = run_once(draft, others, each, may_run);
+    // If the call lacked a page, its answer means nothing.
+    each.answer = draft.is_stuck() ? std::nullopt : std::move(answer);
+    if (!each.answer) return;
+    has_answers = true;
+    if (each.call.was_sent_again && !each.call.only_reads) draft.outcomes().pin(each.call.id.high);
+    if (each.answer->result) answer_bytes += each.answer->result->size();
+  }
+
+  /// Limits how much one Paxos round changes, because all changed pages travel inside the
+  /// register's record. Above the limit, further writes wait for the next round. Reads can change
+  /// pages too, by removing expired records, so they also wait if this round has already changed
+  /// the register.
+  [[nodiscard]] bool is_full_for(const Call& call) {
+    const bool holds_too_much = draft.pages().held_bytes() > limits::register_round_bytes &&
+                                (!call.only_reads || draft.is_changed());
+    must_propose = must_propose || holds_too_much;
+    const std::size_t memory = draft.pages().work_bytes() + answer_bytes;
+    return holds_too_much || (has_answers && memory > limits::register_change_bytes);
+  }
+};
+
+void Calls::add(Call call) {
+  calls_.push_back({.call = std::move(call)});
+  is_due_ = true;
+}
+
 bool Calls::drop(RequestNumber request) {
-  const auto at = std::ranges::find(calls_, request, &Call::request);
+  const auto at = std::ranges::find(calls_, request, [](auto& each) { return each.call.request; });
   if (at == calls_.end()) return false;
-  const bool may_have_run = at->is_retry;
-  if (static_cast<std::size_t>(at - calls_.begin()) < in_round_) --in_round_;
+  const bool may_have_run = at->call.is_retry;
+  is_due_ = is_due_ || at->state == State::member;
   calls_.erase(at);
-  std::erase_if(answers_, [request](const Answer& answer) { return answer.request == request; });
   return may_have_run;
 }
 
-std::uint64_t Calls::default_time_to_live_ms() const {
-  const auto newest = std::ranges::find(calls_.rbegin(), calls_.rend(), false, &Call::only_reads);
-  return newest == calls_.rend() ? 0 : newest->default_time_to_live_ms;
+bool Calls::is_finished() const {
+  return calls_.empty() && borrower_.is_finished() && unsent_.empty() && errands_in_flight_ == 0;
 }
 
-bool Calls::run(Draft& draft) {
-  const std::vector<Answer> before = std::exchange(answers_, {});
-  bool must_propose = false;
-  std::size_t answer_bytes = 0;
-  for (std::size_t i = 0; i < in_round_ && !draft.is_stuck(); ++i) {
-    const Call& call = calls_[i];
-    // Limit how much one Paxos round changes, because all changed pages travel inside the
-    // register's record. Above the limit, further writes wait for the next round. Reads can change
-    // pages too, by removing expired records, so they also wait if this round has already changed
-    // the register.
-    const bool holds_too_much = draft.pages().held_bytes() > limits::register_round_bytes &&
-                                (!call.only_reads || draft.is_changed());
-    must_propose = must_propose || holds_too_much || call.repairs;
-    const std::size_t memory = draft.pages().work_bytes() + answer_bytes;
-    if (holds_too_much || (i > 0 && memory > limits::register_change_bytes)) {
-      in_round_ = i;
-      break;
-    }
-    const bool has_run = i < before.size() && before[i].request == call.request;
-    answers_.push_back(run_once(draft, call, has_run ? &before[i] : nullptr));
-    if (call.was_sent_again && !call.only_reads) draft.outcomes().pin(call.id.high);
-    if (answers_.back().result) answer_bytes += answers_.back().result->size();
-    if (draft.is_stuck()) answers_.pop_back();  // it lacked a page, so it means nothing
+std::uint64_t Calls::default_time_to_live_ms() const {
+  for (const Queued& each : calls_ | std::views::reverse) {
+    if (!each.call.only_reads) return each.call.default_time_to_live_ms;
   }
-  return must_propose || draft.is_changed();
+  return 0;
+}
+
+void Calls::begin_round() {
+  is_in_round_ = has_work();
+  is_due_ = false;
+  for (Queued& each : calls_) each.is_in_round = true;
+  borrower_.begin_round();
+}
+
+// The order of the steps keeps anybody from starving. When a lock goes, all who have waited for it
+// run before the next transaction takes it. A commit that is ready comes before its settlement.
+Calls::Next Calls::run(Draft& draft) {
+  Run run{.draft = draft};
+  is_cut_ = false;
+  borrower_.begin_run();
+  run_passing(run);
+  if (!run_members(run)) return Next::again;
+  run_plain(run);
+  run_settling(run);
+  run_locking(run);
+  const bool must_confirm = borrower_.end_run(draft, calls_);
+  if (run.must_propose || draft.is_changed()) return Next::propose;
+  const bool is_unsure = doubts_lock_ && draft.marks().lock;
+  return run.has_answers || must_confirm || is_unsure ? Next::confirm : Next::end;
+}
+
+void Calls::run_own(Run& run, Queued& each, bool may_run) {
+  static const Sights none;
+  if (run.draft.is_stuck()) return;
+  OtherDrafts others(run.draft, borrower_.home(), none);
+  run.execute(each, others, may_run);
+  each.needs = others.needs();
+}
+
+void Calls::run_passing(Run& run) {
+  for (Queued& each : calls_) {
+    if (waits_as(each, Role::passing)) run_own(run, each, true);
+  }
+}
+
+/// Runs the calls of a loan that is ready. Returns false if they have spoiled the draft.
+bool Calls::run_members(Run& run) {
+  const Sights* sights = borrower_.lend(run.draft);
+  if (sights == nullptr || run.draft.is_stuck()) return true;
+  OtherDrafts others(run.draft, borrower_.home(), *sights);
+  bool has_run = false;
+  for (Queued& each : calls_) {
+    if (each.state != State::member) continue;
+    is_cut_ = is_cut_ || run.is_full_for(each.call) ||
+              others.finished_bytes() > limits::register_round_bytes;
+    if (is_cut_) {
+      each.answer.reset();
+      continue;
+    }
+    run.execute(each, others, true);
+    if (run.draft.is_stuck()) return true;
+    has_run = true;
+  }
+  return !has_run || borrower_.commit(run.draft, others, calls_);
+}
+
+void Calls::run_plain(Run& run) {
+  const bool is_locked = run.draft.marks().lock.has_value();
+  const bool holds_writes = borrower_.holds_back_writes(run.draft.now_ms());
+  for (Queued& each : calls_) {
+    if (!waits_as(each, Role::plain)) continue;
+    const Call& call = each.call;
+    run.must_propose = run.must_propose || call.repairs;
+    is_cut_ = is_cut_ || run.is_full_for(call);
+    if (is_cut_) {
+      each.answer.reset();
+      each.needs.clear();
+      continue;
+    }
+    bool may_run = !is_locked && (call.only_reads || !holds_writes);
+#ifdef COTERIE_PLANT_READS_PASS_LOCKS  // a bug planted on purpose, which a test must find
+    may_run = may_run || call.only_reads;
+#endif
+    run_own(run, each, may_run);
+  }
+}
+
+void Calls::run_settling(Run& run) {
+  for (Queued& each : calls_) {
+    if (!waits_as(each, Role::settling)) continue;
+    const auto doubt = read_doubt(each.call.arguments);
+    if (doubt && !doubt->is_urgent && borrower_.is_at_work(doubt->holder, run.draft.now_ms())) {
+      each.answer = {.request = each.call.request, .result = Bytes()};
+    } else {
+      run_own(run, each, true);
+    }
+  }
+}
+
+/// Gives the lock to the oldest transaction that asks for it, unless an older one waits here.
+void Calls::run_locking(Run& run) {
+  std::vector<std::pair<RegisterLock, Queued*>> askers;
+  for (Queued& each : calls_) {
+    if (!waits_as(each, Role::locking)) continue;
+    askers.emplace_back(read_lock(each.call.arguments).value_or(RegisterLock{}), &each);
+  }
+  if (askers.empty()) return;
+  std::ranges::stable_sort(askers, {}, [](const auto& asker) { return age_of(asker.first); });
+  const std::uint64_t rival = borrower_.oldest_waiting(calls_, run.draft);
+  for (const auto& [terms, each] : askers) {
+    const auto& lock = run.draft.marks().lock;
+    run_own(run, *each, lock ? lock->holder == terms.holder : terms.priority <= rival);
+  }
 }
 
 void Calls::on_proposed() {
-  for (std::size_t i = 0; i < in_round_; ++i) {
-    Call& call = calls_[i];
-    if (call.only_reads || answers_[i].is_refused) continue;
-    call.is_retry = true;
-    call.was_proposed = true;
+  borrower_.on_proposed();
+  for (Queued& each : calls_) {
+    if (each.call.only_reads || !each.answer || each.answer->is_refused) continue;
+    each.call.is_retry = true;
+    each.call.was_proposed = true;
   }
 }
 
 std::vector<Answer> Calls::end_round() {
-  calls_.erase(calls_.begin(), calls_.begin() + static_cast<std::ptrdiff_t>(in_round_));
-  in_round_ = 0;
-  return std::exchange(answers_, {});
+  is_in_round_ = false;
+  doubts_lock_ = false;
+  const bool has_ended_loan = borrower_.end_round(calls_);
+  bool has_repaired = false;
+  std::vector<Answer> answers;
+  std::erase_if(calls_, [&](Queued& each) {
+    if (each.state != State::own || !each.answer) return false;
+    has_repaired = has_repaired || each.call.repairs;
+    answers.push_back(*std::move(each.answer));
+    return true;
+  });
+  is_due_ = is_due_ || is_cut_ || has_ended_loan;
+  if (borrower_.form_loan(calls_)) is_due_ = true;
+  const auto& lock = borrower_.seen().lock;
+  if (lock && (has_repaired || !calls_.empty())) meet_lock(*lock);
+  return answers;
+}
+
+void Calls::meet_lock(const RegisterLock& lock) {
+  const RegisterLock* own = borrower_.locking_terms();
+  bool is_urgent = own != nullptr && age_of(*own) < age_of(lock);
+  for (const Queued& each : calls_) {
+    if (role_of(each.call) != Role::locking) continue;
+    const auto terms = read_lock(each.call.arguments);
+    is_urgent = is_urgent || (terms && age_of(*terms) < age_of(lock));
+  }
+  settler_.meet(borrower_.home(), lock, is_urgent, borrower_.seen_ms(), unsent_);
+}
+
+Errands Calls::take_errands() {
+  borrower_.send(unsent_);
+  errands_in_flight_ += unsent_.size();
+  return std::exchange(unsent_, {});
+}
+
+void Calls::on_errand(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms) {
+  --errands_in_flight_;
+  if (errand.kind != Errand::Kind::settle) {
+    if (borrower_.on_answer(errand, answer, now_ms)) is_due_ = true;
+  } else if (answer && !answer->empty()) {
+    settler_.on_settled(errand.holder);
+    add({.function = &function_of(Errand::Kind::unlock),
+         .arguments = Bytes(*answer),
+         .only_reads = true});
+  } else {
+    settler_.on_put_off(errand.holder, now_ms);
+  }
+}
+
+void Calls::look_again() {
+  if (calls_.empty()) return;
+  is_due_ = true;
+  doubts_lock_ = true;
+  borrower_.resume();
 }
 
 void Calls::describe(ByteWriter& writer) const {
   writer.varint(calls_.size());
-  for (const Call& call : calls_) {
-    writer.varint(call.request);
-    writer.u8(call.is_retry ? 1 : 0);
+  for (const Queued& each : calls_) {
+    writer.varint(each.call.request);
+    writer.u8(static_cast<std::uint8_t>(
+        (each.call.is_retry ? 1 : 0) | (each.is_in_round && is_in_round_ ? 2 : 0) |
+        std::to_underlying(each.state) << 2 | each.failed_looks << 4));
   }
-  writer.varint(in_round_);
+  writer.u8(has_work() ? 1 : 0);
+  writer.u8(doubts_lock_ ? 1 : 0);
+  borrower_.describe(writer);
+  settler_.describe(writer);
 }
 
 }  // namespace coterie::registers

@@ -4,77 +4,78 @@
 #include <vector>
 
 #include "base/codec.h"
-#include "node/registers/functions.h"
+#include "node/registers/call.h"
+#include "node/registers/transactions/borrower.h"
+#include "node/registers/transactions/settlements.h"
 
 namespace coterie::registers {
 
-/// Identifies a client request. The caller chooses the number.
-using RequestNumber = std::uint64_t;
-
-/// A function that a client wants to run on the records of one partition key.
-struct Call {
-  RequestNumber request = 0;
-  const Function* function = nullptr;
-  Bytes arguments;
-  /// Identifies a call that may write, and stays the same across retries. `high` identifies the
-  /// client, and `low` is the client's sequence number for the call.
-  RequestId id;
-  /// The client has received the answers to all its calls up to and including this sequence number,
-  /// so the register need not store those answers any longer.
-  std::uint64_t answered_through = 0;
-  std::uint64_t default_time_to_live_ms = 0;
-  std::uint64_t revision_base = 0;  ///< all revisions in the bucket are above this number
-  bool only_reads = false;
-  /// True if an earlier attempt of this call may have been executed. The register then stores the
-  /// answer even if the call writes nothing. If the earlier attempt turns up later, it gets that
-  /// stored answer instead of being executed.
-  bool is_retry = false;
-  /// If true, the register's newest contents are sent to all owners even if nothing changes.
-  /// `function` may then be null.
-  bool repairs = false;
-  /// True if the client or a node has sent the call more than once (Outcomes::pin()).
-  bool was_sent_again = false;
-  /// True if this coordinator has sent the owners a register in which the call is executed.
-  bool was_proposed = false;
-};
-
-struct Answer {
-  RequestNumber request = 0;
-  std::uint64_t revision = 0;
-  Result<Bytes> result;
-  /// True if the call did not run, because the register has no room for its answer.
-  bool is_refused = false;
-};
-
 /// The unanswered calls on one register, in the order of their arrival. A *round* is one attempt to
-/// decide several calls together. The first calls are in the current round, and the others wait.
+/// decide several calls together. A call that meets a lock, or needs other registers, stays for a
+/// later round. Nothing is remembered of such a run.
 class Calls {
  public:
-  void add(Call call) { calls_.push_back(std::move(call)); }
+  Calls() = default;
+  /// `first_holder` must be random, because the names of this register's loans count up from it.
+  Calls(Bytes partition_key, std::uint64_t first_holder)
+      : borrower_(std::move(partition_key), first_holder) {}
+
+  void add(Call call);
   /// Forgets a call. Returns true if it may have been executed, or may still be executed.
   bool drop(RequestNumber request);
-  [[nodiscard]] bool empty() const { return calls_.empty(); }
+  /// Returns true if a round can get something done.
+  [[nodiscard]] bool has_work() const { return (is_due_ || is_in_round_) && !is_finished(); }
+  /// Returns true if no call waits, and no transaction is left to clean up.
+  [[nodiscard]] bool is_finished() const;
   /// Returns the bucket's default time to live, taken from the newest call that may write.
   [[nodiscard]] std::uint64_t default_time_to_live_ms() const;
 
+  /// What must happen after a run.
+  enum class Next : std::uint8_t {
+    end,      ///< nothing depends on the draft, so the round can end at once
+    confirm,  ///< the owners must confirm that the draft began with the newest contents
+    propose,  ///< the owners must accept the draft
+    again,    ///< the draft is spoiled; run() must be called with a fresh one
+  };
   /// Starts a round: selects all calls that are waiting now, so that run() executes them together
   /// as one change of the register.
-  void begin_round() { in_round_ = calls_.size(); }
+  void begin_round();
   /// Runs the calls that begin_round() selected, and keeps their answers. If a size limit is
-  /// reached, the remaining calls wait for the next round. Returns true if the owners must accept
-  /// `draft` before any call is answered.
-  [[nodiscard]] bool run(Draft& draft);
+  /// reached, the remaining calls wait for the next round.
+  [[nodiscard]] Next run(Draft& draft);
   /// Marks the writing calls of the current round as possibly executed. Call it when the result of
   /// the last run() is sent to the owners.
   void on_proposed();
   /// Removes the calls that the last run() executed, and returns their answers.
   [[nodiscard]] std::vector<Answer> end_round();
+
+  /// Returns the calls to make on other registers. Each must get one on_errand(), in a later event.
+  [[nodiscard]] Errands take_errands();
+  void on_errand(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms);
+  /// Makes another round due. Call this now and then while calls wait between rounds.
+  void look_again();
   void describe(ByteWriter& writer) const;
 
  private:
-  std::vector<Call> calls_;
-  std::size_t in_round_ = 0;
-  std::vector<Answer> answers_;
+  struct Run;
+
+  void run_passing(Run& run);
+  [[nodiscard]] bool run_members(Run& run);
+  void run_plain(Run& run);
+  void run_settling(Run& run);
+  void run_locking(Run& run);
+  void run_own(Run& run, Queued& each, bool may_run);
+  void meet_lock(const RegisterLock& lock);
+
+  std::vector<Queued> calls_;
+  Borrower borrower_;
+  Settler settler_;
+  Errands unsent_;
+  std::size_t errands_in_flight_ = 0;
+  bool is_due_ = false;  // true if something has happened since the last round began
+  bool is_in_round_ = false;
+  bool is_cut_ = false;       // true if the last run has left calls out because of its size
+  bool doubts_lock_ = false;  // true if the lock may be only in this node's outdated copy
 };
 
 }  // namespace coterie::registers

@@ -4,8 +4,21 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
+#include "base/codec.h"
+#include "node/registers/transactions/other_drafts.h"
+
 namespace coterie::registers {
 namespace {
+
+/// The kinds of entries in a journal. The numbers are stored (docs/reference/storage-formats.md).
+enum class Write : std::uint8_t { put = 1, erase = 2, clear = 3, finish = 4 };
+
+ByteWriter begin_entry(Bytes& journal, Write kind) {
+  ByteWriter writer(journal);
+  writer.u8(std::to_underlying(kind));
+  return writer;
+}
 
 /// Returns the smallest key that sorts after all keys with this prefix, or empty bytes if there is
 /// none.
@@ -22,6 +35,7 @@ Draft::Draft(Register base, const Options& options)
       floor_(options.floor),
       default_time_to_live_ms_(options.default_time_to_live_ms),
       no_room_(options.no_room),
+      home_(options.home),
       register_(std::move(base)),
       pages_(register_, {.key = options.key,
                          .floor = options.floor,
@@ -29,6 +43,7 @@ Draft::Draft(Register base, const Options& options)
                          .source = options.source}),
       tree_(pages_, options.page_bytes),
       outcomes_(register_.clients, now_ms()) {
+  if (home_ != nullptr || marks().lock) return;
   for (std::size_t i = 0; i < limits::register_step; ++i) {
     if (pages_.held_bytes() + pages_.work_bytes() > limits::register_round_bytes) break;
     const auto entry = tree_.expired(now_ms());
@@ -39,8 +54,28 @@ Draft::Draft(Register base, const Options& options)
   undo();
 }
 
+Draft& Draft::other(BytesView partition_key) {
+  check(others_ != nullptr, "a function that uses other registers runs through Calls");
+  return others_->open(partition_key);
+}
+
+bool Draft::announce(BytesView partition_key) {
+  check(others_ != nullptr, "a function that uses other registers runs through Calls");
+  return others_->announce(partition_key);
+}
+
+void Draft::note_lookup(BytesView sort_key) {
+  ++(home_ == nullptr ? reads_ : home_->reads_);
+  if (home_ != nullptr && is_stuck()) tree_.probe(sort_key);
+}
+
+void Draft::note_write() {
+  has_written_ = true;
+  ++writes_;
+}
+
 std::optional<RegisterEntry> Draft::get(BytesView sort_key) {
-  ++reads_;
+  note_lookup(sort_key);
   const auto entry = tree_.find(sort_key);
   if (!entry || entry->expires_ms == 0 || entry->expires_ms > now_ms()) return entry;
   expire(*entry);
@@ -48,12 +83,12 @@ std::optional<RegisterEntry> Draft::get(BytesView sort_key) {
 }
 
 RegisterEntry Draft::at(std::size_t index) {
-  ++reads_;
+  ++(home_ == nullptr ? reads_ : home_->reads_);
   return tree_.at(index);
 }
 
 std::size_t Draft::position(BytesView sort_key) {
-  ++reads_;
+  note_lookup(sort_key);
   return tree_.position(sort_key);
 }
 
@@ -63,14 +98,20 @@ void Draft::put(BytesView sort_key, BytesView value, std::uint64_t expires_ms, B
                    .message = "a record of a linearizable bucket may have at most " +
                               std::to_string(limits::register_bytes) + " bytes"});
   }
+  if (home_ != nullptr && is_stuck()) tree_.probe(sort_key);
   if (is_stuck()) return;
   tree_.put({.sort_key = pages_.keep(sort_key),
              .revision = next_revision(),
              .expires_ms = expires_ms,
              .value = pages_.keep(value),
              .owns = pages_.keep(owns)});
-  has_written_ = true;
-  ++writes_;
+  note_write();
+  if (home_ == nullptr) return;
+  ByteWriter entry = begin_entry(journal_, Write::put);
+  entry.sized(sort_key);
+  entry.varint(expires_ms);
+  entry.sized(value);
+  entry.sized(owns);
 }
 
 bool Draft::remove(BytesView sort_key) {
@@ -87,14 +128,45 @@ void Draft::remove_range(BytesView from, BytesView to) {
 void Draft::clear() {
   if (size() == 0) return;
   tree_.clear();
-  has_written_ = true;
-  ++writes_;
+  note_write();
+  if (home_ != nullptr) begin_entry(journal_, Write::clear);
 }
 
 void Draft::erase(BytesView from, BytesView to) {
   tree_.remove(from, to);
-  has_written_ = true;
-  ++writes_;
+  note_write();
+  if (home_ == nullptr) return;
+  ByteWriter entry = begin_entry(journal_, Write::erase);
+  entry.sized(from);
+  entry.sized(to);
+}
+
+void Draft::replay(BytesView journal, std::uint64_t revision) {
+  ByteReader reader(journal);
+  while (reader.ok() && reader.left() > 0 && !is_stuck()) {
+    const auto kind = static_cast<Write>(reader.u8());
+    if (kind == Write::put) {
+      tree_.put({.sort_key = reader.sized(),
+                 .revision = revision,
+                 .expires_ms = reader.varint(),
+                 .value = reader.sized(),
+                 .owns = reader.sized()});
+    } else if (kind == Write::erase) {
+      const BytesView from = reader.sized();
+      tree_.remove(from, reader.sized());
+    } else if (kind == Write::clear) {
+      tree_.clear();
+    } else {
+      register_.revision = std::max(register_.revision, revision++);
+    }
+    is_stuck() ? tree_.undo() : pages_.finish();
+    is_changed_ = true;
+  }
+}
+
+TransactionMarks& Draft::change_marks() {
+  is_changed_ = true;
+  return register_.marks;
 }
 
 void Draft::expire(const RegisterEntry& entry) {
@@ -129,10 +201,13 @@ void Draft::finish() {
   if (!std::exchange(has_written_, false)) return;
   register_.revision = next_revision();
   is_changed_ = true;
+  if (home_ != nullptr) begin_entry(journal_, Write::finish);
+  finished_journal_ = journal_.size();
 }
 
 void Draft::undo() {
   tree_.undo();
+  journal_.resize(finished_journal_);
   has_written_ = false;
 }
 

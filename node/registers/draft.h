@@ -15,6 +15,8 @@
 
 namespace coterie::registers {
 
+class OtherDrafts;
+
 /// A working copy of a register, through which each `Function` reads and writes records. The draft
 /// and any BytesView that it returns are valid only until the current event handler returns.
 class Draft {
@@ -33,11 +35,14 @@ class Draft {
     PageSource source;
     /// If set, a change that adds data fails with this error. It must outlive the draft.
     const Error* no_room = nullptr;
+    /// If set, this is the draft of a register that a transaction has borrowed, and `home` is the
+    /// draft in which it commits. A borrowed draft lists its writes in journal().
+    Draft* home = nullptr;
   };
 
   /// Starts the draft from the contents of `base` and removes up to limits::register_step expired
-  /// records, which counts as a change of the register. The bytes that `base` points to must
-  /// outlive the draft.
+  /// records, which counts as a change of the register. A locked or borrowed register keeps them.
+  /// The bytes that `base` points to must outlive the draft.
   Draft(Register base, const Options& options);
   Draft(const Draft&) = delete;
   Draft& operator=(const Draft&) = delete;
@@ -62,7 +67,14 @@ class Draft {
   /// Removes all records without reading any pages, so it works even if every owner has lost a
   /// page.
   void clear();
-  /// Returns the number of record lookups so far.
+  /// Returns the draft of any partition key of the same bucket, and so makes the current change a
+  /// transaction. If the coordinator has yet to borrow that register, the draft is empty. The
+  /// function's result is then discarded, and it runs again.
+  [[nodiscard]] Draft& other(BytesView partition_key);
+  /// Says that the function will use other() with this key, so that all such registers are borrowed
+  /// at once. Returns false if the function had better end now, because it must run again.
+  [[nodiscard]] bool announce(BytesView partition_key);
+  /// Returns the number of record lookups so far, also in other().
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   /// Returns a counter that grows with every write. Record indexes stay valid until it changes.
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
@@ -103,6 +115,19 @@ class Draft {
   /// Drops the writes of the current change. Finished changes are kept.
   void undo();
 
+  /// Makes other() and announce() use this object, which must outlive their calls.
+  void set_others(OtherDrafts* others) { others_ = others; }
+  /// Returns the writes of a borrowed draft, in the form that replay() takes.
+  [[nodiscard]] const Bytes& journal() const { return journal_; }
+  /// Makes the changes of a journal, the first of them with `revision`. They are exempt from all
+  /// limits, and cannot be undone. Writes to pages that all owners have lost are left out.
+  void replay(BytesView journal, std::uint64_t revision);
+  [[nodiscard]] const TransactionMarks& marks() const { return register_.marks; }
+  /// Returns the marks, so that the caller can change them. This cannot be undone.
+  [[nodiscard]] TransactionMarks& change_marks();
+  [[nodiscard]] std::uint64_t floor() const { return floor_; }
+  [[nodiscard]] const Error* no_room() const { return no_room_; }
+
   [[nodiscard]] Outcomes& outcomes() { return outcomes_; }
   [[nodiscard]] Pages& pages() { return pages_; }
   /// Returns the register's new contents, marked as accepted under `ballot`. The draft must not be
@@ -112,12 +137,18 @@ class Draft {
  private:
   void erase(BytesView from, BytesView to);
   void expire(const RegisterEntry& entry);
+  void note_lookup(BytesView sort_key);
+  void note_write();
 
   WallTime now_;
   std::uint64_t floor_;
   std::uint64_t revision_base_ = 0;
   std::uint64_t default_time_to_live_ms_;
   const Error* no_room_;
+  Draft* home_;
+  OtherDrafts* others_ = nullptr;
+  Bytes journal_;
+  std::size_t finished_journal_ = 0;  // the size of journal_ before the current change
   Register register_;  // the register without its B-tree, which is in pages_ until close()
   Pages pages_;
   PageTree tree_;

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/wire/batch.h"
 #include "node/registers/backup.h"
+#include "node/registers/transactions/errands.h"
 
 namespace coterie::registers {
 namespace {
@@ -118,27 +119,49 @@ Result<Bytes> encode_bounded(const wire::BatchReply& reply) {
                                         std::to_string(limits::register_change_bytes) + " bytes");
 }
 
-Result<Bytes> run_batch(Draft& draft, BytesView arguments) {
-  const auto batch = wire::decode_batch(arguments);
-  if (!batch) return std::unexpected(batch.error());
+/// Runs steps as one change. `draft_of` returns the register of the step with this index.
+template <class DraftOf>
+Result<Bytes> run_steps(const std::vector<wire::Step>& steps, const DraftOf& draft_of) {
   wire::BatchReply reply{.is_applied = true};
-  for (std::uint32_t i = 0; i < batch->steps.size(); ++i) {
-    const auto entry = record_of(draft, batch->steps[i]);
-    if (reply.is_applied && !holds(batch->steps[i], entry)) {
+  for (std::uint32_t i = 0; i < steps.size(); ++i) {
+    const auto entry = record_of(draft_of(i), steps[i]);
+    if (reply.is_applied && !holds(steps[i], entry)) {
       reply.is_applied = false;
       reply.failed = i;
     }
     reply.results.push_back(result_of(entry));
   }
   if (!reply.is_applied) return encode_bounded(reply);
-  for (const auto& step : batch->steps) {
-    if (auto done = act(draft, step); !done) return std::unexpected(done.error());
+  for (std::uint32_t i = 0; i < steps.size(); ++i) {
+    if (auto done = act(draft_of(i), steps[i]); !done) return std::unexpected(done.error());
   }
-  for (std::uint32_t i = 0; i < batch->steps.size(); ++i) {
-    reply.results[i] = result_of(draft.get(batch->steps[i].sort_key));
-    if (batch->steps[i].action == wire::Action::put) reply.results[i].value = {};
+  for (std::uint32_t i = 0; i < steps.size(); ++i) {
+    reply.results[i] = result_of(draft_of(i).get(steps[i].sort_key));
+    if (steps[i].action == wire::Action::put) reply.results[i].value = {};
   }
   return encode_bounded(reply);
+}
+
+Result<Bytes> run_batch(Draft& draft, BytesView arguments) {
+  const auto batch = wire::decode_batch(arguments);
+  if (!batch) return std::unexpected(batch.error());
+  return run_steps(batch->steps, [&draft](std::size_t /*step*/) -> Draft& { return draft; });
+}
+
+Result<Bytes> run_transact(Draft& draft, BytesView arguments) {
+  const auto transact = wire::decode_transact(arguments);
+  if (!transact) return std::unexpected(transact.error());
+  bool has_all = true;
+  for (const BytesView key : transact->partition_keys) has_all = draft.announce(key) && has_all;
+  if (!has_all) return Bytes();
+  return run_steps(transact->batch.steps, [&](std::size_t step) -> Draft& {
+    return draft.other(transact->partition_keys[step]);
+  });
+}
+
+bool transact_only_reads(BytesView arguments) {
+  const auto transact = wire::decode_transact(arguments);
+  return !transact || transact->batch.only_reads();
 }
 
 bool batch_only_reads(BytesView arguments) {
@@ -190,12 +213,16 @@ bool never(BytesView /*arguments*/) {
 const Function* find_function(std::string_view name, std::span<const Function> more) {
   static constexpr std::array functions = {
       Function{.name = "batch", .run = run_batch, .only_reads = batch_only_reads},
+      Function{.name = wire::transact_function,
+               .run = run_transact,
+               .only_reads = transact_only_reads,
+               .needs_transactions = true},
       Function{.name = "range", .run = run_range, .only_reads = always},
       Function{.name = "backup", .run = run_backup, .only_reads = always},
       Function{.name = "restore", .run = run_restore, .only_reads = never},
       Function{.name = goodbye_function, .run = run_goodbye, .only_reads = never},
   };
-  for (const auto table : {std::span<const Function>(functions), more}) {
+  for (const auto table : {std::span<const Function>(functions), more, errand_functions()}) {
     for (const auto& function : table) {
       if (function.name == name) return &function;
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string_view>
 
@@ -20,6 +21,16 @@ struct Function {
   Result<Bytes> (*run)(Draft& draft, BytesView arguments);
   /// Returns true if a call with these arguments changes nothing, so that a read is enough.
   bool (*only_reads)(BytesView arguments);
+  /// The part that the function plays in transactions (transactions/errands.h).
+  enum class Role : std::uint8_t {
+    plain,    ///< waits while the register is locked
+    passing,  ///< runs although the register is locked, and before the other calls of its round
+    settling,
+    locking,
+  };
+  Role role = Role::plain;
+  /// True if the function may run only when all members of the cluster know transactions.
+  bool needs_transactions = false;
 };
 
 /// The name of the function with which a client says that it has ended (Outcomes::end()).

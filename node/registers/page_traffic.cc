@@ -14,6 +14,7 @@ std::vector<PageOrder> PageFetch::begin(BytesView key, std::span<const PageName>
   wanted_.clear();
   std::vector<PageOrder> orders;
   for (const PageName& page : missing.first(std::min(missing.size(), limits::register_step))) {
+    if (std::ranges::find(wanted_, page, &Wanted::page) != wanted_.end()) continue;
     // If a page is reported missing again after it was fetched, the fetched content did not match
     // the B-tree. Treat the page as if no owner had it.
     if (fetched_.contains(page)) gone_.insert(page);

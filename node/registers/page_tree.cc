@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/limits.h"
+
 namespace coterie::registers {
 namespace {
 
@@ -68,6 +70,7 @@ std::optional<RegisterEntry> PageTree::find(BytesView sort_key) {
 RegisterEntry PageTree::at(std::size_t index) {
   const Page* page = top();
   if (page == nullptr) return {};
+  ++walked_;
   if (last_leaf_ != nullptr && index - last_leaf_index_ < last_leaf_->entries.size()) {
     return last_leaf_->entries[index - last_leaf_index_];
   }
@@ -79,11 +82,10 @@ RegisterEntry PageTree::at(std::size_t index) {
     }
     const Page* next = below(*page, link);
     if (next == nullptr) {
-      // The child page has not been loaded. The caller will probably need the following pages too,
-      // so ask for them in the same round trip.
-      while (++link < page->links.size()) {
-        (void)pages_.read(page->links[link].page, height_below(*page));
-      }
+      // The child page has not been loaded. The caller will probably need its neighbors too, so ask
+      // for them in the same round trip. The longer it has walked, the further it is likely to go.
+      const std::size_t reach = std::max(limits::register_step, 2 * walked_);
+      probe(pages_.root(), index - std::min(index, reach), index + reach);
       return {};
     }
     page = next;
@@ -92,6 +94,25 @@ RegisterEntry PageTree::at(std::size_t index) {
   last_leaf_ = page;
   last_leaf_index_ = index - rest;
   return page->entries[rest];
+}
+
+void PageTree::probe(const Page& page, std::size_t first, std::size_t end) {
+  std::size_t before = 0;
+  for (const PageLink& link : page.links) {
+    if (before >= end || pages_.error()) return;
+    const bool is_wanted = before + link.records > first;
+    if (const Page* child = is_wanted ? pages_.read(link.page, height_below(page)) : nullptr) {
+      probe(*child, first - std::min(first, before), end - before);
+    }
+    before += link.records;
+  }
+}
+
+void PageTree::probe(BytesView sort_key) {
+  const Page* page = &pages_.root();
+  while (page != nullptr && !page->links.empty() && !pages_.error()) {
+    page = pages_.read(page->links[link_for(*page, sort_key)].page, height_below(*page));
+  }
 }
 
 std::size_t PageTree::position(BytesView sort_key) {

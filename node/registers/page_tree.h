@@ -24,6 +24,9 @@ class PageTree {
   [[nodiscard]] std::size_t position(BytesView sort_key);
   /// Returns any one record that has expired by `now_ms`, or nullopt if no record has expired.
   [[nodiscard]] std::optional<RegisterEntry> expired(std::uint64_t now_ms);
+  /// Notes the first missing page on the way to this sort key, although the tree is stuck already.
+  /// One fetch then brings the pages for many records.
+  void probe(BytesView sort_key);
 
   /// Inserts a record, or replaces the record with the same sort key. The bytes that `entry` points
   /// to must outlive this tree's Pages object.
@@ -38,6 +41,8 @@ class PageTree {
  private:
   [[nodiscard]] const Page* top() const { return pages_.is_stuck() ? nullptr : &pages_.root(); }
   [[nodiscard]] const Page* below(const Page& page, std::size_t link);
+  /// Notes the missing pages below `page` that hold the records with indexes in [first, end).
+  void probe(const Page& page, std::size_t first, std::size_t end);
   void put(Page& page, const RegisterEntry& entry);
   /// The sort key at one end of a range to remove. nullopt means that the range reaches the edge of
   /// the page.
@@ -52,6 +57,7 @@ class PageTree {
   // sequential access.
   const Page* last_leaf_ = nullptr;
   std::size_t last_leaf_index_ = 0;
+  std::size_t walked_ = 0;  // how often at() was called
 };
 
 }  // namespace coterie::registers

@@ -52,9 +52,7 @@ void Pages::move_into(Register& to) {
   });
   for (auto& [number, each] : slots_) {
     if (!each.is_changed) continue;
-    each.page.accepted = page_ballot(version_);
-    kept_.push_front(encode_register(page_key(options_.key, number), each.page));
-    held_.push_back({.page = {number, version_}, .record = kept_.front()});
+    held_.push_back(hold({number, version_}, each.page));
     to.page_counter = last_number_;
   }
   std::ranges::sort(held_, {}, number_of);
@@ -63,6 +61,41 @@ void Pages::move_into(Register& to) {
   to.links = std::move(root_.page.links);
   to.held = std::move(held_);
   to.dropped = std::move(dropped_);
+}
+
+HeldPage Pages::hold(const PageName& name, Page& page) {
+  page.accepted = page_ballot(name.version);
+  kept_.push_front(encode_register(page_key(options_.key, name.number), page));
+  return {.page = name, .record = kept_.front()};
+}
+
+Register Pages::snapshot() {
+  Register out{.entries = root().entries,
+               .height = root().height,
+               .links = root().links,
+               .page_counter = last_number_};
+  std::map<std::uint64_t, HeldPage> shown;
+  for (const HeldPage& held : held_) shown[held.page.number] = held;
+  for (auto& [number, each] : slots_) {
+    if (each.is_changed) shown[number] = hold({number, version_}, each.page);
+  }
+  for (const bool is_last : {false, true}) {
+    for (const Page* page = &root(); page != nullptr && page->height > 0;) {
+      const PageName name = (is_last ? page->links.back() : page->links.front()).page;
+      page = read(name, static_cast<std::uint8_t>(page->height - 1));
+      if (page == nullptr || bytes_of(*page) > limits::register_held_bytes) break;
+      if (!shown.contains(name.number)) shown[name.number] = hold(name, slot(name.number).page);
+    }
+  }
+  for (const auto& [number, held] : shown) out.held.push_back(held);
+  return out;
+}
+
+BytesView Pages::stored(const PageName& name) {
+  const BytesView record = record_of(name);
+  const auto page = decode_register(page_key(options_.key, name.number), record);
+  if (!error_ && (!page || page->accepted != page_ballot(name.version))) missing_.push_back(name);
+  return record;
 }
 
 const Page* Pages::read(const PageName& name, std::uint8_t height) {

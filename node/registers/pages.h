@@ -48,6 +48,12 @@ class Pages {
   /// Returns the page, loading it if necessary. If loading fails, returns null and is_stuck()
   /// becomes true.
   [[nodiscard]] const Page* read(const PageName& name, std::uint8_t height);
+  /// Returns the stored record of a page as it was before this object changed anything. If that
+  /// fails, is_stuck() becomes true.
+  [[nodiscard]] BytesView stored(const PageName& name);
+  /// Returns the tree as it is now. The result holds the changed pages, and those at both ends of
+  /// the tree, which most functions need. It is valid as long as this object.
+  [[nodiscard]] Register snapshot();
   /// Returns a page that was read before, so that the caller can change it.
   [[nodiscard]] Page& change(std::uint64_t number);
   [[nodiscard]] PageName add(Page page);
@@ -61,6 +67,7 @@ class Pages {
   void drop(const DroppedPage& page) { dropped_.push_back(page); }
   /// Erases up to limits::register_step unused pages. This cannot be undone.
   void erase_dropped();
+  [[nodiscard]] BytesView key() const { return options_.key; }
   /// The version that all changed pages get.
   [[nodiscard]] std::uint64_t version() const { return version_; }
   /// Returns a copy of `bytes` that lives as long as this object. Its size counts towards the
@@ -99,6 +106,7 @@ class Pages {
 
   [[nodiscard]] Slot& slot(std::uint64_t number) { return number == 0 ? root_ : slots_[number]; }
   [[nodiscard]] BytesView record_of(const PageName& name);
+  [[nodiscard]] HeldPage hold(const PageName& name, Page& page);
   void count_work(std::size_t bytes);
 
   Options options_;

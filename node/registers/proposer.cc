@@ -124,7 +124,9 @@ Orders Proposer::decide(Basis basis) {
                .stored_through = stored_through_,
                .source = [this](const PageName& name) { return page(name); },
                .no_room = situation_.no_room ? &*situation_.no_room : nullptr});
-  const bool must_propose = calls_.run(draft) || is_tidying_ || basis == Basis::promised;
+  const Calls::Next next = calls_.run(draft);
+  if (next == Calls::Next::again) return decide(basis);
+  const bool must_propose = next == Calls::Next::propose || is_tidying_ || basis == Basis::promised;
   if (must_propose) draft.pages().erase_dropped();
   const bool may_be_old = basis == Basis::guessed || basis == Basis::leased;
   if (draft.is_stuck()) {
@@ -136,7 +138,7 @@ Orders Proposer::decide(Basis basis) {
     return {.ask = Orders::Ask::fetch,
             .pages = fetch_.begin(key_, draft.pages().missing(), owners)};
   }
-  if (!must_propose) return may_be_old ? read(true) : finish();
+  if (!must_propose) return may_be_old && next == Calls::Next::confirm ? read(true) : finish();
   if (basis == Basis::guessed || basis == Basis::read) return prepare();
   const std::uint64_t now_ms = draft.now_ms();
   return propose(draft.close(ballot_), now_ms);

@@ -72,12 +72,16 @@ struct Orders {
 /// Later contents no longer embed them.
 class Proposer {
  public:
-  Proposer(Bytes key, RunId self) : key_(std::move(key)), self_(self) {}
+  Proposer(Bytes key, RunId self, Calls calls = {})
+      : key_(std::move(key)), self_(self), calls_(std::move(calls)) {}
 
   void add(Call call) { calls_.add(std::move(call)); }
   /// Forgets a call whose deadline has passed. Returns true if the call may have been executed, or
   /// may still be executed.
   bool drop(RequestNumber request) { return calls_.drop(request); }
+
+  /// Returns the calls, so that the caller can run their errands.
+  [[nodiscard]] Calls& calls() { return calls_; }
 
   /// Begins an attempt to serve all pending client calls. Requires is_idle().
   [[nodiscard]] Orders begin(Situation situation);
@@ -110,9 +114,9 @@ class Proposer {
 
   /// Returns true if no attempt to read or change the register is in progress.
   [[nodiscard]] bool is_idle() const { return phase_ == Phase::idle; }
-  /// Returns true if client calls are pending, or if a cleanup of the register's records or pages
+  /// Returns true if client calls can go on, or if a cleanup of the register's records or pages
   /// is unfinished.
-  [[nodiscard]] bool has_work() const { return !calls_.empty() || is_tidying_; }
+  [[nodiscard]] bool has_work() const { return calls_.has_work() || is_tidying_; }
   /// Returns the ballot of the last change, or an empty ballot if no majority is known to have
   /// accepted it. The coordinator must remember the result, even after destroying this Proposer,
   /// and pass it to the next begin() for this key as Situation::last.

@@ -91,7 +91,14 @@ bool may_erase(const Register& value, Generation generation, WallTime now,
            now;
   };
   const bool has_pages = !value.links.empty() || !value.held.empty() || !value.dropped.empty();
-  return value.entries.empty() && !has_pages && value.page_counter < floor &&
+  bool is_marked = value.marks.are_pending();
+#ifdef COTERIE_PLANT_PURGED_LOCKS  // a bug planted on purpose, which a test must find
+  is_marked = false;
+#endif
+#ifndef COTERIE_PLANT_PURGED_BAR  // defining this macro plants a bug that a test must find
+  is_marked = is_marked || value.marks.bar >= floor;
+#endif
+  return value.entries.empty() && !has_pages && !is_marked && value.page_counter < floor &&
          std::ranges::all_of(value.clients, is_old) && value.revision < revision_base + floor &&
          value.accepted.counter < floor && value.promised.counter < floor;
 }

@@ -125,13 +125,14 @@ void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
                                std::min<Duration>(age, limits::local_retry_time - age));
   // Each request gets its own connection id, so that the service's limits for one connection do not
   // apply. The callers have their own limits.
-  const Service::Call from{.protocol = protocol_,
-                           .connection = ConnectionId{id},
-                           .request_id = id,
-                           .deadline_ms = whole_ms(patience),
-                           .bytes = wire::header_bytes + (pending.plain ? pending.plain->bytes()
-                                                                        : call.arguments.size()),
-                           .arrived = {.earliest = parts_.turns.waits_since(), .latest = now}};
+  const Service::Call from{
+      .protocol = protocol_,
+      .connection = ConnectionId{id},
+      .request_id = id,
+      .deadline_ms = whole_ms(patience + (call.keys - 1) * limits::local_key_time),
+      .bytes =
+          wire::header_bytes + (pending.plain ? pending.plain->bytes() : call.arguments.size()),
+      .arrived = {.earliest = parts_.turns.waits_since(), .latest = now}};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
                         .function = call.function,

@@ -218,7 +218,8 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   parts_.coordinator.apply({.client = *client,
                             .deadline = deadline_of(in.call),
                             .bucket = *place->bucket,
-                            .placement = parts_.placements.of(place->asked)},
+                            .placement = parts_.placements.of(place->asked),
+                            .has_transactions = view_->epoch->contents().has_transactions},
                            *key, apply, now());
 }
 

@@ -8,6 +8,33 @@
 
 namespace coterie {
 
+CoordinatorPort::CoordinatorPort(Parts parts)
+    : parts_(std::move(parts)),
+      errands_due_(parts_.clock, parts_.timers, [this] { run_errands(); }) {}
+
+void CoordinatorPort::send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) {
+  unsent_.push_back({id, bucket, std::move(errand)});
+  errands_due_.set(Instant());
+}
+
+void CoordinatorPort::run_errands() {
+  for (auto& [id, bucket, errand] : std::exchange(unsent_, {})) {
+    service::LocalClient::Call call{.bucket = bucket,
+                                    .partition_key = errand.partition_key,
+                                    .function = registers::function_of(errand.kind).name,
+                                    .arguments = std::exchange(errand.arguments, {}),
+                                    .only_reads = true};
+    parts_.errands->apply(std::move(call), [this, active = id, sent = std::move(errand)](
+                                               const Result<wire::ApplyReply>& reply) {
+      const ClampedClock::Hold hold(parts_.clock);
+      parts_.coordinator.on_errand(
+          active, sent, reply ? Result<BytesView>(reply->result) : std::unexpected(reply.error()),
+          now());
+      parts_.service.settle();
+    });
+  }
+}
+
 template <class Reply>
 bool CoordinatorPort::hand_over(NodeId from, const wire::FrameHeader& header, BytesView body) {
   const coordinator::Tag tag{header.request_id};

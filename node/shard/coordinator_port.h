@@ -5,13 +5,16 @@
 #include <memory>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "base/wire/codec.h"
+#include "node/common/alarm.h"
 #include "node/common/clamped_clock.h"
 #include "node/common/ring_view.h"
 #include "node/coordinator/common/outbox.h"
 #include "node/coordinator/coordinator.h"
 #include "node/peers/peer_links.h"
+#include "node/service/local_client.h"
 #include "node/service/mesh.h"
 #include "node/service/placements.h"
 #include "node/service/service.h"
@@ -32,9 +35,12 @@ class CoordinatorPort final : public coordinator::Outbox {
     /// Notes that `target` may lack the current record of `key`.
     std::function<void(PartitionId, BytesView key, NodeId target)> leave_hint;
     coordinator::Coordinator& coordinator;
+    Timers& timers;
+    /// Makes the calls of transactions on other registers.
+    std::unique_ptr<service::LocalClient> errands;
   };
 
-  explicit CoordinatorPort(Parts parts) : parts_(std::move(parts)) {}
+  explicit CoordinatorPort(Parts parts);
   void set_view(std::shared_ptr<const RingView> view) { view_ = std::move(view); }
 
   /// Handles a frame from another node. Returns false if the frame is not a reply to one of the
@@ -51,6 +57,7 @@ class CoordinatorPort final : public coordinator::Outbox {
                      Instant deadline) override;
   std::uint32_t send(std::span<const coordinator::Target> targets,
                      const wire::RegisterPrepare& message, Instant deadline) override;
+  void send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) override;
   void reply(coordinator::ClientHandle client, const wire::ApplyReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::PutReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::GetReply& reply) override;
@@ -62,6 +69,13 @@ class CoordinatorPort final : public coordinator::Outbox {
   transition::Quorums quorums(BucketId bucket) const override;
 
  private:
+  struct Unsent {
+    std::uint64_t id = 0;
+    BucketId bucket;
+    registers::Errand errand;
+  };
+
+  void run_errands();
   template <class Message>
   std::uint32_t send_all(std::span<const coordinator::Target> targets, const Message& message,
                          Instant deadline);
@@ -71,6 +85,10 @@ class CoordinatorPort final : public coordinator::Outbox {
 
   Parts parts_;
   std::shared_ptr<const RingView> view_;
+  // An errand may be for this very shard, and the coordinator must not be entered twice. So errands
+  // leave in an event of their own.
+  std::vector<Unsent> unsent_;
+  Alarm errands_due_;
   std::uint64_t hints_left_ = 0;
   std::uint64_t undecodable_ = 0;
 };

@@ -110,7 +110,9 @@ CoordinatorPort::Parts Shard::port_parts() {
                 if (is_of_deleted_bucket(*view_->epoch, key)) return;
                 upkeep_.handoff().leave(partition, key, target);
               },
-          .coordinator = coordinator_};
+          .coordinator = coordinator_,
+          .timers = env_.timers,
+          .errands = make_local_client("", 0)};
 }
 
 Upkeep::Parts Shard::upkeep_parts() {

@@ -15,6 +15,7 @@ constexpr std::size_t entry_least = 5;
 constexpr std::size_t page_name_least = 3;
 constexpr std::size_t client_least = 11;
 constexpr std::size_t outcome_least = 3;
+constexpr std::size_t decision_least = 11;
 
 void write_ballot(ByteWriter& writer, const Ballot& ballot) {
   writer.u64(ballot.configuration.value);
@@ -146,6 +147,51 @@ bool read_pages(ByteReader& reader, Register& value) {
          (value.height == 0 ? value.links.empty() : value.entries.empty() && !value.links.empty());
 }
 
+/// A register that no transaction has marked ends before this part, as in releases without them.
+void write_marks(ByteWriter& writer, const TransactionMarks& marks) {
+  if (marks.bar == 0 && !marks.are_pending()) return;
+  writer.varint(marks.bar);
+  writer.u8(marks.lock ? 1 : 0);
+  if (marks.lock) {
+    writer.sized(marks.lock->home);
+    writer.u64(marks.lock->holder);
+    writer.varint(marks.lock->ticket);
+    writer.varint(marks.lock->priority);
+    writer.varint(marks.lock->revision);
+    writer.varint(marks.lock->since_ms);
+  }
+  writer.varint(marks.decisions.size());
+  for (const RegisterDecision& decision : marks.decisions) {
+    writer.sized(decision.partition_key);
+    writer.u64(decision.holder);
+    writer.varint(decision.revision);
+    writer.sized(decision.writes);
+  }
+}
+
+bool read_marks(ByteReader& reader, TransactionMarks& marks) {
+  if (reader.left() == 0) return true;
+  marks.bar = reader.varint();
+  const std::uint8_t locks = reader.u8();
+  if (locks == 1) {
+    marks.lock = {.home = Bytes(reader.sized()),
+                  .holder = reader.u64(),
+                  .ticket = reader.varint(),
+                  .priority = reader.varint(),
+                  .revision = reader.varint(),
+                  .since_ms = reader.varint()};
+  }
+  const std::uint64_t count = reader.varint();
+  if (locks > 1 || count > reader.left() / decision_least) return false;
+  for (std::uint64_t i = 0; i < count; ++i) {
+    marks.decisions.push_back({.partition_key = Bytes(reader.sized()),
+                               .holder = reader.u64(),
+                               .revision = reader.varint(),
+                               .writes = Bytes(reader.sized())});
+  }
+  return marks.bar != 0 || marks.are_pending();
+}
+
 }  // namespace
 
 Bytes page_key(BytesView key, std::uint64_t number) {
@@ -214,6 +260,7 @@ Bytes encode_register(BytesView key, const Register& value) {
     }
   }
   write_pages(writer, value);
+  write_marks(writer, value.marks);
   writer.u64(record_checksum(key, out));
   return out;
 }
@@ -230,7 +277,8 @@ Result<Register> decode_register(BytesView key, BytesView bytes) {
       read_optional(reader.sized(), out->accepted) && read_optional(reader.sized(), out->promised);
   out->revision = reader.varint();
   if (!has_ballots || !reader.ok() || !read_entries(reader, out->entries) ||
-      !read_clients(reader, out->clients) || !read_pages(reader, *out) || !reader.finished()) {
+      !read_clients(reader, out->clients) || !read_pages(reader, *out) ||
+      !read_marks(reader, out->marks) || !reader.finished()) {
     return fail(ErrorCode::corrupt, "the register is malformed though its checksum is right");
   }
   return out;

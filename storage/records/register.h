@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/bytes.h"
@@ -105,6 +106,44 @@ struct RegisterClient {
   bool operator==(const RegisterClient&) const = default;
 };
 
+/// Reserves a register for a transaction (docs/architecture.md, Transactions).
+struct RegisterLock {
+  Bytes home;                ///< the partition key of the register that decides the transaction
+  std::uint64_t holder = 0;  ///< a random number that names one attempt of the transaction
+  std::uint64_t ticket = 0;  ///< the attempt can commit only while the home's bar is lower
+  /// The time at which the transaction began, in milliseconds. The older of two transactions wins.
+  std::uint64_t priority = 0;
+  /// The revision that the transaction's first write gets. It tells this lock from one that a late
+  /// duplicate of the request takes.
+  std::uint64_t revision = 0;
+  std::uint64_t since_ms = 0;  ///< when the lock was taken, by the coordinator's wall clock
+
+  bool operator==(const RegisterLock&) const = default;
+};
+
+/// The writes of a committed transaction to one register. The home keeps them until the lock of
+/// that register is known to be gone.
+struct RegisterDecision {
+  Bytes partition_key;
+  std::uint64_t holder = 0;    ///< RegisterLock::holder
+  std::uint64_t revision = 0;  ///< RegisterLock::revision
+  Bytes writes;
+
+  bool operator==(const RegisterDecision&) const = default;
+};
+
+/// The state that transactions keep in a register.
+struct TransactionMarks {
+  /// No transaction with a ticket up to this number can commit here any more.
+  std::uint64_t bar = 0;
+  std::optional<RegisterLock> lock;
+  std::vector<RegisterDecision> decisions;
+
+  bool operator==(const TransactionMarks&) const = default;
+  /// Returns true if a transaction has yet to be finished.
+  [[nodiscard]] bool are_pending() const { return lock || !decisions.empty(); }
+};
+
 /// All records with one partition key in a linearizable bucket, plus the owner's voting state for
 /// them (docs/architecture.md, Linearizable buckets). A register is stored under its partition key
 /// and an empty sort key. For a large register, this struct is the root of a B-tree. The other
@@ -130,6 +169,7 @@ struct Register {
   /// separately. Sorted by page number.
   std::vector<HeldPage> held;
   std::vector<DroppedPage> dropped;
+  TransactionMarks marks;
 
   bool operator==(const Register&) const = default;
 };

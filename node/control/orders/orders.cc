@@ -107,6 +107,32 @@ void Orders::on_epoch() {
   }
 }
 
+void Orders::look_at_versions() {
+  const auto is_due = [this](const EpochContents& epoch) {
+    const auto is_used = [](const Bucket& each) {
+      return each.is_linearizable() && !each.is_system();
+    };
+    return !epoch.has_transactions && std::ranges::any_of(epoch.buckets, is_used) &&
+           check_support(epoch, members_, wire::transactions_feature, "");
+  };
+  if (is_allowing_transactions_ || !is_due(epochs_.newest()->contents())) return;
+  const auto alive = members_.alive();
+  const auto is_before = [this](NodeId node) {
+    return node < members_.self() && epochs_.newest()->member(node) != nullptr;
+  };
+  if (std::ranges::any_of(alive, is_before)) return;
+  is_allowing_transactions_ = true;
+  const auto allow = [is_due](EpochContents& next) -> Result<void> {
+    if (!is_due(next)) return fail(ErrorCode::refused, "the epoch has changed");
+    next.has_transactions = true;
+    return {};
+  };
+  queue_.propose(allow, [this](const Result<void>& decided) {
+    is_allowing_transactions_ = false;
+    if (decided) log_.info("changes", "all members know transactions, so they are allowed now");
+  });
+}
+
 void Orders::take(topology::Order order, Answered done) {
   if (under_way_ >= limits::ring_orders) {
     done(fail(ErrorCode::overloaded,
@@ -153,6 +179,9 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         if (!fine) return fine;
       } else if (order.bucket.is_linearizable()) {
         if (auto fine = check_members_know(next.members, facts); !fine) return fine;
+        if (check_members_know(next.members, facts, wire::transactions_feature, "")) {
+          next.has_transactions = true;
+        }
       }
       return create_with_redis(next, order.bucket, members_, *view_());
     };

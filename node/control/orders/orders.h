@@ -57,6 +57,9 @@ class Orders {
   /// Call this whenever the node learns a newer epoch. Drops staged changes that are no longer
   /// possible.
   void on_epoch();
+  /// Allows transactions in the next epoch, once all members of an upgraded cluster know them. Only
+  /// the live member with the lowest id proposes that. Call this about once a second.
+  void look_at_versions();
   /// Executes an order. The node must already have an epoch. See Control::order() for `done` and
   /// the errors.
   void take(topology::Order order, Answered done);
@@ -92,7 +95,8 @@ class Orders {
   EpochQueue queue_;
   StageOrders stage_orders_;
   ForcedLineage forced_lineage_;
-  std::size_t under_way_ = 0;  // the number of orders in progress
+  std::size_t under_way_ = 0;
+  bool is_allowing_transactions_ = false;  // the number of orders in progress
 };
 
 }  // namespace coterie

@@ -10,6 +10,7 @@
 #include "base/wire/messages_registers.h"
 #include "node/coordinator/common/local_replica.h"
 #include "node/coordinator/common/placement.h"
+#include "node/registers/transactions/errands.h"
 #include "ring/transition/resize.h"
 
 namespace coterie::coordinator {
@@ -43,6 +44,10 @@ class Outbox {
   [[nodiscard]] virtual std::uint32_t send(std::span<const Target> targets,
                                            const wire::RegisterPrepare& message,
                                            Instant deadline) = 0;
+
+  /// Makes a transaction's call on another register of `bucket`, with retries. The result goes to
+  /// Coordinator::on_errand() in a later event, together with `id`.
+  virtual void send_errand(std::uint64_t id, BucketId bucket, registers::Errand errand) = 0;
 
   /// These functions send a client its answer or error. Each client request gets exactly one call
   /// of reply() or fail().

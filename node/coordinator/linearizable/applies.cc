@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/transaction_limits.h"
 #include "node/replica/register_votes.h"
+#include "storage/records/key.h"
 
 namespace coterie::coordinator {
 namespace {
@@ -31,15 +33,26 @@ std::uint64_t lead_after(unsigned rounds_lost) {
   return rounds_lost == 0 ? 0 : std::uint64_t{32} << std::min(rounds_lost, 7U);
 }
 
-Result<const registers::Function*> function_of(const wire::Apply& apply, const Bucket& bucket,
+std::uint64_t milliseconds_of(WallTime time) {
+  return static_cast<std::uint64_t>(time.time_since_epoch().count());
+}
+
+Result<const registers::Function*> function_of(const Applies::Start& start,
                                                const Options& options) {
-  if (apply.function == "restore" && !bucket.is_staging()) {
+  const wire::Apply& apply = start.apply;
+  if (apply.function == "restore" && !start.bucket.is_staging()) {
     return fail(ErrorCode::refused, "only a staging bucket takes the writes of a restore");
   }
   const auto* function = registers::find_function(apply.function, options.functions);
   if (function == nullptr) {
     return fail(ErrorCode::unsupported_version,
                 "this node has no function \"" + Bytes(apply.function) + '"');
+  }
+  if (function->needs_transactions && !start.has_transactions) {
+    return std::unexpected(Error{
+        .code = ErrorCode::unavailable,
+        .message = "transactions over several partition keys begin when all members are upgraded",
+        .retry_after_ms = unavailable_retry_ms});
   }
   if (apply.key.partition_key.size() > limits::register_key_bytes) {
     return fail(ErrorCode::too_large, "a partition key of a linearizable bucket may have at most " +
@@ -81,7 +94,7 @@ void Applies::start(const Start& start, const Now& now) {
   if (start.deadline <= now.time) {
     return refuse(start.client, {.code = ErrorCode::expired, .message = "the deadline has passed"});
   }
-  const auto function = function_of(start.apply, start.bucket, parts_.options);
+  const auto function = function_of(start, parts_.options);
   if (!function) return refuse(start.client, function.error());
   const bool only_reads = (*function)->only_reads(start.apply.arguments);
   if (start.apply.until_revision != 0 && (!only_reads || watches_.is_full())) {
@@ -106,7 +119,8 @@ void Applies::start(const Start& start, const Now& now) {
        .revision_base = start.bucket.revision_base,
        .only_reads = only_reads,
        .is_retry = start.apply.age_ms != 0,
-       .was_sent_again = start.apply.age_ms != 0},
+       .was_sent_again = start.apply.age_ms != 0,
+       .priority = milliseconds_of(now.wall) - start.apply.age_ms},
       now);
 }
 
@@ -164,7 +178,11 @@ std::uint64_t Applies::activate(PartitionId partition, BytesView key) {
   Active& active = *actives_.find(*id);
   active.key = Bytes(key);
   active.partition = partition;
-  active.proposer = registers::Proposer(active.key, parts_.options.run);
+  const RunId run = parts_.options.run;
+  const auto parts = decode_key(key);
+  active.proposer = registers::Proposer(
+      active.key, run,
+      {Bytes(parts ? parts->partition_key : BytesView()), hash64(key, run.value + next_request_)});
   by_key_.emplace(active.key, *id);
   return *id;
 }
@@ -212,6 +230,7 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
 void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   Active& active = *actives_.find(id);
   while (true) {
+    send_errands(id, active);
     for (auto& each : orders.answers) answer(active, std::move(each), now);
     if (orders.ask == Ask::nothing) orders = pass_over_silent(active);
     if (orders.ask == Ask::rest) return rest(id, active, now);
@@ -222,9 +241,44 @@ void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   if (!active.proposer.chosen().is_none()) last_ballots_.note(active.key, active.proposer.chosen());
   active.rounds_lost = 0;
   active.full.use_reserve(false);
+  forget_orders(active);
   active.asked = Ask::nothing;
-  if (!active.proposer.has_work()) return release(id, active);
-  begin(id, active, now);
+  go_on(id, active, now);
+}
+
+/// Begins the next round if there is work for one and none is running.
+void Applies::go_on(std::uint64_t id, Active& active, const Now& now) {
+  send_errands(id, active);
+  if (active.asked != Ask::nothing) return;
+  if (active.proposer.has_work()) return begin(id, active, now);
+  if (active.proposer.calls().is_finished()) return release(id, active);
+  if (active.calls.empty() || std::exchange(active.has_look_timer, true)) return;
+  parts_.timers.add(now.time + limits::transaction_look_pause,
+                    make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::overdue}));
+}
+
+void Applies::send_errands(std::uint64_t id, Active& active) {
+  for (registers::Errand& errand : active.proposer.calls().take_errands()) {
+    parts_.outbox.send_errand(id, decode_key(active.key).value_or(KeyParts{}).bucket,
+                              std::move(errand));
+  }
+}
+
+void Applies::on_errand(std::uint64_t id, const registers::Errand& errand,
+                        const Result<BytesView>& answer, const Now& now) {
+  Active* active = actives_.find(id);
+  if (active == nullptr) return;
+  if (!answer) active->last_error = answer.error().message;
+  active->proposer.calls().on_errand(errand, answer, milliseconds_of(now.wall));
+  go_on(id, *active, now);
+}
+
+void Applies::on_look(std::uint64_t id, const Now& now) {
+  Active* active = actives_.find(id);
+  if (active == nullptr) return;
+  active->has_look_timer = false;
+  active->proposer.calls().look_again();
+  go_on(id, *active, now);
 }
 
 /// Counts the silent owners as refusing, once another owner has refused. That refusal may come from
@@ -454,18 +508,21 @@ void Applies::on_deadline(std::uint64_t id, const Now& now) {
   for (const Waiting& call : expired) {
     const bool may_have_run = active->proposer.drop(call.request);
     if (may_have_run) ++parts_.counters.unknown;
-    std::string why = "too few owners have answered in time";
+    std::string why = active->asked == Ask::nothing
+                          ? "another partition key of a transaction has not answered in time"
+                          : "too few owners have answered in time";
     if (!active->last_error.empty()) why += "; the last error was: " + active->last_error;
     end(call, {.code = may_have_run ? ErrorCode::unknown_outcome : ErrorCode::unavailable,
                .message = std::move(why),
                .retry_after_ms = unavailable_retry_ms});
   }
-  if (active->calls.empty()) release(id, *active);
+  if (active->calls.empty() && active->proposer.calls().is_finished()) return release(id, *active);
+  go_on(id, *active, now);
 }
 
 void Applies::on_late(std::uint64_t id, const Now& now) {
   Active* active = actives_.find(id);
-  if (active == nullptr || now.time < active->late_at) return;
+  if (active == nullptr || now.time < active->late_at || active->asked == Ask::nothing) return;
   active->note_silence(now.time);
   if (active->asked == Ask::rest) {
     active->asked = Ask::nothing;
@@ -492,7 +549,9 @@ void Applies::on_ring(const Now& now) {
 void Applies::rest(std::uint64_t id, Active& active, const Now& now) {
   if (active.full.are_needed(active.proposer)) return meet_full_disks(id, active, now);
   ++parts_.counters.rounds_lost;
-  ++active.rounds_lost;
+  if (++active.rounds_lost > limits::transaction_cleanup_rounds && active.calls.empty()) {
+    return release(id, active);
+  }
   forget_orders(active);
   active.asked = Ask::rest;
   active.late_at = now.time + pause_after(active.rounds_lost, parts_.options.run, active.key);

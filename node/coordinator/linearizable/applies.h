@@ -29,6 +29,7 @@ class Applies {
     PartitionId partition;
     BytesView key;
     const wire::Apply& apply;
+    bool has_transactions = false;  ///< see EpochContents::has_transactions
   };
   void start(const Start& start, const Now& now);
   /// Updates all copies of a register to the newest contents. Call this when the copies differ.
@@ -48,6 +49,11 @@ class Applies {
   /// round if the pause after a failed round has ended.
   void on_late(std::uint64_t id, const Now& now);
   void on_ring(const Now& now);
+  /// Handles the answer to Outbox::send_errand().
+  void on_errand(std::uint64_t id, const registers::Errand& errand, const Result<BytesView>& answer,
+                 const Now& now);
+  /// Handles the timer of a register whose calls wait for a lock or for other registers.
+  void on_look(std::uint64_t id, const Now& now);
 
   /// Schedules the requests that wait for a change of this register to run again. Call this when
   /// this node's copy of the register has changed. It is safe to call from inside a LocalReplica
@@ -80,6 +86,7 @@ class Applies {
   struct Active {
     Bytes key;
     PartitionId partition;
+    bool has_look_timer = false;
     registers::Proposer proposer{{}, {}};
     std::vector<Waiting> calls;
     Owners owners;
@@ -132,6 +139,8 @@ class Applies {
   [[nodiscard]] Active* find(const TagParts& tag, NodeId from);
   void begin(std::uint64_t id, Active& active, const Now& now);
   void follow(std::uint64_t id, Orders orders, const Now& now);
+  void go_on(std::uint64_t id, Active& active, const Now& now);
+  void send_errands(std::uint64_t id, Active& active);
   [[nodiscard]] Orders carry_out(std::uint64_t id, Active& active, const Orders& orders,
                                  const Now& now);
   [[nodiscard]] std::uint32_t ask_others(Active& active, const Orders& orders, std::size_t page);

@@ -38,6 +38,7 @@ ItemValue register_item(BytesView key, std::span<const BytesView> records, std::
   for (const BytesView other : records.subspan(1)) {
     if (peek_digest(key, other) != digest_of_encoded(records.front())) return Bytes();
   }
+  if (contents->marks.lock) return Bytes();  // a transaction's writes may be on their way
   if (records_in(*contents) == 0) return std::nullopt;
   if (contents->height > 0) {
     return wire::encode(wire::RegisterHead{.revision = contents->revision,

@@ -554,7 +554,7 @@ bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& me
       drop(operation, owner, theirs.error());
       return false;
     }
-    has_records = has_records || records_in(*theirs) > 0;
+    has_records = has_records || records_in(*theirs) > 0 || theirs->marks.lock;
     do_all_agree = do_all_agree && (!shown || shown->accepted == theirs->accepted);
     shown = *std::move(theirs);
   }
@@ -566,8 +566,9 @@ bool Scans::add_register(Operation& operation, const KeyParts& parts, Merged& me
            (entry.expires_ms == 0 || entry.expires_ms > now_ms);
   };
   // The register's contents count as decided only if all answering owners agree on them and
-  // accepted them in the current configuration.
-  const bool is_decided = do_all_agree && shown->accepted.configuration == operation.configuration;
+  // accepted them in the current configuration. A lock may stand for writes that are yet to come.
+  const bool is_decided = do_all_agree && !shown->marks.lock &&
+                          shown->accepted.configuration == operation.configuration;
   if (!is_decided || shown->height > 0 || shown->entries.size() > operation.limit_records ||
       !std::ranges::all_of(shown->entries, fits)) {
     merged.entries.push_back({.partition_key = parts.partition_key});

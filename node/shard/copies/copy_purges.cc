@@ -18,11 +18,12 @@ RestsOn rests_on(const replica::PartitionCopy& copy, LogPosition position) {
 }
 
 /// Returns true if the register needs a cleanup that a purge cannot do, because the owners must
-/// vote on it. Such a register has expired records, unused pages, or a promised ballot without any
-/// contents.
+/// vote on it. Such a register has expired records, unused pages, an unfinished transaction, or a
+/// promised ballot without any contents.
 bool is_untidy(const Register& value, WallTime now) {
   const auto now_ms = static_cast<std::uint64_t>(now.time_since_epoch().count());
-  return !is_page(value) && (value.accepted.is_none() || needs_tidying(value, now_ms));
+  return !is_page(value) &&
+         (value.accepted.is_none() || value.marks.are_pending() || needs_tidying(value, now_ms));
 }
 
 }  // namespace

@@ -190,6 +190,10 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
   void reply(coordinator::ClientHandle client, const wire::GetReply& reply) override;
   void reply(coordinator::ClientHandle client, const wire::ScanReply& reply) override;
   void fail(coordinator::ClientHandle client, const Error& error) override;
+  void send_errand(std::uint64_t /*id*/, BucketId /*bucket*/,
+                   registers::Errand /*errand*/) override {
+    check(false, "these tests run no transactions");
+  }
   void leave_hint(PartitionId of, BytesView key, NodeId target) override;
   void seek_epoch(NodeId from, EpochNumber epoch) override;
   coordinator::Placement placement(PartitionId of, bool is_sloppy, bool is_put) override;

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+/// The limits of transactions over several partition keys (docs/reference/limits.md).
+namespace coterie::limits {
+
+/// The maximum number of partition keys in one transaction.
+inline constexpr std::size_t transaction_keys = 16'384;
+/// The maximum number of bytes that one transaction may read from registers other than its home.
+inline constexpr std::size_t transaction_read_bytes = 128U << 20;
+/// The maximum number of bytes that one transaction may write to registers other than its home.
+inline constexpr std::size_t transaction_write_bytes = 8U << 20;
+/// The maximum number of transactions that share one set of locks.
+inline constexpr std::size_t transaction_group = 256;
+/// A home has at most this many requests for locks or pages in flight, and as many that unlock.
+inline constexpr std::size_t transaction_window = 256;
+/// A run may go on with guesses about this many unknown registers, plus two for each known one.
+inline constexpr std::size_t transaction_guesses = 256;
+/// A transaction that only reads takes locks after this many failed tries without them.
+inline constexpr unsigned transaction_looks = 2;
+/// A transaction that has not made progress for this long loses its locks to those who need them.
+inline constexpr std::uint64_t transaction_patience_ms = 150;
+/// A coordinator looks this often at the calls that wait for a lock.
+inline constexpr auto transaction_look_pause = std::chrono::milliseconds(50);
+/// A coordinator that serves no client leaves a cleanup to others after this many lost rounds.
+inline constexpr unsigned transaction_cleanup_rounds = 10;
+
+}  // namespace coterie::limits

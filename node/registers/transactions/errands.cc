@@ -1,0 +1,208 @@
+#include "node/registers/transactions/errands.h"
+
+#include <algorithm>
+#include <array>
+#include <ranges>
+#include <utility>
+
+#include "base/codec.h"
+
+namespace coterie::registers {
+namespace {
+
+std::unexpected<Error> malformed_errand() {
+  return fail(ErrorCode::invalid_argument, "the arguments of a transaction's step are malformed");
+}
+
+Bytes sight_of(Draft& draft, std::uint64_t next_revision, bool has_records) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.varint(draft.revision());
+  writer.varint(next_revision);
+  writer.u8(draft.no_room() != nullptr ? 1 : 0);
+  const BytesView key = has_records ? draft.pages().key() : BytesView();
+  writer.sized(key);
+  if (!has_records) return out;
+  Register shown = draft.pages().snapshot();
+  shown.revision = draft.revision();
+  writer.raw(encode_register(key, shown));
+  return out;
+}
+
+/// Calls::run() runs this only if the register is free, or has a lock of the same holder.
+Result<Bytes> run_lock(Draft& draft, BytesView arguments) {
+  auto lock = read_lock(arguments);
+  if (!lock) return malformed_errand();
+  if (const auto& held = draft.marks().lock) return sight_of(draft, held->revision, true);
+  lock->revision = draft.next_revision();
+  lock->since_ms = draft.now_ms();
+  Bytes sight = sight_of(draft, lock->revision, true);
+  if (!draft.is_stuck()) draft.change_marks().lock = std::move(lock);
+  return sight;
+}
+
+Result<Bytes> run_look(Draft& draft, BytesView /*arguments*/) {
+  return sight_of(draft, draft.next_revision(), true);
+}
+
+Result<Bytes> run_recheck(Draft& draft, BytesView /*arguments*/) {
+  return sight_of(draft, draft.next_revision(), false);
+}
+
+Result<Bytes> run_pages(Draft& draft, BytesView arguments) {
+  ByteReader reader(arguments);
+  Bytes out;
+  if (reader.varint() != draft.revision()) return out;
+  ByteWriter writer(out);
+  while (reader.left() > 0 && out.size() < limits::register_bytes) {
+    const PageName name{.number = reader.varint(), .version = reader.varint()};
+    if (!reader.ok()) return malformed_errand();
+    writer.varint(name.number);
+    writer.varint(name.version);
+    writer.sized(draft.pages().stored(name));
+  }
+  return out;
+}
+
+Result<Bytes> run_unlock(Draft& draft, BytesView arguments) {
+  ByteReader reader(arguments);
+  const std::uint64_t holder = reader.u64();
+  const std::uint64_t revision = reader.varint();
+  const BytesView writes = reader.sized();
+  if (!reader.finished()) return malformed_errand();
+  const auto& lock = draft.marks().lock;
+  if (!lock || lock->holder != holder) return Bytes();
+  // If the revisions differ, the writes are applied already, and a late duplicate has locked again.
+  bool is_decided = lock->revision == revision;
+#ifdef COTERIE_PLANT_UNNAMED_LOCKS  // a bug planted on purpose, which a test must find
+  is_decided = true;
+#endif
+  if (is_decided) draft.replay(writes, lock->revision);
+  draft.change_marks().lock.reset();
+  return Bytes();
+}
+
+Result<Bytes> run_settle(Draft& draft, BytesView arguments) {
+  const auto doubt = read_doubt(arguments);
+  if (!doubt) return malformed_errand();
+  for (const RegisterDecision& decision : draft.marks().decisions) {
+    const bool is_asked =
+        decision.holder == doubt->holder && decision.partition_key == doubt->partition_key;
+    if (is_asked) return unlock_arguments(decision);
+  }
+#ifndef COTERIE_PLANT_SETTLED_BY_READING  // defining this macro plants a bug that a test must find
+  if (draft.marks().bar < doubt->ticket) draft.change_marks().bar = doubt->ticket;
+#endif
+  return unlock_arguments({.holder = doubt->holder});
+}
+
+constexpr Function errand_function(std::string_view name, Result<Bytes> (*run)(Draft&, BytesView),
+                                   Function::Role role) {
+  return {.name = name,
+          .run = run,
+          .only_reads = [](BytesView /*arguments*/) { return true; },
+          .role = role,
+          .needs_transactions = true};
+}
+
+}  // namespace
+
+std::span<const Function> errand_functions() {
+  using enum Function::Role;
+  static constexpr std::array functions = {
+      errand_function("transaction.lock", run_lock, locking),
+      errand_function("transaction.look", run_look, plain),
+      errand_function("transaction.recheck", run_recheck, plain),
+      errand_function("transaction.pages", run_pages, passing),
+      errand_function("transaction.unlock", run_unlock, passing),
+      errand_function("transaction.settle", run_settle, settling),
+  };
+  return functions;
+}
+
+const Function& function_of(Errand::Kind kind) {
+  return errand_functions()[std::to_underlying(kind)];
+}
+
+Bytes lock_arguments(const RegisterLock& lock) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.sized(lock.home);
+  writer.u64(lock.holder);
+  writer.varint(lock.ticket);
+  writer.varint(lock.priority);
+  return out;
+}
+
+std::optional<RegisterLock> read_lock(BytesView arguments) {
+  ByteReader reader(arguments);
+  RegisterLock lock{.home = Bytes(reader.sized()),
+                    .holder = reader.u64(),
+                    .ticket = reader.varint(),
+                    .priority = reader.varint()};
+  const bool is_key = !lock.home.empty() && lock.home.size() <= limits::register_key_bytes;
+  if (!reader.finished() || !is_key) return std::nullopt;
+  return lock;
+}
+
+Bytes pages_arguments(std::uint64_t revision, const std::set<PageName>& pages) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.varint(revision);
+  for (const PageName& page : pages) {
+    writer.varint(page.number);
+    writer.varint(page.version);
+  }
+  return out;
+}
+
+bool read_pages(BytesView answer, Sight& sight) {
+  const std::size_t before = sight.pages.size();
+  ByteReader reader(answer);
+  while (reader.ok() && reader.left() > 0) {
+    const PageName name{.number = reader.varint(), .version = reader.varint()};
+    sight.pages.emplace(name, reader.sized());
+  }
+  return reader.ok() && sight.pages.size() > before;
+}
+
+Bytes unlock_arguments(const RegisterDecision& decision) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.u64(decision.holder);
+  writer.varint(decision.revision);
+  writer.sized(decision.writes);
+  return out;
+}
+
+Bytes settle_arguments(const Doubt& doubt) {
+  Bytes out;
+  ByteWriter writer(out);
+  writer.sized(doubt.partition_key);
+  writer.u64(doubt.holder);
+  writer.varint(doubt.ticket);
+  writer.u8(doubt.is_urgent ? 1 : 0);
+  return out;
+}
+
+std::optional<Doubt> read_doubt(BytesView arguments) {
+  ByteReader reader(arguments);
+  const Doubt doubt{.partition_key = reader.sized(),
+                    .holder = reader.u64(),
+                    .ticket = reader.varint(),
+                    .is_urgent = reader.u8() != 0};
+  return reader.finished() ? std::optional(doubt) : std::nullopt;
+}
+
+std::optional<Sight> read_sight(BytesView answer) {
+  ByteReader reader(answer);
+  Sight sight{.revision = reader.varint(),
+              .next_revision = reader.varint(),
+              .is_full = reader.u8() != 0,
+              .key = Bytes(reader.sized()),
+              .record = Bytes(reader.raw(reader.left()))};
+  if (!reader.ok() || sight.next_revision == 0) return std::nullopt;
+  return sight;
+}
+
+}  // namespace coterie::registers

@@ -1,0 +1,109 @@
+#include "node/registers/transactions/loan.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/transaction_limits.h"
+
+namespace coterie::registers {
+
+void Loan::want(const Needs& needs) {
+  phase_ = Phase::gathering;
+  for (const auto& [partition_key, pages] : needs) {
+    const auto [sight, is_new] = sights_.try_emplace(partition_key);
+    if (is_new && takes_locks_) {
+      ask(Errand::Kind::lock, partition_key, lock_arguments(terms_));
+    } else if (is_new) {
+      ask(Errand::Kind::look, partition_key);
+    } else if (!pages.empty()) {
+      ask(Errand::Kind::pages, partition_key, pages_arguments(sight->second.revision, pages));
+    }
+  }
+  if (sights_.size() < limits::transaction_keys) return;
+  fail(Error{.code = ErrorCode::too_large,
+             .message = "a transaction may use at most " +
+                        std::to_string(limits::transaction_keys) + " partition keys"});
+}
+
+void Loan::recheck() {
+  phase_ = Phase::rechecking;
+#ifdef COTERIE_PLANT_ONE_LOOK  // a bug planted on purpose, which a test must find
+  phase_ = Phase::confirmed;
+  return;
+#endif
+  for (const auto& entry : sights_) ask(Errand::Kind::recheck, entry.first);
+}
+
+void Loan::fail(std::optional<Error> error) {
+  if (phase_ == Phase::failed) return;
+  phase_ = Phase::failed;
+  error_ = std::move(error);
+  unsent_.clear();
+}
+
+void Loan::ask(Errand::Kind kind, const Bytes& partition_key, Bytes arguments) {
+  unsent_.push_back({kind, partition_key, terms_.holder, std::move(arguments)});
+}
+
+void Loan::send(Errands& out) {
+  for (; !unsent_.empty() && in_flight_ < limits::transaction_window; ++in_flight_) {
+    out.push_back(std::move(unsent_.back()));
+    unsent_.pop_back();
+  }
+}
+
+void Loan::on_answer(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms) {
+  --in_flight_;
+  progress_ms_ = now_ms;
+  if (!answer) return fail(answer.error());
+  if (!take(errand, *answer)) return fail();
+  bytes_ += answer->size();
+  if (bytes_ > limits::transaction_read_bytes) {
+    fail(Error{.code = ErrorCode::too_large,
+               .message = "a transaction over several partition keys may read at most " +
+                          std::to_string(limits::transaction_read_bytes) + " bytes"});
+  }
+  if (in_flight_ > 0 || !unsent_.empty() || phase_ == Phase::failed) return;
+  phase_ = phase_ == Phase::gathering ? Phase::ready : Phase::confirmed;
+}
+
+/// Stores an answer. Returns false if the register has changed since the first look.
+bool Loan::take(const Errand& errand, BytesView answer) {
+  Sight& known = sights_.at(errand.partition_key);
+  if (errand.kind == Errand::Kind::pages) return read_pages(answer, known);
+  auto sight = read_sight(answer);
+  if (!sight) return false;
+  if (errand.kind == Errand::Kind::recheck) {
+    return sight->revision == known.revision && sight->next_revision == known.next_revision;
+  }
+  known = *std::move(sight);
+  return true;
+}
+
+bool Loan::covers(const Needs& needs) const {
+  return std::ranges::all_of(needs,
+                             [this](const auto& need) { return sights_.contains(need.first); });
+}
+
+bool Loan::is_lively(std::uint64_t now_ms) const {
+  // If the wall clock was set back, the difference wraps around and is large.
+  return phase_ != Phase::failed && now_ms - progress_ms_ < limits::transaction_patience_ms;
+}
+
+void Loan::describe(ByteWriter& writer) const {
+  writer.sized(lock_arguments(terms_));
+  writer.u8(std::to_underlying(phase_));
+  writer.u8(static_cast<std::uint8_t>((takes_locks_ ? 1 : 0) | (was_proposed ? 2 : 0) |
+                                      (error_ ? 4 : 0)));
+  writer.varint(fruitless_runs);
+  writer.varint(progress_ms_);
+  writer.varint(in_flight_);
+  for (const auto& [partition_key, sight] : sights_) {
+    writer.sized(partition_key);
+    writer.varint(sight.next_revision);
+    writer.sized(sight.record);
+  }
+}
+
+}  // namespace coterie::registers

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/codec.h"
+#include "node/registers/transactions/errands.h"
+
+namespace coterie::registers {
+
+/// One attempt of a home to borrow the registers that a group of calls needs. A loan either locks
+/// them, or looks at each of them twice: before the calls run, and after.
+class Loan {
+ public:
+  enum class Phase : std::uint8_t {
+    gathering,   ///< waits for registers or pages
+    ready,       ///< the calls can run
+    rechecking,  ///< the calls have run without locks, and the second look is under way
+    confirmed,   ///< no register has changed between the two looks
+    failed,
+  };
+
+  Loan(RegisterLock terms, bool takes_locks, std::uint64_t now_ms)
+      : terms_(std::move(terms)), takes_locks_(takes_locks), progress_ms_(now_ms) {}
+
+  /// Asks for the registers and pages that the loan lacks.
+  void want(const Needs& needs);
+  void recheck();
+  /// Ends the loan's work. Without an error, a register has changed, and a new loan may succeed.
+  void fail(std::optional<Error> error = {});
+  /// Appends the errands that may be sent now.
+  void send(Errands& out);
+  void on_answer(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms);
+
+  [[nodiscard]] Phase phase() const { return phase_; }
+  [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+  [[nodiscard]] const RegisterLock& terms() const { return terms_; }
+  [[nodiscard]] bool takes_locks() const { return takes_locks_; }
+  /// Returns the registers that were asked for. Those that have not come yet have no record.
+  [[nodiscard]] const Sights& sights() const { return sights_; }
+  [[nodiscard]] bool covers(const Needs& needs) const;
+  /// Returns true if an answer has come lately, so that others should wait for this loan.
+  [[nodiscard]] bool is_lively(std::uint64_t now_ms) const;
+  void describe(ByteWriter& writer) const;
+
+  /// The number of runs that ended with further needs.
+  unsigned fruitless_runs = 0;
+  /// True once a commit was sent to the owners. From then on, only the home's contents can tell
+  /// whether the locks stand for writes.
+  bool was_proposed = false;
+
+ private:
+  void ask(Errand::Kind kind, const Bytes& partition_key, Bytes arguments = {});
+  [[nodiscard]] bool take(const Errand& errand, BytesView answer);
+
+  RegisterLock terms_;
+  bool takes_locks_;
+  std::uint64_t progress_ms_;
+  Phase phase_ = Phase::gathering;
+  std::optional<Error> error_;
+  Sights sights_;
+  Errands unsent_;
+  std::size_t in_flight_ = 0;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace coterie::registers

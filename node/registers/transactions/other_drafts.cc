@@ -1,0 +1,123 @@
+#include "node/registers/transactions/other_drafts.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/transaction_limits.h"
+
+namespace coterie::registers {
+
+OtherDrafts::OtherDrafts(Draft& home, BytesView home_key, const Sights& sights)
+    : home_(home), home_key_(home_key), sights_(sights) {
+  home.set_others(this);
+}
+
+bool OtherDrafts::announce(BytesView partition_key) {
+  if (partition_key == home_key_ || sights_.contains(partition_key)) return true;
+  needs_.try_emplace(Bytes(partition_key));
+  return false;
+}
+
+Draft& OtherDrafts::open(BytesView partition_key) {
+  if (partition_key == home_key_) return home_;
+  auto found = others_.find(partition_key);
+  if (found == others_.end()) {
+    const bool is_known = sights_.contains(partition_key);
+    if (!is_known && ++guesses_ > limits::transaction_guesses + 2 * sights_.size()) {
+      // Guesses can lead a function astray, as in a search for the first key that exists. The home
+      // is stuck from here on, and ignores all writes.
+      home_.pages().refuse({.code = ErrorCode::too_large, .message = "too many guesses"});
+      return home_;
+    }
+    if (!is_known) needs_.try_emplace(Bytes(partition_key));
+    found = others_.emplace(partition_key, Other{.draft = make_draft(partition_key)}).first;
+  }
+  if (!std::exchange(found->second.is_open, true)) open_.push_back(&*found);
+  return *found->second.draft;
+}
+
+std::unique_ptr<Draft> OtherDrafts::make_draft(BytesView partition_key) {
+  Draft::Options options{.now = home_.now(),
+                         .default_time_to_live_ms = home_.default_time_to_live_ms(),
+                         .no_room = home_.no_room(),
+                         .home = &home_};
+  const auto found = sights_.find(partition_key);
+  if (found == sights_.end()) return std::make_unique<Draft>(Register{}, options);
+  const Sight& sight = found->second;
+  static const Error full{.code = ErrorCode::read_only,
+                          .message = "the disks of a partition key's owners are full"};
+  if (sight.is_full) options.no_room = &full;
+  options.key = sight.key;
+  options.source = [&sight](const PageName& name) -> Result<Bytes> {
+    const auto page = sight.pages.find(name);
+    return page == sight.pages.end() ? Bytes() : page->second;
+  };
+  auto root = decode_register(sight.key, sight.record);
+  if (!root) home_.pages().refuse(root.error());
+  auto draft = std::make_unique<Draft>(std::move(root).value_or(Register{}), options);
+  draft->set_revision_base(sight.next_revision - 1);
+  return draft;
+}
+
+bool OtherDrafts::is_guessing() const {
+  const auto lacks_pages = [](Entry* each) {
+    return !each->second.draft->pages().missing().empty();
+  };
+  return !needs_.empty() || std::ranges::any_of(open_, lacks_pages);
+}
+
+bool OtherDrafts::has_written() const {
+  return std::ranges::any_of(open_, [](Entry* each) { return each->second.draft->has_written(); });
+}
+
+Result<void> OtherDrafts::check_change() const {
+  std::size_t bytes = 0;
+  for (const Entry* each : open_) {
+    const Other& other = each->second;
+    if (auto fits = other.draft->check_change(0); !fits) return fits;
+    bytes += other.draft->journal().size() - other.journal_bytes;
+  }
+  if (bytes <= limits::transaction_write_bytes) return {};
+  return fail(ErrorCode::too_large, "a transaction over several partition keys may write at most " +
+                                        std::to_string(limits::transaction_write_bytes) + " bytes");
+}
+
+void OtherDrafts::finish() {
+  for (Entry* each : std::exchange(open_, {})) {
+    Draft& draft = *each->second.draft;
+    finished_bytes_ += draft.pages().change_bytes();
+    draft.is_stuck() ? draft.undo() : draft.finish();
+    close(*each);
+  }
+}
+
+void OtherDrafts::undo() {
+  for (Entry* each : std::exchange(open_, {})) {
+    each->second.draft->undo();
+    close(*each);
+  }
+}
+
+void OtherDrafts::close(Entry& entry) {
+  Other& other = entry.second;
+  other.is_open = false;
+  finished_bytes_ += other.draft->journal().size() - other.journal_bytes;
+  other.journal_bytes = other.draft->journal().size();
+  const auto& missing = other.draft->pages().missing();
+  if (!missing.empty()) needs_[entry.first].insert(missing.begin(), missing.end());
+}
+
+std::vector<RegisterDecision> OtherDrafts::decisions(std::uint64_t holder) const {
+  std::vector<RegisterDecision> out;
+  for (const auto& [partition_key, other] : others_) {
+    if (other.draft->journal().empty()) continue;
+    out.push_back({.partition_key = partition_key,
+                   .holder = holder,
+                   .revision = sights_.at(partition_key).next_revision,
+                   .writes = other.draft->journal()});
+  }
+  return out;
+}
+
+}  // namespace coterie::registers
