@@ -93,6 +93,16 @@ struct Batch {
   std::optional<std::uint64_t> after_revision{};
 };
 
+/// Steps on records with any partition keys of one bucket. They are applied atomically.
+struct Transaction {
+  struct Step {
+    Bytes partition_key;
+    Change change;
+  };
+  std::string bucket = "default";
+  std::vector<Step> steps{};
+};
+
 [[nodiscard]] inline bool only_reads(const Batch& batch) {
   return std::ranges::all_of(batch.steps,
                              [](const Change& step) { return step.action == wire::Action::read; });
@@ -115,7 +125,8 @@ struct Applied {
   bool is_applied = false;
   /// If `is_applied` is false: the index of the first step whose condition did not hold.
   std::size_t failed = 0;
-  /// The revision of the partition key. It grows with each change of the key's records.
+  /// The revision of the partition key. It grows with each change of the key's records. After a
+  /// Transaction, only the revisions in `records` have a meaning.
   std::uint64_t revision = 0;
   std::vector<Found> records{};  ///< one record for each step, in the order of the steps
 };

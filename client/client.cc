@@ -257,6 +257,20 @@ void Client::apply(Batch batch, ApplyOptions options, Callback<Applied> done) {
       std::move(done));
 }
 
+Result<Applied> Client::transact(const Transaction& transaction, const ApplyOptions& options) {
+  return impl_->wait<Applied>([&transaction, &options](ClientCore& core, Callback<Applied> done) {
+    core.transact(transaction, options, std::move(done));
+  });
+}
+
+void Client::transact(Transaction transaction, ApplyOptions options, Callback<Applied> done) {
+  impl_->submit<Applied>(
+      [moved = std::move(transaction), options](ClientCore& core, Callback<Applied> then) mutable {
+        core.transact(std::move(moved), options, std::move(then));
+      },
+      std::move(done));
+}
+
 void Client::get(Key key, GetOptions options, Callback<GetResult> done) {
   impl_->submit<GetResult>(
       [key = std::move(key), options = std::move(options)](ClientCore& core,

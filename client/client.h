@@ -84,6 +84,10 @@ class Client final {
   /// applied or none. If a condition does not hold, the call does not fail: Applied::is_applied is
   /// false in its result.
   [[nodiscard]] Result<Applied> apply(const Batch& batch, const ApplyOptions& options = {});
+  /// Like apply(), for records with different partition keys. A transaction that only reads sees
+  /// all of them as of one moment.
+  [[nodiscard]] Result<Applied> transact(const Transaction& transaction,
+                                         const ApplyOptions& options = {});
 
   // Asynchronous versions of the blocking calls above. They return immediately and pass the result
   // to the callback `done` later.
@@ -96,6 +100,7 @@ class Client final {
                   std::move_only_function<void(std::vector<Result<PutResult>>)> done);
   void scan(Range range, Cursor cursor, ScanOptions options, Callback<ScanPage> done);
   void apply(Batch batch, ApplyOptions options, Callback<Applied> done);
+  void transact(Transaction transaction, ApplyOptions options, Callback<Applied> done);
 
   /// Waits for events and handles them, for at most the given time. Callbacks run during this call.
   /// Does nothing if the client has a background thread, or if a callback calls it.

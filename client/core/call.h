@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <variant>
+#include <vector>
 
 #include "base/env/timers.h"
 #include "base/ids.h"
@@ -37,6 +38,8 @@ struct ApplyCall {
   Callback<Applied> done;
   /// If true, the batch has no steps. The call tells the register that this client has ended.
   bool is_goodbye = false;
+  /// In a transaction, the partition key of each step. The batch's own key is then the home.
+  std::vector<Bytes> partition_keys = {};
 };
 
 /// A request for one page of a scan. All records of a page are in one partition.

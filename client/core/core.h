@@ -63,6 +63,9 @@ class ClientCore final : public TransportHandler, private LinkUser {
   void write(Write write, const PutOptions& options, Callback<PutResult> done);
   void scan(Range range, const Cursor& cursor, const ScanOptions& options, Callback<ScanPage> done);
   void apply(Batch batch, const ApplyOptions& options, Callback<Applied> done);
+  void transact(Transaction transaction, const ApplyOptions& options, Callback<Applied> done) {
+    start(transaction_call(std::move(transaction), options, std::move(done)), options.deadline);
+  }
   void send(BackupCall call) { start(std::move(call), std::nullopt); }
   /// Calls `done` when the ring is known. If all seeds have failed, `done` gets the error
   /// `unavailable`.

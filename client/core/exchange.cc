@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "base/limits.h"
+#include "base/transaction_limits.h"
 
 namespace coterie::client {
 namespace {
@@ -70,19 +71,26 @@ Result<void> validate(const ScanCall& scan) {
   return {};
 }
 
-Result<void> validate(const Batch& batch) {
-  if (batch.steps.empty() || batch.steps.size() > limits::batch_steps) {
+Result<void> validate(const ApplyCall& call) {
+  const Batch& batch = call.batch;
+  const bool is_spread = !call.partition_keys.empty();
+  const std::size_t most = is_spread ? limits::transaction_keys : limits::batch_steps;
+  if (batch.steps.empty() || batch.steps.size() > most) {
     return fail(ErrorCode::invalid_argument,
-                "a batch has 1 to " + std::to_string(limits::batch_steps) + " steps");
+                (is_spread ? "a transaction has 1 to " : "a batch has 1 to ") +
+                    std::to_string(most) + " steps");
   }
   if (batch.after_revision && !only_reads(batch)) {
     return fail(ErrorCode::invalid_argument, "only a batch that reads can wait for a revision");
   }
-  for (const Change& step : batch.steps) {
+  for (std::size_t i = 0; i < batch.steps.size(); ++i) {
+    const Change& step = batch.steps[i];
     if (step.time_to_live < std::chrono::milliseconds(0)) {
       return fail(ErrorCode::invalid_argument, "a time to live cannot be negative");
     }
-    const Key key{.bucket = {}, .partition_key = batch.partition_key, .sort_key = step.sort_key};
+    const Key key{.bucket = {},
+                  .partition_key = is_spread ? call.partition_keys[i] : batch.partition_key,
+                  .sort_key = step.sort_key};
     if (auto fine = validate(key); !fine) return fine;
   }
   return {};
@@ -301,6 +309,7 @@ std::size_t bytes_of(const Call::Request& request) {
           [](const BackupCall& call) { return call.request.arguments.size(); },
           [](const ApplyCall& apply) {
             std::size_t bytes = apply.batch.partition_key.size();
+            for (const Bytes& key : apply.partition_keys) bytes += key.size();
             for (const Change& step : apply.batch.steps) {
               bytes += step.sort_key.size() + step.value.size() + step.condition.expected.size();
             }
@@ -322,7 +331,7 @@ Result<void> validate(const Call::Request& request) {
                             [](const WriteCall& write) { return validate(write.write); },
                             [](const ScanCall& scan) { return validate(scan); },
                             [](const BackupCall&) { return Result<void>(); },
-                            [](const ApplyCall& apply) { return validate(apply.batch); }},
+                            [](const ApplyCall& apply) { return validate(apply); }},
                     request);
 }
 
@@ -364,9 +373,27 @@ Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope
       request);
 }
 
+ApplyCall transaction_call(Transaction transaction, const ApplyOptions& options,
+                           Callback<Applied> done) {
+  ApplyCall call{.batch = {.bucket = std::move(transaction.bucket)},
+                 .options = options,
+                 .done = std::move(done)};
+  Bytes& home = call.batch.partition_key;
+  for (auto& [key, change] : transaction.steps) {
+    if (call.batch.steps.empty() || wire::is_better_home(key, home)) home = key;
+    call.partition_keys.push_back(std::move(key));
+    call.batch.steps.push_back(std::move(change));
+  }
+  const bool is_one_key =
+      std::ranges::count(call.partition_keys, home) == std::ssize(call.partition_keys);
+  if (is_one_key && call.batch.steps.size() <= limits::batch_steps) call.partition_keys.clear();
+  return call;
+}
+
 Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeName& name,
                    const wire::Envelope& envelope) {
   wire::Batch batch;
+  std::vector<BytesView> keys;  // without any, a Transact is encoded like its batch
   wire::Apply apply{.id = name.id,
                     .key = {.bucket = bucket, .partition_key = {}, .sort_key = {}},
                     .function = "batch",
@@ -401,8 +428,11 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
     }
     if (wanted.after_revision) apply.until_revision = *wanted.after_revision + 1;
     for (const Change& step : wanted.steps) batch.steps.push_back(wire_step(step));
+    const auto& named = std::get<ApplyCall>(request).partition_keys;
+    keys.assign(named.begin(), named.end());
   }
-  const Bytes arguments = wire::encode(batch);
+  if (!keys.empty()) apply.function = wire::transact_function;
+  const Bytes arguments = wire::encode(wire::Transact{std::move(keys), std::move(batch)});
   apply.arguments = arguments;
   return wire::encode(apply, envelope);
 }

@@ -64,4 +64,8 @@ struct ScanPlace {
 /// scan returned.
 [[nodiscard]] Result<ScanPlace> decode_place(const Cursor& cursor);
 
+/// Returns the call for a transaction. If it has one partition key, the call is a plain batch.
+[[nodiscard]] ApplyCall transaction_call(Transaction transaction, const ApplyOptions& options,
+                                         Callback<Applied> done);
+
 }  // namespace coterie::client

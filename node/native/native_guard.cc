@@ -18,6 +18,9 @@ struct RecordUse {
   accounts::Role role = accounts::Role::admin;
   BucketId bucket = {};
   BytesView partition_key = {};
+  /// The partition key of each step of a transaction, and whether the step writes.
+  using Step = std::pair<BytesView, bool>;
+  std::vector<Step> steps = {};
 };
 
 RecordUse use_of(const wire::Get& get) {
@@ -40,6 +43,18 @@ RecordUse use_of(const wire::Apply& apply) {
   RecordUse use{accounts::Role::read, apply.key.bucket, apply.key.partition_key};
   if (apply.function == "range") return use;
   if (apply.function == "goodbye") return {accounts::Role::write, use.bucket, use.partition_key};
+  if (apply.function == wire::transact_function) {
+    const auto transact = wire::decode_transact(apply.arguments);
+    if (!transact || !transact->batch.only_reads()) use.role = accounts::Role::write;
+    for (std::size_t i = 0; transact && i < transact->partition_keys.size(); ++i) {
+      const bool writes = transact->batch.steps[i].action != wire::Action::read;
+      use.steps.emplace_back(transact->partition_keys[i], writes);
+    }
+    // The home is among the steps, which say what the user does there.
+    if (std::ranges::count(use.steps, use.partition_key, &RecordUse::Step::first) > 0)
+      use.role = accounts::Role::read;
+    return use;
+  }
   if (apply.function != "batch") return {};
   const auto batch = wire::decode_batch(apply.arguments);
   if (!batch || !batch->only_reads()) use.role = accounts::Role::write;
@@ -73,9 +88,15 @@ std::optional<Error> objection_to(const accounts::Visitor& visitor, const Epoch&
   if (bucket->is_staging()) return lacks(*user, {});
   accounts::Need need{use->role, accounts::Scope::bucket, bucket->name, use->partition_key};
   const bool is_redis = bucket->has_redis_settings() || visitor.is_redis_bucket(bucket->name);
-  if (bucket->is_linearizable() && is_redis) need.key = {};
-  if (user->may(need)) return std::nullopt;
-  return lacks(*user, need);
+  const bool is_by_key = !bucket->is_linearizable() || !is_redis;
+  if (!is_by_key) need.key = {};
+  if (!user->may(need)) return lacks(*user, need);
+  for (const auto& [key, writes] : use->steps) {
+    need.role = writes ? accounts::Role::write : accounts::Role::read;
+    if (is_by_key) need.key = key;
+    if (!user->may(need)) return lacks(*user, need);
+  }
+  return std::nullopt;
 }
 
 }  // namespace
