@@ -52,9 +52,9 @@ struct Config {
     std::optional<Address> listen;
     // For each Redis database number, the name of the bucket that holds its data.
     std::vector<std::string> databases = {"redis"};
-    // The Redis buckets in which all keys share one partition key, so that any keys can be changed
-    // together atomically.
+    // The Redis buckets in which all keys share one partition key.
     std::vector<std::string> atomic;
+    bool ordered_pipelines = true;
   } redis;
   struct Admin {
     // Additional host names that a request to the admin door may use, such as "node1.example.org"

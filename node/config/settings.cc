@@ -168,12 +168,19 @@ void add_redis(std::vector<Setting>& out) {
                  [](const Config& c) { return list_of(c.redis.databases); }});
   out.push_back(
       {"redis", "atomic", "bucket names",
-       "The databases in which a transaction or script may use any keys. All keys of such a "
-       "database lie on one set of owners. A bucket without a layout gets it from this list, and "
+       "The databases whose keys all lie on one set of owners, so that a transaction or script "
+       "needs no locks. A bucket without a layout gets it from this list, and "
        "keeps it. Write the same list on every node.",
        set_with(
            bucket_names, [](Config & c) -> auto& { return c.redis.atomic; }),
        [](const Config& c) { return list_of(c.redis.atomic); }});
+  out.push_back(
+      {"redis", "ordered_pipelines", "",
+       "Whether the commands of a pipeline take effect in their order, as in Redis. If "
+       "false, commands on different hash tags may overtake each other, which is cheaper.",
+       set_with(
+           truth, [](Config & c) -> auto& { return c.redis.ordered_pipelines; }),
+       [](const Config& c) { return c.redis.ordered_pipelines ? "true" : "false"; }});
 }
 
 void add_admin(std::vector<Setting>& out) {

@@ -5,6 +5,7 @@
 #include "base/redis_limits.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/formats/request.h"
+#include "ring/redis/partition_key.h"
 
 namespace coterie::redis {
 namespace {
@@ -12,6 +13,19 @@ namespace {
 bool is_unchanged(const Keyspace& data, const Request::Watched& watched) {
   const auto present = data.find(watched.key);
   return (present ? present->revision : 0) == watched.revision;
+}
+
+/// Tells the draft of all keys that the request names. Returns false if some are not borrowed yet.
+bool announce_keys(registers::Draft& draft, const Request& request) {
+  bool has_all = true;
+  const auto announce = [&](BytesView key) { has_all &= draft.announce(partition_key_of(key)); };
+  for (const Request::Watched& watched : request.watched) announce(watched.key);
+  for (const auto& words : request.commands) {
+    if (refusal(words)) continue;
+    const auto keys = keys_of(*find_command(words[0]), words);
+    if (keys) std::ranges::for_each(*keys, announce);
+  }
+  return has_all;
 }
 
 /// Executes one command. A failed command produces an error reply and changes no data.
@@ -30,7 +44,8 @@ void execute(const Request& request, Invocation& call) {
 Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clock) {
   const auto request = decode_request(arguments);
   if (!request) return std::unexpected(request.error());
-  Keyspace data(draft);
+  if (request->is_spread && !announce_keys(draft, *request)) return Bytes();
+  Keyspace data(draft, request->may_spread);
   Reply reply(request->version);
   Random random(request->seed);
   Answer answer;

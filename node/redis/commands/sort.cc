@@ -1,13 +1,16 @@
 #include "node/redis/commands/sort.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "base/redis_limits.h"
 #include "node/redis/commands/list.h"
 #include "node/redis/commands/members.h"
+#include "node/redis/commands/permits.h"
 #include "node/redis/commands/sorted_set.h"
 #include "node/redis/formats/numbers.h"
 #include "ring/redis/partition_key.h"
@@ -22,7 +25,57 @@ struct SortOptions {
   std::int64_t offset = 0;
   std::int64_t count = -1;
   std::optional<BytesView> destination;
+  std::optional<BytesView> by;  // the pattern of the keys that hold the weights
+  std::vector<BytesView> gets;
 };
+
+/// An element with what it is sorted by.
+struct Weighed {
+  double score = 0;
+  std::optional<BytesView> text;
+  BytesView name;
+
+  [[nodiscard]] bool operator<(const Weighed& other) const {
+    return std::tie(score, text, name) < std::tie(other.score, other.text, other.name);
+  }
+};
+
+/// Refuses a BY or GET that may read keys which the request cannot reach, or the user may not see.
+void check_pattern(Invocation& call, std::string_view option) {
+  const Bytes start = "ERR " + Bytes(option) + " option of SORT denied ";
+  if (!call.is_whole_database && !call.data.may_spread()) call.fail(start + "in Cluster mode.");
+  const auto every_key = std::to_array<BytesView>({"get", ""});
+  if (call.permits && !denial(*call.permits, *find_command("get"), every_key).empty()) {
+    call.fail(start + "due to insufficient ACL permissions.");
+  }
+}
+
+/// Returns the string or hash field that `pattern` names for an element, as in "weight_*" or
+/// "user:*->name".
+std::optional<BytesView> look_up(Invocation& call, BytesView pattern, BytesView element) {
+  if (pattern == "#") return element;
+  const std::size_t star = pattern.find('*');
+  if (star == BytesView::npos) return std::nullopt;
+  std::size_t arrow = pattern.find("->", star);
+  if (arrow == BytesView::npos || arrow + 2 == pattern.size()) arrow = pattern.size();
+  Bytes key(pattern.substr(0, arrow));
+  key.replace(star, 1, element);
+  const auto present = call.data.find(key);
+  const bool is_field = arrow < pattern.size();
+  if (!present || present->type != (is_field ? Type::hash : Type::string)) return std::nullopt;
+  if (!is_field) return present->text;
+  return Members(call.data.open(key, Type::hash), Type::hash).find(pattern.substr(arrow + 2));
+}
+
+void weigh(Invocation& call, const SortOptions& options, Weighed& each) {
+  const auto weight = options.by ? look_up(call, *options.by, each.name) : each.name;
+  if (options.is_alphabetic) each.text = weight;
+  if (options.is_alphabetic || !weight) return;
+  const auto score = read_lax_number(*weight);
+  const bool overflows = score && std::isinf(*score) && !read_number(*weight);
+  if (!score || overflows) call.fail("ERR One or more scores can't be converted into double");
+  each.score = score.value_or(0);
+}
 
 SortOptions read_sort_options(Invocation& call) {
   SortOptions options;
@@ -37,27 +90,31 @@ SortOptions read_sort_options(Invocation& call) {
     } else if (call.has_value(i, "store") && call.is(0, "sort")) {
       options.destination = call.words[++i];
     } else if (call.has_value(i, "by")) {
-      if (call.words[++i].contains('*')) call.fail("ERR BY option of SORT denied in Cluster mode.");
-      options.sorts = false;
+      options.by = call.words[++i];
+      if (options.by->contains('*')) check_pattern(call, "BY");
+      if (!options.by->contains('*')) options.sorts = false;
+    } else if (call.has_value(i, "get")) {
+      check_pattern(call, "GET");
+      options.gets.push_back(call.words[++i]);
     } else {
-      call.fail(call.has_value(i, "get") ? "ERR GET option of SORT denied in Cluster mode."
-                                         : syntax_error);
+      call.fail(syntax_error);
     }
   }
   return options;
 }
 
-std::vector<Scored> elements_to_sort(Invocation& call) {
+std::vector<Weighed> elements_to_sort(Invocation& call) {
   const auto present = call.data.find(call.words[1]);
   if (!present) return {};
-  std::vector<Scored> all;
+  std::vector<Weighed> all;
   const auto collect = [&](const auto& collection, auto text_of) {
     const std::size_t size = collection ? collection->size() : 0;
     if (size > limits::redis_combined_elements) {
       return call.fail("ERR SORT takes at most " + std::to_string(limits::redis_combined_elements) +
                        " elements");
     }
-    for (std::size_t i = 0; i < size; ++i) all.push_back({.name = text_of(collection->at(i))});
+    for (std::size_t i = 0; i < size; ++i)
+      all.push_back({.text = {}, .name = text_of(collection->at(i))});
   };
   const auto name = [](const auto& member) { return member.name; };
   if (present->type == Type::list) {
@@ -78,35 +135,44 @@ void sort_elements(Invocation& call) {
   if (!options.sorts && (call.is_in_script || options.destination) &&
       call.data.holds(call.words[1], Type::set)) {
     options.sorts = options.is_alphabetic = true;
+    options.by.reset();
   }
-  // SORT runs on the register of its source key. A STORE key with a different hash tag belongs to
-  // another register, so later commands would never find the result.
-  if (options.destination && !call.is_whole_database &&
+  // Without transactions, SORT runs on the register of its source key, and later commands would
+  // never find a result with another hash tag.
+  if (options.destination && !call.is_whole_database && !call.data.may_spread() &&
       tag_of(*options.destination) != tag_of(call.words[1])) {
     return call.fail("CROSSSLOT Keys in request don't hash to the same slot");
   }
-  std::vector<Scored> all = elements_to_sort(call);
+  std::vector<Weighed> all = elements_to_sort(call);
   if (call.has_failed) return;
-  if (options.sorts && !options.is_alphabetic) {
-    for (Scored& each : all) {
-      const auto score = read_lax_number(each.name);
-      const bool overflows = score && std::isinf(*score) && !read_number(each.name);
-      if (!score || overflows)
-        return call.fail("ERR One or more scores can't be converted into double");
-      each.score = *score;
-    }
+  if (options.sorts) {
+    for (Weighed& each : all) weigh(call, options, each);
+    if (call.has_failed) return;
+    std::sort(all.begin(), all.end());
   }
-  if (options.sorts) std::ranges::sort(all);
   if (options.is_descending) std::ranges::reverse(all);
   auto chosen = std::span(all).subspan(std::min(magnitude(options.offset), all.size()));
   if (options.count >= 0) chosen = chosen.first(std::min(magnitude(options.count), chosen.size()));
+  if (options.gets.empty()) options.gets.emplace_back("#");
+  std::vector<std::optional<BytesView>> results;
+  std::size_t bytes = 0;
+  for (const Weighed& each : chosen) {
+    for (const BytesView pattern : options.gets) {
+      bytes += results.emplace_back(look_up(call, pattern, each.name)).value_or("").size();
+      if (bytes > limits::redis_combined_bytes ||
+          results.size() > limits::redis_combined_elements) {
+        return call.fail("ERR the result of SORT is too large; ask for it in parts with LIMIT");
+      }
+    }
+  }
   if (options.destination) {
     call.data.remove(*options.destination);
     List list(call.data.open(*options.destination, Type::list));
-    for (const Scored& each : chosen) list.push(End::back, each.name);
-    return call.reply.count(chosen.size());
+    for (const auto& result : results) list.push(End::back, result.value_or(""));
+    return call.reply.count(results.size());
   }
-  answer_scored(call.reply, chosen, false);
+  call.reply.array(results.size());
+  for (const auto& result : results) result ? call.reply.bulk(*result) : call.reply.null();
 }
 
 std::optional<std::vector<BytesView>> keys_of_sort(Words words) {

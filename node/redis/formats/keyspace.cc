@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/hash.h"
+#include "ring/redis/partition_key.h"
 
 namespace coterie::redis {
 namespace {
@@ -101,8 +102,12 @@ void Elements::touch() {
   draft_.put(head_key_, head_, expires_ms_, prefix_);
 }
 
+registers::Draft& Keyspace::draft_of(BytesView key) const {
+  return may_spread_ ? draft_.other(partition_key_of(key)) : draft_;
+}
+
 std::optional<Value> Keyspace::find(BytesView key) const {
-  const auto entry = draft_.get(head_key(key));
+  const auto entry = draft_of(key).get(head_key(key));
   if (!entry) return std::nullopt;
   ByteReader reader(entry->value);
   Value value{.type = static_cast<Type>(reader.u8()),
@@ -143,16 +148,17 @@ void Keyspace::put_string(BytesView key, BytesView text, std::uint64_t expires_m
   Bytes value(1, static_cast<char>(Type::string));
   value += text;
   if (present && present->type != Type::string) remove(key);
-  draft_.put(head_key(key), value, expires_ms);
+  draft_of(key).put(head_key(key), value, expires_ms);
 }
 
 bool Keyspace::remove(BytesView key) {
   const auto present = find(key);
   if (!present) return false;
+  registers::Draft& draft = draft_of(key);
   if (present->type != Type::string) {
-    draft_.remove_range(element_prefix(present->object), element_prefix(present->object + 1));
+    draft.remove_range(element_prefix(present->object), element_prefix(present->object + 1));
   }
-  return draft_.remove(head_key(key));
+  return draft.remove(head_key(key));
 }
 
 void Keyspace::clear() {
@@ -160,21 +166,28 @@ void Keyspace::clear() {
 }
 
 void Keyspace::set_expiry(BytesView key, std::uint64_t expires_ms) {
-  const auto entry = draft_.get(head_key(key));
+  registers::Draft& draft = draft_of(key);
+  const auto entry = draft.get(head_key(key));
   if (!entry) return;
   // An imported head does not own its elements yet. It must, or they would outlive it.
   const auto head = head_in(entry->sort_key, entry->value);
   const bool is_collection = head && head->type != Type::string;
-  draft_.put(entry->sort_key, entry->value, expires_ms,
-             is_collection ? element_prefix(head->object) : Bytes());
+  draft.put(entry->sort_key, entry->value, expires_ms,
+            is_collection ? element_prefix(head->object) : Bytes());
 }
 
 void Keyspace::rename(BytesView from, BytesView to) {
-  const auto entry = draft_.get(head_key(from));
+  registers::Draft& draft = draft_of(from);
+  if (&draft != &draft_of(to)) {
+    copy(from, to);
+    remove(from);
+    return;
+  }
+  const auto entry = draft.get(head_key(from));
   if (!entry || from == to) return;
   remove(to);
-  draft_.remove(entry->sort_key);
-  draft_.put(head_key(to), entry->value, entry->expires_ms, entry->owns);
+  draft.remove(entry->sort_key);
+  draft.put(head_key(to), entry->value, entry->expires_ms, entry->owns);
 }
 
 void Keyspace::copy(BytesView from, BytesView to) {

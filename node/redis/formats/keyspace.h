@@ -72,10 +72,15 @@ class Elements {
   mutable std::optional<std::uint64_t> located_at_;
 };
 
-/// The Redis keys in one register. All of them have the same partition key.
+/// The Redis keys that a request can use. The functions that name no key work on the register that
+/// runs the request.
 class Keyspace {
  public:
-  explicit Keyspace(registers::Draft& draft) : draft_(draft) {}
+  /// See Request::may_spread.
+  explicit Keyspace(registers::Draft& draft, bool may_spread = false)
+      : draft_(draft), may_spread_(may_spread) {}
+
+  [[nodiscard]] bool may_spread() const { return may_spread_; }
 
   [[nodiscard]] std::optional<Value> find(BytesView key) const;
   [[nodiscard]] bool holds(BytesView key, Type type) const {
@@ -95,13 +100,15 @@ class Keyspace {
   /// Replaces whatever the key holds.
   void put_string(BytesView key, BytesView text, std::uint64_t expires_ms);
   /// Opens the collection at `key`. If the key exists, it must be of type `type`.
-  [[nodiscard]] Elements open(BytesView key, Type type) { return {draft_, key, type, find(key)}; }
+  [[nodiscard]] Elements open(BytesView key, Type type) {
+    return {draft_of(key), key, type, find(key)};
+  }
   /// Removes the key and all that it holds. Returns false if there was no such key.
   bool remove(BytesView key);
   /// Removes all keys.
   void clear();
   /// Renames the key `from` to `to`, overwriting any value at `to`. The elements of a collection
-  /// are not rewritten.
+  /// are rewritten only if the keys are in different registers.
   void rename(BytesView from, BytesView to);
   /// Sets when the key expires. 0 means never. The key must exist.
   void set_expiry(BytesView key, std::uint64_t expires_ms);
@@ -121,8 +128,10 @@ class Keyspace {
 
  private:
   [[nodiscard]] std::size_t keys_before(BytesView sort_key) const;
+  [[nodiscard]] registers::Draft& draft_of(BytesView key) const;
 
   registers::Draft& draft_;
+  bool may_spread_;
 };
 
 }  // namespace coterie::redis

@@ -17,6 +17,9 @@ constexpr std::uint8_t transaction_bit = 1;
 constexpr std::uint8_t only_reads_bit = 2;
 constexpr std::uint8_t whole_database_bit = 4;
 constexpr std::uint8_t waited_bit = 8;
+// These two are set only when all nodes know them.
+constexpr std::uint8_t may_spread_bit = 16;
+constexpr std::uint8_t spread_bit = 128;
 // The flag bits of an encoded answer.
 constexpr std::uint8_t must_wait_bit = 1;
 constexpr std::uint8_t aborted_bit = 2;
@@ -29,10 +32,11 @@ Bytes encode(const Request& request) {
   ByteWriter writer(out);
   writer.u8(request.permits ? format_with_permits : format);
   writer.u8(std::to_underlying(request.version));
-  writer.u8(static_cast<std::uint8_t>((request.is_transaction ? transaction_bit : 0) |
-                                      (request.only_reads ? only_reads_bit : 0) |
-                                      (request.is_whole_database ? whole_database_bit : 0) |
-                                      (request.has_waited ? waited_bit : 0)));
+  writer.u8(static_cast<std::uint8_t>(
+      (request.is_transaction ? transaction_bit : 0) | (request.only_reads ? only_reads_bit : 0) |
+      (request.is_whole_database ? whole_database_bit : 0) |
+      (request.may_spread ? may_spread_bit : 0) | (request.is_spread ? spread_bit : 0) |
+      (request.has_waited ? waited_bit : 0)));
   writer.u64(request.seed);
   if (request.permits) writer.sized(*request.permits);
   writer.varint(request.watched.size());
@@ -73,6 +77,8 @@ Result<Request> decode_request(BytesView bytes) {
   out.is_transaction = (bits & transaction_bit) != 0;
   out.only_reads = (bits & only_reads_bit) != 0;
   out.is_whole_database = (bits & whole_database_bit) != 0;
+  out.may_spread = (bits & may_spread_bit) != 0;
+  out.is_spread = (bits & spread_bit) != 0;
   out.has_waited = (bits & waited_bit) != 0;
   out.seed = reader.u64();
   if (written_as == format_with_permits) out.permits = reader.sized();

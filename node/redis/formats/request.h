@@ -16,8 +16,7 @@ namespace coterie::redis {
 /// The name of the register function that executes Redis commands.
 inline constexpr BytesView function_name = "redis";
 
-/// The input of that function: Redis commands to execute on one register. All their
-/// keys share a partition key.
+/// The input of that function: Redis commands to execute as one change.
 struct Request {
   struct Watched {
     BytesView key;
@@ -34,9 +33,13 @@ struct Request {
   /// True if no command changes data.
   bool only_reads = false;
   /// True if commands may treat the register as the whole Redis database, as in a bucket with
-  /// the layout `atomic`. If false, all keys of a script must share one hash tag, and
-  /// commands such as DBSIZE are refused.
+  /// the layout `atomic`. If false, commands such as DBSIZE are refused.
   bool is_whole_database = false;
+  /// True if each key is looked for in the register of its own hash tag, which makes the request a
+  /// transaction if the tags differ. If false, all keys are in the register that runs the request.
+  bool may_spread = false;
+  /// True if the keys that the commands name have several tags. They are then borrowed at once.
+  bool is_spread = false;
   /// True if the blocking command has found no data before. A key that has got another type since
   /// then is no error, and the client goes on waiting.
   bool has_waited = false;

@@ -56,13 +56,14 @@ BytesView objection(const Running& running, Words words) {
   if (const auto& permits = running.call.permits) {
     if (const BytesView error = denial(*permits, *command, words); !error.empty()) return error;
   }
+  if (running.call.is_whole_database || running.call.data.may_spread()) return {};
   const auto is_foreign = [named = running.script.keys](BytesView key) {
     return named.empty() || tag_of(key) != tag_of(named[0]);
   };
   const auto used = keys_of(*command, words);
-  if (running.call.is_whole_database || !used || std::ranges::none_of(*used, is_foreign)) return {};
-  return "ERR Script attempted to access a non local key: pass the keys in KEYS and give them one "
-         "hash tag, as in {user1}:cart, or use an atomic database";
+  if (!used || std::ranges::none_of(*used, is_foreign)) return {};
+  return "ERR Script attempted to access a non local key; until all nodes are upgraded, pass "
+         "the keys in KEYS and give them one hash tag, as in {user1}:cart";
 }
 
 /// Executes the Redis command whose name and arguments are on the Lua stack.

@@ -1,6 +1,7 @@
 #include "node/redis/server/batch.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -14,20 +15,21 @@ void Batch::add(const Command& command, Words words) {
     return add_refused(needs_linearizable(command.name));
   }
   const Route route = route_of(database_, command, words);
-  const bool only_reads = !may_write(command);
-  if (!route.is_spread) return add_part(route.key.value_or(""), words, {.only_reads = only_reads});
-  if (command.split == Split::never) return add_refused(cross_slot);
-  const auto step = static_cast<std::size_t>(command.keys.step);
-  const std::size_t shares = (words.size() - 1) / step;
-  if (shares > limits::redis_split_keys) {
-    return add_refused("ERR a command may have " + std::to_string(limits::redis_split_keys) +
-                       " keys, unless they share a hash tag");
+  Part part{.key_at = keys_.size(), .only_reads = !may_write(command)};
+  if (!route.is_spread) {
+    keys_.push_back(database_.partition_key(route.key.value_or("")));
+  } else if (database_.may_spread) {
+    is_ordered_ = true;
+    const auto keys = *keys_of(command, words);
+    for (const BytesView key : keys) keys_.push_back(database_.partition_key(key));
+    part.key_count = keys.size();
+  } else if (command.split == Split::never) {
+    return add_refused(cross_slot);
+  } else {
+    std::ranges::move(split(command, words), std::back_inserter(parts_));
+    return;
   }
-  std::vector<BytesView> share(1 + step, words[0]);
-  for (std::size_t i = 0; i < shares; ++i) {
-    std::ranges::copy(words.subspan(1 + i * step, step), share.begin() + 1);
-    add_part(share[1], share, {.shares = shares, .split = command.split, .only_reads = only_reads});
-  }
+  parts_.push_back(make_part(words, std::move(part)));
 }
 
 void Batch::add_refused(BytesView error) {
@@ -35,20 +37,69 @@ void Batch::add_refused(BytesView error) {
   reply_bytes_ += parts_.back().reply.size();
 }
 
-void Batch::add_part(BytesView key, Words words, Part part) {
+Batch::Part Batch::make_part(Words words, Part part) {
   part.at = commands_.size();
   append_command(commands_, words);
   part.size = commands_.size() - part.at;
-  auto& [partition_key, lane] = *lanes_.try_emplace(database_.partition_key(key)).first;
-  if (lane.first == none) {
-    lane.partition_key = partition_key;
-    lane.first = parts_.size();
-    make_ready(lane);
-  } else {
-    parts_[lane.last].next = parts_.size();
+  return part;
+}
+
+/// Returns one part for each key of a command such as MGET, or one part with a refusal.
+std::vector<Batch::Part> Batch::split(const Command& command, Words words) {
+  const auto step = static_cast<std::size_t>(command.keys.step);
+  const std::size_t shares = (words.size() - 1) / step;
+  std::vector<Part> out;
+  if (shares > limits::redis_split_keys) {
+    out.push_back(
+        {.reply = error_reply("ERR a command may have " + std::to_string(limits::redis_split_keys) +
+                              " keys, unless they share a hash tag")});
+    reply_bytes_ += out.back().reply.size();
+    return out;
   }
-  lane.last = parts_.size();
-  parts_.push_back(std::move(part));
+  std::vector<BytesView> share(1 + step, words[0]);
+  for (std::size_t i = 0; i < shares; ++i) {
+    std::ranges::copy(words.subspan(1 + i * step, step), share.begin() + 1);
+    out.push_back(make_part(share, {.key_at = keys_.size(),
+                                    .shares = shares,
+                                    .split = command.split,
+                                    .only_reads = !may_write(command)}));
+    keys_.push_back(database_.partition_key(share[1]));
+  }
+  return out;
+}
+
+/// Replaces the first command of the only lane, which is too large for one transaction, by one part
+/// for each key. Returns false if the command is of a kind that cannot be split.
+bool Batch::split_first(Lane& lane) {
+  if (parts_[lane.first].key_count == 1) return false;
+  const Bytes text = commands_.substr(parts_[lane.first].at, parts_[lane.first].size);
+  ByteReader reader(text);
+  const auto words = read_command(reader);
+  const Command& command = *find_command(words[0]);
+  if (command.split == Split::never) return false;
+  const auto pieces = split(command, words);
+  const auto place = parts_.erase(parts_.begin() + static_cast<std::ptrdiff_t>(lane.first));
+  parts_.insert(place, pieces.begin(), pieces.end());
+  std::size_t next = none;
+  for (std::size_t i = parts_.size(); i-- > lane.first;) {
+    if (parts_[i].reply.empty()) parts_[i].next = std::exchange(next, i);
+  }
+  lane = {.first = next};
+  return true;
+}
+
+void Batch::form_lanes() {
+  for (std::size_t i = 0; i < parts_.size(); ++i) {
+    if (!parts_[i].reply.empty()) continue;
+    Lane& lane = lanes_[is_ordered_ ? Bytes() : keys_[parts_[i].key_at]];
+    if (lane.first == none) {
+      lane.first = i;
+      make_ready(lane);
+    } else {
+      parts_[lane.last].next = i;
+    }
+    lane.last = i;
+  }
 }
 
 void Batch::make_ready(Lane& lane) {
@@ -64,10 +115,11 @@ bool Batch::is_full() const {
 std::size_t Batch::held_bytes() const {
   // Count the commands twice, because requests in flight hold a duplicate of them.
   return 2 * commands_.size() + reply_bytes_ + parts_.size() * sizeof(Part) +
-         lanes_.size() * sizeof(Lane);
+         lanes_.size() * sizeof(Lane) + keys_.size() * sizeof(Bytes);
 }
 
 bool Batch::advance(Bytes& out) {
+  if (lanes_.empty()) form_lanes();
   while (answered_ < parts_.size() && !parts_[answered_].reply.empty()) ++answered_;
   while (written_ < answered_ && written_ + parts_[written_].shares <= answered_) {
     const auto command = std::span(parts_).subspan(written_, parts_[written_].shares);
@@ -75,7 +127,7 @@ bool Batch::advance(Bytes& out) {
     for (Part& part : command) reply_bytes_ -= std::exchange(part.reply, {}).size();
     written_ += command.size();
   }
-  // If too many reply bytes are buffered, send requests only for the partition key of the oldest
+  // If too many reply bytes are buffered, send requests only for the lane of the oldest
   // unanswered command. The buffered replies cannot go to the client until that command is
   // answered.
   while (!ready_.empty() && in_flight_ < limits::redis_batch_requests &&
@@ -105,11 +157,15 @@ void Batch::send(Lane& lane) {
   bool only_reads = true;
   std::size_t end = lane.first;
   const std::size_t most = std::min(lane.most, limits::redis_batch_commands);
-  for (lane.sent = 0; end != none && lane.sent < most; end = parts_[end].next, ++lane.sent) {
-    only_reads = only_reads && parts_[end].only_reads;
+  Reach reach;
+  for (lane.sent = 0;
+       end != none && lane.sent < most && reach.size() < limits::redis_batch_commands;
+       end = parts_[end].next, ++lane.sent) {
+    const Part& part = parts_[end];
+    only_reads = only_reads && part.only_reads;
+    for (const Bytes& key : std::span(keys_).subspan(part.key_at, part.key_count)) reach.add(key);
   }
-  auto call = call_for(context_, database_, Bytes(lane.partition_key),
-                       {.version = version_, .only_reads = only_reads});
+  auto call = reach.call(context_, database_, {.version = version_, .only_reads = only_reads});
   for (std::size_t part = lane.first; part != end; part = parts_[part].next) {
     call.arguments += text_of(part);
   }
@@ -124,14 +180,20 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   const bool is_disk_full = !answer && answer.error().code == ErrorCode::read_only;
   if (answer && !answer->published.empty()) context_.publish(answer->published);
   if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
-    for (const BytesView reply : answer->replies) answer_first(lane, reply);
     lane.most = 2 * answer->replies.size();
+    // An MGET fails only if its answer is too large. Nothing has run after it if it is the last.
+    const bool has_failed = answer->replies.back().starts_with('-');
+    for (std::size_t i = 0; i < answer->replies.size(); ++i) {
+      const bool is_last = i + 1 == answer->replies.size();
+      if (is_last && has_failed && parts_[lane.first].only_reads && split_first(lane)) break;
+      answer_first(lane, answer->replies[i]);
+    }
   } else if (!answer && lane.sent > 1 &&
              (answer.error().code == ErrorCode::too_large || is_disk_full)) {
     // The request was too large, for a limit or for the disk, and nothing was executed. So retry
     // with half as many commands.
     lane.most = lane.sent / 2;
-  } else {
+  } else if (answer || answer.error().code != ErrorCode::too_large || !split_first(lane)) {
     const Bytes error =
         error_reply(answer ? Error{.message = "the owner's answer is malformed"} : answer.error());
     if (!answer && retryable(answer.error().code) && !is_disk_full) has_given_up_ = true;
@@ -155,7 +217,7 @@ void Batch::end_request(Lane& lane) {
 
 /// Fails the commands that are waiting to be sent, after another request of the pipeline has
 /// failed. Otherwise a long pipeline would time out on unreachable owners again and again.
-/// Partition keys with a request in flight are handled when that request ends.
+/// Lanes with a request in flight are handled when that request ends.
 void Batch::refuse_ready_lanes() {
   const Bytes error = error_reply(
       "CLUSTERDOWN the command was not executed, because another one of its pipeline failed at the "

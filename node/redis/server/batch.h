@@ -9,9 +9,10 @@
 
 namespace coterie::redis {
 
-/// Executes a pipeline of data commands from one client. The commands for one partition key form a
-/// lane: they run in order, and as many as possible are sent in one request. Different lanes run
-/// concurrently. The answers are returned in the order of the commands.
+/// Executes a pipeline of data commands from one client. The commands of a *lane* run in order, and
+/// as many as possible are sent in one request. Normally all commands form one lane, and a request
+/// is a transaction over their keys. If commands may overtake each other, each partition key has a
+/// lane, and the lanes run concurrently. The answers are returned in the order of the commands.
 class Batch : public std::enable_shared_from_this<Batch> {
  public:
   /// `on_progress` tells the caller to call advance() again, because there are answers to output or
@@ -21,7 +22,8 @@ class Batch : public std::enable_shared_from_this<Batch> {
       : context_(context),
         database_(database),
         version_(version),
-        on_progress_(std::move(on_progress)) {}
+        on_progress_(std::move(on_progress)),
+        is_ordered_(database.may_spread && context.config.redis.ordered_pipelines) {}
 
   /// Adds a copy of the command to the batch. Call this only before the first advance().
   void add(const Command& command, Words words);
@@ -41,21 +43,25 @@ class Batch : public std::enable_shared_from_this<Batch> {
   struct Part {
     std::size_t at = 0;  // where this Part's encoded command starts in commands_
     std::size_t size = 0;
-    std::size_t next = none;  // the index of the next Part with the same partition key
+    std::size_t key_at = 0;  // where the partition keys of this Part start in keys_
+    std::size_t key_count = 1;
+    std::size_t next = none;  // the index of the next Part of the same Lane
     std::size_t shares = 1;   // how many parts the command was split into
     Split split = Split::never;
     bool only_reads = true;
     Bytes reply = {};  // the reply in RESP; empty until it has arrived
   };
   struct Lane {
-    BytesView partition_key;
     std::size_t first = none;  // the index of this Lane's first unanswered Part
     std::size_t last = none;
     std::size_t sent = 0;     // the number of this Lane's Parts in the request in flight
     std::size_t most = none;  // how many commands one request may carry at most
   };
 
-  void add_part(BytesView key, Words words, Part part);
+  [[nodiscard]] Part make_part(Words words, Part part);
+  [[nodiscard]] std::vector<Part> split(const Command& command, Words words);
+  [[nodiscard]] bool split_first(Lane& lane);
+  void form_lanes();
   void make_ready(Lane& lane);
   void send(Lane& lane);
   void refuse_ready_lanes();
@@ -68,10 +74,12 @@ class Batch : public std::enable_shared_from_this<Batch> {
   Database database_;
   Version version_;
   std::move_only_function<void()> on_progress_;
+  bool is_ordered_;
+  std::vector<Bytes> keys_;
   Bytes commands_;  // the encoded commands of all Parts, one after the other
   std::vector<Part> parts_;
   std::map<Bytes, Lane> lanes_;
-  // The lanes (one per partition key) that are waiting to send a request. This is a heap, with the
+  // The lanes that are waiting to send a request. This is a heap, with the
   // lane of the oldest unanswered command on top.
   std::vector<Lane*> ready_;
   std::size_t in_flight_ = 0;

@@ -1,6 +1,7 @@
 #include "node/redis/server/blocked.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -30,14 +31,15 @@ void Blocked::start(const Command& command, Words words, Done done) {
 Refusable<void> Blocked::plan(Words words) {
   if (!database_.is_linearizable) return std::unexpected(needs_linearizable(command_->name));
   const Route route = route_of(database_, *command_, words);
-  if (!route.is_spread) {
-    add_attempt(route.key.value_or(""), words);
+  // BLMOVE waits for its source alone. The source is its home, and it locks the destination only
+  // when it has an element.
+  const bool is_move = command_->arity > 0;
+  if (!route.is_spread || (is_move && database_.may_spread)) {
+    add_attempt(Attempt::Kind::run, route.key.value_or(""), words);
     return {};
   }
-  // The keys are in different registers. Only a pop can be split into one command per key,
-  // because it takes from a single key. BLMOVE and XREAD are refused.
-  if (command_->arity > 0 || command_->keys.find != nullptr)
-    return std::unexpected(Bytes(cross_slot));
+  const bool is_pop = !is_move && command_->keys.find == nullptr;
+  if (!is_pop && !database_.may_spread) return std::unexpected(Bytes(cross_slot));
   const auto keys = *keys_of(*command_, words);
   const auto counted_at = static_cast<std::size_t>(command_->keys.counted_at);
   const std::size_t key_at = counted_at + 1;
@@ -53,22 +55,39 @@ Refusable<void> Blocked::plan(Words words) {
                              " keys, unless they share a hash tag");
     }
     single[key_at] = key;
-    add_attempt(key, single);
+    // A pop may take from its first key whatever the others hold.
+    if (is_pop && (attempts_.empty() || !database_.may_spread)) {
+      add_attempt(Attempt::Kind::run, key, single);
+    } else {
+      add_attempt(Attempt::Kind::peek, key, std::array{BytesView("exists"), key});
+    }
   }
+  if (database_.may_spread) add_attempt(Attempt::Kind::whole, keys.front(), words);
   return {};
 }
 
-void Blocked::add_attempt(BytesView key, Words words) {
-  attempts_.push_back({.where = {database_.bucket, database_.partition_key(key)}});
+void Blocked::add_attempt(Attempt::Kind kind, BytesView key, Words words) {
+  attempts_.push_back({.kind = kind, .where = {database_.bucket, database_.partition_key(key)}});
   append_command(attempts_.back().command, words);
   bytes_ += sizeof(Attempt) + attempts_.back().command.size();
 }
 
 void Blocked::attempt(std::size_t index) {
-  auto call = call_for(
-      context_, database_, attempts_[index].where.second,
-      {.version = version_, .only_reads = !may_write(*command_), .has_waited = has_waited_});
-  call.arguments += attempts_[index].command;
+  if (index == 0) has_hit_ = command_->keys.find != nullptr;
+  if (index < attempts_.size() && attempts_[index].kind == Attempt::Kind::whole && !has_hit_)
+    ++index;
+  if (index == attempts_.size()) return end_ == End::timed_out ? finish(timeout_reply_) : wait();
+  const Attempt& next = attempts_[index];
+  Reach reach;
+  reach.add(next.where.second);
+  if (next.kind == Attempt::Kind::whole) {
+    for (const Attempt& each : attempts_) reach.add(each.where.second);
+  }
+  auto call = reach.call(context_, database_,
+                         {.version = version_,
+                          .only_reads = next.kind == Attempt::Kind::peek || !may_write(*command_),
+                          .has_waited = has_waited_});
+  call.arguments += next.command;
   context_.requests.apply(
       std::move(call), [self = shared_from_this(), index](const Result<wire::ApplyReply>& reply) {
         self->on_answer(index, reply);
@@ -79,15 +98,17 @@ void Blocked::on_answer(std::size_t index, const Result<wire::ApplyReply>& reply
   if (!reply && reply.error().code == ErrorCode::unknown_bucket && move_to_new_bucket()) return;
   const auto answer = answer_in(reply);
   if (!answer) return finish(error_reply(answer.error()));
-  if (!answer->must_wait) {
+  if (attempts_[index].kind == Attempt::Kind::peek) {
+    has_hit_ = has_hit_ || integer_in(answer->reply) != 0;
+  } else if (answer->must_wait) {
+    timeout_reply_ = answer->reply;
+  } else {
     return end_ == End::abandoned ? put_back(answer->reply) : finish(Bytes(answer->reply));
   }
-  timeout_reply_ = answer->reply;
   attempts_[index].seen = reply->revision;
   if (!answer->next_try.empty()) attempts_[index].command = answer->next_try;
   if (end_ == End::interrupted || end_ == End::abandoned) return finish({});
-  if (index + 1 < attempts_.size()) return attempt(index + 1);
-  end_ == End::timed_out ? finish(timeout_reply_) : wait();
+  attempt(index + 1);
 }
 
 /// Begins anew in the bucket that now holds the database. Returns false if there is no other one.
@@ -112,6 +133,7 @@ void Blocked::wait() {
   is_waiting_ = has_waited_ = true;
   ++context_.own_counters().blocked;
   for (const Attempt& each : attempts_) {
+    if (each.kind == Attempt::Kind::whole) continue;
     waits_.add(each.where, ticket_, each.seen, [self = shared_from_this()] {
       self->stop_waiting();
       self->attempt(0);

@@ -8,8 +8,8 @@
 
 namespace coterie::redis {
 
-/// Runs one blocking command, such as BLPOP. It tries the command's keys in order. If none has
-/// data, it waits until one of their registers changes, and then retries. The wait itself is
+/// Runs one blocking command, such as BLPOP. If none of its keys has data, it waits
+/// until one of their registers changes, and then retries. The wait itself is
 /// read-only, so no element is lost if the client disconnects during it. If a restore replaces the
 /// bucket, the command goes on in the new one.
 class Blocked : public std::enable_shared_from_this<Blocked> {
@@ -33,8 +33,15 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   [[nodiscard]] std::size_t held_bytes() const { return bytes_ + words_.size(); }
 
  private:
-  /// The part of the blocking command that covers the keys in one register.
+  /// One request of a try. If the keys have several tags, the registers are asked one by one, so
+  /// that a client that waits takes no locks.
   struct Attempt {
+    enum class Kind : std::uint8_t {
+      run,    ///< the command, or its part for one key
+      peek,   ///< asks whether a key exists, and learns the register's revision
+      whole,  ///< the command as a transaction; a pop runs it only if a peek has hit
+    };
+    Kind kind = Kind::run;
     Waits::Register where;
     Bytes command = {};
     std::uint64_t seen = 0;  // the register's revision when the command found no data
@@ -43,7 +50,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   enum class End : std::uint8_t { none, interrupted, timed_out, abandoned };
 
   [[nodiscard]] Refusable<void> plan(Words words);
-  void add_attempt(BytesView key, Words words);
+  void add_attempt(Attempt::Kind kind, BytesView key, Words words);
   void attempt(std::size_t index);
   void on_answer(std::size_t index, const Result<wire::ApplyReply>& reply);
   [[nodiscard]] bool move_to_new_bucket();
@@ -69,6 +76,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   End end_ = End::none;
   bool is_waiting_ = false;
   bool has_waited_ = false;
+  bool has_hit_ = false;  // true if a peek of this try has found its key
 };
 
 }  // namespace coterie::redis

@@ -12,10 +12,12 @@ constexpr BytesView still_loading =
     "LOADING this node has yet to find out how the keys of the database are laid out; if this "
     "does not end, see cluster-admin status";
 
-Database database_in(const Bucket& bucket, RedisLayout layout) {
+Database database_in(const Epoch& epoch, const Bucket& bucket, RedisLayout layout) {
   return {.bucket = bucket.id,
           .is_linearizable = bucket.is_linearizable(),
-          .is_atomic = layout == RedisLayout::atomic};
+          .is_atomic = layout == RedisLayout::atomic,
+          .may_spread = epoch.contents().has_transactions && bucket.is_linearizable() &&
+                        layout != RedisLayout::atomic};
 }
 
 /// Returns the bucket that this node's file names for a number that no bucket has in the epoch.
@@ -64,7 +66,7 @@ bool Database::are_together(BytesView key, BytesView other) const {
 Refusable<Database> Context::database(std::size_t number) const {
   const Bucket* bucket = redis_database(view().epoch->buckets(), number);
   if (bucket != nullptr && bucket->is_settled_for_redis()) {
-    return database_in(*bucket, bucket->redis_layout);
+    return database_in(*view().epoch, *bucket, bucket->redis_layout);
   }
   if (bucket == nullptr) {
     const auto named = bucket_in_file(*this, number);
@@ -81,7 +83,7 @@ Refusable<Database> Context::database(std::size_t number) const {
   if (!choice || choice->state != Choice::State::made || choice->number != number) {
     return std::unexpected(Bytes(still_loading));
   }
-  return database_in(*bucket, choice->layout);
+  return database_in(*view().epoch, *bucket, choice->layout);
 }
 
 bool Context::is_loading(std::size_t number) const {

@@ -64,11 +64,13 @@ struct Database {
   /// The user's encoded grants for this database, which limit the commands that scripts may call.
   /// Null if the user may do everything.
   std::shared_ptr<const Bytes> permits = {};
+  /// True if one request can work on keys with different tags (Request::may_spread).
+  bool may_spread = false;
 
   /// Returns the partition key for a Redis key. In an eventually consistent bucket, this is the
   /// whole Redis key, and the sort key is empty.
   [[nodiscard]] Bytes partition_key(BytesView key) const;
-  /// Returns true if one command can work on both keys atomically.
+  /// Returns true if both keys are in one register.
   [[nodiscard]] bool are_together(BytesView key, BytesView other) const;
 };
 
@@ -127,8 +129,7 @@ inline constexpr BytesView ok_reply = "+OK\r\n";
 inline constexpr BytesView wrong_user =
     "WRONGPASS invalid username-password pair or user is disabled.";
 inline constexpr BytesView cross_slot =
-    "CROSSSLOT Keys in request don't hash to the same slot. Give the keys one hash tag, as in "
-    "{user1}:cart and {user1}:name, or use a new bucket with the layout atomic "
-    "(--redis-layout or redis.atomic)";
+    "CROSSSLOT Keys in request don't hash to the same slot. Until all nodes are upgraded, give the "
+    "keys one hash tag, as in {user1}:cart and {user1}:name";
 
 }  // namespace coterie::redis

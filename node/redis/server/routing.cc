@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/transaction_limits.h"
+#include "base/wire/batch.h"
 #include "node/redis/formats/numbers.h"
 
 namespace coterie::redis {
@@ -17,9 +19,33 @@ Route route_of(const Database& database, const Command& command, Words words) {
   return {.key = keys->front(), .is_spread = std::any_of(keys->begin() + 1, keys->end(), is_apart)};
 }
 
+void Reach::add(BytesView partition_key) {
+  if (!home_) home_ = partition_key;
+  if (partition_key == *home_) return;
+  Bytes other(partition_key);
+  if (wire::is_better_home(other, *home_)) home_->swap(other);
+  others_.insert(std::move(other));
+}
+
+void Reach::add(const Database& database, const Command& command, Words words) {
+  const auto keys = keys_of(command, words);
+  if (!keys) return;
+  for (const BytesView key : *keys) add(database.partition_key(key));
+}
+
+service::LocalClient::Call Reach::call(Context& context, const Database& database,
+                                       Request request) const {
+  request.is_spread = size() > 1;
+  auto out =
+      call_for(context, database, home_ ? *home_ : database.partition_key(""), std::move(request));
+  out.keys = std::clamp<std::size_t>(size(), 1, limits::transaction_keys);
+  return out;
+}
+
 service::LocalClient::Call call_for(Context& context, const Database& database, Bytes partition_key,
                                     Request request) {
   request.is_whole_database = database.is_atomic;
+  request.may_spread = database.may_spread;
   if (database.permits != nullptr) request.permits = *database.permits;
   request.seed = context.random.next();
   return {.bucket = database.bucket,

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstddef>
 #include <optional>
+#include <set>
 
 #include "node/redis/formats/request.h"
 #include "node/redis/server/context.h"
@@ -25,6 +27,21 @@ struct Route {
   bool is_spread = false;  ///< true if the command's keys span several registers
 };
 [[nodiscard]] Route route_of(const Database& database, const Command& command, Words words);
+
+/// The registers of the keys that a request names.
+class Reach {
+ public:
+  void add(BytesView partition_key);
+  void add(const Database& database, const Command& command, Words words);
+  [[nodiscard]] std::size_t size() const { return others_.size() + (home_ ? 1 : 0); }
+  /// Builds the call that runs `request` at the best home among the registers; see call_for().
+  [[nodiscard]] service::LocalClient::Call call(Context& context, const Database& database,
+                                                Request request) const;
+
+ private:
+  std::optional<Bytes> home_;
+  std::set<Bytes> others_;
+};
 
 /// Builds a call of the register function "redis" that runs the commands in `request`. Use
 /// append_command() to add more commands to the call's arguments.

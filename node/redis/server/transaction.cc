@@ -14,6 +14,8 @@ constexpr BytesView plain_pipeline_hint =
     ". If the commands need not be atomic, send a plain pipeline without MULTI, as with "
     "pipeline(transaction=False) in redis-py";
 
+constexpr BytesView other_database = "ERR WATCH and EXEC must use the same database";
+
 Bytes transaction_too_large() {
   return "ERR a transaction may have " + std::to_string(limits::redis_command_bytes) + " bytes";
 }
@@ -21,15 +23,17 @@ Bytes transaction_too_large() {
 }  // namespace
 
 bool Transaction::join(const Database& database, const Route& route) {
-  if (route.is_spread) return false;
+  if (route.is_spread && !database.may_spread) return false;
   if (!first_key_ && route.key) first_key_.emplace(database.bucket, *route.key);
   if (!first_key_) return true;
   return first_key_->first == database.bucket &&
-         (!route.key || database.are_together(first_key_->second, *route.key));
+         (!route.key || database.may_spread ||
+          database.are_together(first_key_->second, *route.key));
 }
 
 void Transaction::watch(const Database& database, const Command& command, Words words, Done done) {
   if (!database.is_linearizable) return done(error_reply(needs_linearizable("watch")));
+  if (!join(database, {})) return done(error_reply(other_database));
   if (!join(database, route_of(database, command, words))) return done(error_reply(cross_slot));
   std::size_t more = 0;
   for (const BytesView key : words.subspan(1)) more += sizeof(watched_[0]) + key.size();
@@ -38,7 +42,9 @@ void Transaction::watch(const Database& database, const Command& command, Words 
   bytes_ += more;
   const std::size_t first = watched_.size();
   for (const BytesView key : words.subspan(1)) watched_.emplace_back(key, 0);
-  auto call = call_for(context_, database, database.partition_key(words[1]), {.only_reads = true});
+  Reach reach;
+  reach.add(database, command, words);
+  auto call = reach.call(context_, database, {.only_reads = true});
   append_command(call.arguments, words);
   context_.requests.apply(std::move(call),
                           [self = shared_from_this(), first,
@@ -70,8 +76,10 @@ Bytes Transaction::queue(const Database& database, const Command& command, Words
     if (!database.is_linearizable)
       return refuse(needs_linearizable("multi").append(plain_pipeline_hint));
     if (failure_.empty() && !join(database, route_of(database, command, words))) {
-      failure_ = error_reply(Bytes(cross_slot).append(plain_pipeline_hint));
+      failure_ = error_reply(join(database, {}) ? Bytes(cross_slot).append(plain_pipeline_hint)
+                                                : Bytes(other_database));
     }
+    if (failure_.empty()) reach_.add(database, command, words);
     only_reads_ = only_reads_ && !may_write(command);
   }
   append_command(queued.command, words);
@@ -105,15 +113,16 @@ void Transaction::execute(const Database& database, Version version, Done done) 
     failure_ = watched_.empty() ? error_reply("EXECABORT a restore has replaced the database")
                                 : aborted.take();
   } else if (!join(database, {})) {
-    failure_ = error_reply("ERR WATCH and EXEC must use the same database");
+    failure_ = error_reply(other_database);
   }
   const bool uses_data = !watched_.empty() || std::ranges::any_of(queued_, &Queued::is_on_data);
   if (!failure_.empty() || !uses_data) return done({});
   Request request{.version = version, .is_transaction = true, .only_reads = only_reads_};
-  for (const auto& [key, revision] : watched_) request.watched.push_back({key, revision});
-  auto call = call_for(context_, database,
-                       database.partition_key(first_key_ ? first_key_->second : Bytes()),
-                       std::move(request));
+  for (const auto& [key, revision] : watched_) {
+    request.watched.push_back({key, revision});
+    reach_.add(database.partition_key(key));
+  }
+  auto call = reach_.call(context_, database, std::move(request));
   for (const Queued& each : queued_) {
     if (each.is_on_data) call.arguments += each.command;
   }

@@ -47,8 +47,7 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
     Bytes reply = {};
   };
 
-  /// Checks that the keys of `route` are in the same register as the transaction's earlier keys.
-  /// Returns false if they are not.
+  /// Returns false if the keys of `route` cannot be used together with the earlier keys.
   [[nodiscard]] bool join(const Database& database, const Route& route);
   [[nodiscard]] Bytes add(Queued queued);
   void on_executed(const Result<Answer>& answer);
@@ -56,6 +55,7 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   Context& context_;
   Phase phase_ = Phase::watching;
   std::optional<std::pair<BucketId, Bytes>> first_key_;
+  Reach reach_;
   // The keys named by WATCH, each with the revision that it had at that time.
   std::vector<std::pair<Bytes, std::uint64_t>> watched_;
   std::vector<Queued> queued_;
