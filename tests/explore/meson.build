@@ -103,3 +103,35 @@ foreach plant : [
     link_with: explore_registers_lib, dependencies: [unit_main, base, wire, storage, replica, registers]),
     args: ['--abort-after=1', '--test-case=' + plant[2]], suite: 'planted', should_fail: true, timeout: 900)
 endforeach
+
+# Transactions over several partition keys.
+explore_transactions_lib = static_library('coterie_explore_transactions',
+  'transactions/world.cc', '../sim/oracles/serializability.cc',
+  include_directories: root, implicit_include_directories: false,
+  dependencies: [base, wire, storage, ring, replica, registers])
+explore_transactions = executable('explore_transactions', 'transactions_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  link_with: explore_transactions_lib, dependencies: [unit_main, base, wire, storage, replica, registers])
+test('unit explore transactions', explore_transactions, timeout: 900)
+whole = '*whole or absent*'
+foreach plant : [
+  ['any ticket', '../../node/registers/transactions/borrower.cc', whole],
+  ['settled by reading', '../../node/registers/transactions/errands.cc', whole],
+  ['reads pass locks', '../../node/registers/calls.cc', whole],
+  ['purged bar', '../../node/replica/register_votes.cc', 'a purge*'],
+  ['floor is no bar', '../../node/registers/transactions/borrower.cc', 'a purge*'],
+  ['purged locks', '../../node/replica/register_votes.cc', 'a purge*'],
+  ['unnamed locks', '../../node/registers/transactions/errands.cc', 'late and repeated*'],
+  ['early forgetting', '../../node/registers/transactions/settlements.cc', 'late and repeated*'],
+  ['locked home', '../../node/registers/transactions/borrower.cc', 'two crossing*'],
+  ['unsettled release', '../../node/registers/transactions/borrower.cc', '*unknown outcome*'],
+  ['one look', '../../node/registers/transactions/loan.cc', '*only reads*'],
+]
+  name = plant[0].underscorify()
+  test('unit explore transactions sees ' + plant[0], executable('explore_transactions_' + name,
+    files(plant[1]), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(),
+    objects: explore_transactions.extract_objects('transactions_test.cc'),
+    implicit_include_directories: false, override_options: unit_options,
+    link_with: explore_transactions_lib, dependencies: [unit_main, base, wire, storage, replica, registers]),
+    args: ['--abort-after=1', '--test-case=' + plant[2]], suite: 'planted', should_fail: true, timeout: 900)
+endforeach

@@ -57,15 +57,25 @@ RegisterClients::RegisterClients(Cluster& cluster, Random random)
   for (const auto& host : cluster_.clients()) {
     hosts_.push_back(std::make_unique<Host>(cluster_, host->index(), options, random_.fork()));
   }
+  if (random_.chance(0.5)) return;
+  std::vector<client::ClientCore*> cores;
+  for (const auto& host : hosts_) cores.push_back(&host->core);
+  transactions_.emplace(cluster_.world(), std::move(cores), random_.fork());
 }
 
 RegisterClients::~RegisterClients() {
-  is_stopped_ = true;
+  stop();
   hosts_.clear();  // This ends the open calls, which still write to the histories.
 }
 
 void RegisterClients::start() {
   for (std::size_t i = 0; i < sessions_; ++i) step(i);
+  if (transactions_) transactions_->start();
+}
+
+void RegisterClients::stop() {
+  is_stopped_ = true;
+  if (transactions_) transactions_->stop();
 }
 
 void RegisterClients::step(std::size_t session) {
@@ -179,12 +189,13 @@ void RegisterClients::take(KeyNumber key, std::size_t call, Result<client::Appli
 }
 
 void RegisterClients::clear_all() {
-  for (KeyNumber key = 0; key < histories_.size(); ++key) {
+  auto keys = transactions_ ? transactions_->keys() : std::vector<Bytes>();
+  for (KeyNumber key = 0; key < histories_.size(); ++key) keys.push_back(register_name(key));
+  for (const Bytes& key : keys) {
     ++running_;
-    hosts_[0]->core.apply({.bucket = register_bucket_name,
-                           .partition_key = register_name(key),
-                           .steps = {client::Change::clear()}},
-                          {}, [this](const Result<client::Applied>&) { --running_; });
+    hosts_[0]->core.apply(
+        {.bucket = register_bucket_name, .partition_key = key, .steps = {client::Change::clear()}},
+        {}, [this](const Result<client::Applied>&) { --running_; });
   }
   cluster_.world().run_until([this] { return is_idle(); }, use_bound);
 }
@@ -207,7 +218,7 @@ std::optional<Violation> RegisterClients::use_all() {
       }
     }
   }
-  return std::nullopt;
+  return transactions_ ? transactions_->use_all() : std::nullopt;
 }
 
 std::optional<Violation> RegisterClients::judge() {
@@ -225,7 +236,7 @@ std::optional<Violation> RegisterClients::judge() {
     if (judgement.verdict != Judgement::Verdict::wrong) continue;
     return Violation{"linearizable", register_name(key) + ": " + judgement.story};
   }
-  return std::nullopt;
+  return transactions_ ? transactions_->judge() : std::nullopt;
 }
 
 }  // namespace coterie::sim

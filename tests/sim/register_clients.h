@@ -10,11 +10,13 @@
 #include "tests/sim/nodes/cluster.h"
 #include "tests/sim/oracles/oracles.h"
 #include "tests/sim/oracles/register_model.h"
+#include "tests/sim/transaction_clients.h"
 
 namespace coterie::sim {
 
 /// Clients that change a few partition keys of the linearizable bucket at the same time, through
 /// the core of the client SDK. Afterwards, judge() looks for an order of all their calls.
+/// In half of the runs, the same processes also run transactions (TransactionClients).
 class RegisterClients {
  public:
   /// The cluster must have the linearizable bucket.
@@ -25,9 +27,11 @@ class RegisterClients {
 
   /// Starts the sessions. Each sends one call after the other until stop() is called.
   void start();
-  void stop() { is_stopped_ = true; }
+  void stop();
   /// Whether all calls have ended.
-  [[nodiscard]] bool is_idle() const { return running_ == 0; }
+  [[nodiscard]] bool is_idle() const {
+    return running_ == 0 && (!transactions_ || transactions_->is_idle());
+  }
 
   /// Reads and changes every partition key. All nodes must be healthy, so all calls must succeed.
   [[nodiscard]] std::optional<Violation> use_all();
@@ -37,6 +41,9 @@ class RegisterClients {
 
   /// The number of calls with a result for which judge() has found an order.
   [[nodiscard]] std::uint64_t calls() const { return calls_; }
+  [[nodiscard]] std::uint64_t transactions() const {
+    return transactions_ ? transactions_->answered() : 0;
+  }
 
  private:
   using KeyNumber = std::size_t;
@@ -56,6 +63,7 @@ class RegisterClients {
   Cluster& cluster_;
   Random random_;
   std::vector<std::unique_ptr<Host>> hosts_;
+  std::optional<TransactionClients> transactions_;
   std::size_t sessions_ = 0;
   Duration think_most_{};
   bool is_stopped_ = false;

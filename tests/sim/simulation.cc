@@ -451,7 +451,7 @@ class Simulation {
                   .faults = {},
                   .strikes = nemesis_->strikes(),
                   .violation = std::move(violation)};
-    if (registers_) out.register_calls = registers_->calls();
+    if (registers_) out.register_calls = registers_->calls() + registers_->transactions();
     Instant last_begin;
     for (const auto& operation : history_.operations) {
       if (operation.scan) continue;

@@ -1,0 +1,321 @@
+#include "tests/explore/transactions/world.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "base/hash.h"
+#include "base/transaction_limits.h"
+#include "node/replica/register_votes.h"
+
+namespace coterie::explore::transactions {
+namespace {
+
+using Act = Action::Act;
+using registers::Calls;
+
+/// Errands have request numbers from here on. A plan's number is its index plus one.
+constexpr registers::RequestNumber first_errand = 100;
+
+Bytes name_of(std::size_t key) {
+  return {static_cast<char>('A' + key)};
+}
+
+std::size_t key_of(char letter) {
+  return static_cast<std::size_t>(std::toupper(letter) - 'A');
+}
+
+/// Takes Plan::uses, a space and the element to append. Returns the lists, each with its length.
+Result<Bytes> use_lists(registers::Draft& home, BytesView arguments) {
+  const std::size_t space = arguments.find(' ');
+  Bytes out;
+  for (const char letter : arguments.substr(0, space)) {
+    registers::Draft& draft = home.other(name_of(key_of(letter)));
+    const auto entry = draft.get("list");
+    Bytes list(entry ? entry->value : "");
+    if (std::isupper(letter) != 0) draft.put("list", list.append(arguments.substr(space + 1)), 0);
+    ByteWriter(out).sized(list);
+  }
+  return out;
+}
+
+constexpr registers::Function lists_function{.name = "lists", .run = use_lists, .only_reads = {}};
+
+std::string text_of(const registers::Errand& errand) {
+  return std::string(registers::function_of(errand.kind).name) + " of " +
+         std::to_string(errand.holder) + " at " + errand.partition_key;
+}
+
+}  // namespace
+
+World::World(const Scope& scope) : scope_(&scope), is_dropped_(scope.plans.size()) {
+  for (std::size_t i = 0; i < 2 * register_count; ++i) {
+    coordinators_.emplace_back(name_of(i % register_count), 100 * (i + 1));
+  }
+  for (std::size_t key = 0; key < register_count; ++key) stored_[key].coordinator = key;
+  for (const Plan& plan : scope.plans) {
+    auto& uses = history_.emplace_back().uses;
+    for (const char letter : plan.uses) {
+      uses.push_back({name_of(key_of(letter)), std::isupper(letter) != 0});
+    }
+  }
+}
+
+bool World::is_open(std::size_t plan) const {
+  return history_[plan].begin != 0 && !history_[plan].uses[0].seen && !is_dropped_[plan];
+}
+
+Register World::contents(std::size_t key) const {
+  return decode_register(name_of(key), stored_[key].record).value_or(Register{});
+}
+
+std::vector<Action> World::actions() const {
+  std::vector<Action> out;
+  for (std::size_t i = 0; i < history_.size(); ++i) {
+    const int after = scope_->plans[i].after;
+    const auto before = static_cast<std::size_t>(after);
+    const bool may_begin = after < 0 || (history_[before].begin != 0 && !is_open(before));
+    if (history_[i].begin != 0 || !may_begin) continue;
+    out.push_back({Act::submit, i, "a client sends " + scope_->plans[i].uses});
+  }
+  for (std::size_t i = 0; i < coordinators_.size(); ++i) {
+    if (!coordinators_[i].has_work()) continue;
+    out.push_back({Act::round, i, "a round at " + name_of(i % register_count)});
+  }
+  for (std::size_t i = 0; i < messages_.size(); ++i) {
+    if (!messages_[i].has_arrived) out.push_back({Act::deliver, i, text_of(messages_[i].errand)});
+  }
+  if (out.empty()) return out;
+  if (pauses_ < scope_->pauses && moments_ > 0) out.push_back({Act::pause, 0, "time passes"});
+  if (misfortune_ < scope_->misfortune) add_faults(out);
+  return out;
+}
+
+void World::add_faults(std::vector<Action>& out) const {
+  const auto add = [&](Fault kind, Act act, std::size_t which, const std::string& what) {
+    if ((scope_->faults & kind) != 0) out.push_back({act, which, what});
+  };
+  for (std::size_t i = 0; i < messages_.size(); ++i) {
+    if (!messages_[i].from || messages_[i].has_arrived) continue;
+    add(late_errand, Act::fail_errand, i, "no answer to " + text_of(messages_[i].errand));
+    add(duplicate, Act::duplicate, i, "a duplicate of " + text_of(messages_[i].errand));
+  }
+  for (std::size_t i = 0; i < coordinators_.size(); ++i) {
+    if (!coordinators_[i].has_work()) continue;
+    const std::string round = "a round at " + name_of(i % register_count);
+    add(lost_round, Act::lose_chosen_round, i, round + " is chosen, but seems lost");
+    add(lost_round, Act::lose_round, i, round + " is lost");
+    add(stale_copy, Act::stale_round, i, round + " begins with a stale copy");
+  }
+  for (std::size_t i = 0; i < history_.size(); ++i) {
+    if (is_open(i)) add(deadline, Act::drop, i, scope_->plans[i].uses + " is dropped");
+  }
+  for (std::size_t key = 0; key < register_count; ++key) {
+    if (stored_[key].coordinator == key && !coordinators_[key].is_finished()) {
+      add(failover, Act::fail_over, key, name_of(key) + " gets another coordinator");
+    }
+    const bool may_go = replica::may_erase(contents(key), Generation{generation_}, WallTime());
+    if (may_go && !stored_[key].record.empty())
+      add(purge, Act::erase, key, name_of(key) + " is erased");
+  }
+  if (generation_ == 1) add(purge, Act::new_generation, 0, "the generation rises");
+}
+
+void World::perform(const Action& action) {
+  const std::size_t which = action.which;
+  if (action.act > Act::pause) ++misfortune_;
+  switch (action.act) {
+    case Act::submit:
+      history_[which].begin = ++moments_;
+      return submit(which, false);
+    case Act::round:
+    case Act::stale_round:
+      return run_round(which, Ending::known, action.act == Act::stale_round);
+    case Act::deliver:
+      return deliver(which);
+    case Act::pause:
+      ++pauses_;
+      return pause();
+    case Act::fail_errand: {
+      const std::size_t from = *std::exchange(messages_[which].from, std::nullopt);
+      coordinators_[from].on_errand(messages_[which].errand, fail(ErrorCode::unavailable, ""),
+                                    now_ms_);
+      return collect_errands(from);
+    }
+    case Act::duplicate:
+      return messages_.push_back({.from = {}, .errand = messages_[which].errand});
+    case Act::lose_chosen_round:
+      return run_round(which, Ending::chosen_unknown);
+    case Act::lose_round:
+      return run_round(which, Ending::lost);
+    case Act::drop:
+      is_dropped_[which] = history_[which].is_refused = true;
+      for (Calls& each : coordinators_) history_[which].is_refused &= !each.drop(which + 1);
+      return;
+    case Act::fail_over:
+      return fail_over(which);
+    case Act::new_generation:
+      ++generation_;
+      return;
+    case Act::erase:
+      return erase(which);
+  }
+}
+
+void World::erase(std::size_t key) {
+  stored_[key].record.clear();
+  stored_[key].before.clear();
+}
+
+void World::submit(std::size_t plan, bool is_retry) {
+  const Plan& wanted = scope_->plans[plan];
+  coordinators_[stored_[key_of(wanted.home)].coordinator].add(
+      {.request = plan + 1,
+       .function = &lists_function,
+       .arguments = wanted.uses + " " + sim::list_element(plan),
+       .id = {.high = plan + 1, .low = 1},
+       .only_reads = std::ranges::none_of(history_[plan].uses, &sim::ListTransaction::Use::appends),
+       .is_retry = is_retry,
+       .priority = plan});
+}
+
+void World::fail_over(std::size_t key) {
+  stored_[key].coordinator = key + register_count;
+  for (std::size_t i = 0; i < history_.size(); ++i) {
+    if (is_open(i) && key_of(scope_->plans[i].home) == key) submit(i, true);
+  }
+}
+
+void World::pause() {
+  now_ms_ += limits::transaction_patience_ms;
+  for (Calls& each : coordinators_) each.look_again();
+}
+
+void World::deliver(std::size_t message) {
+  Message& sent = messages_[message];
+  const registers::Errand errand = sent.errand;
+  // The number depends on the errand alone, so that equal states have equal fingerprints.
+  const auto request = first_errand + hash64(text_of(errand) + errand.arguments) % 1'000'000'000;
+  sent.request = request;
+  sent.has_arrived = true;
+  if (!sent.from) messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(message));
+  const std::size_t to = stored_[key_of(errand.partition_key[0])].coordinator;
+  const bool was_idle = !coordinators_[to].has_work();
+  coordinators_[to].add({.request = request,
+                         .function = &registers::function_of(errand.kind),
+                         .arguments = errand.arguments,
+                         .only_reads = true});
+  if (was_idle && (scope_->faults & (lost_round | stale_copy)) == 0) run_round(to, Ending::known);
+}
+
+void World::run_round(std::size_t coordinator, Ending ending, bool is_stale) {
+  Calls& calls = coordinators_[coordinator];
+  const Bytes key = name_of(coordinator % register_count);
+  Stored& stored = stored_[coordinator % register_count];
+  calls.begin_round();
+  for (bool is_over = false; !is_over;) {
+    const Bytes base = is_stale ? stored.before : stored.record;
+    registers::Draft draft(decode_register(key, base).value_or(Register{}),
+                           {.now = WallTime(std::chrono::milliseconds(now_ms_)),
+                            .floor = replica::register_floor(Generation{generation_}),
+                            .key = key});
+    const Calls::Next next = calls.run(draft);
+    if (next == Calls::Next::again) continue;
+    // If the owners are asked, they reveal that the copy is stale.
+    is_over = !std::exchange(is_stale, false) || next == Calls::Next::end;
+    if (!is_over || next != Calls::Next::propose) continue;
+    calls.on_proposed();
+    if (ending == Ending::lost) continue;
+    stored.before = std::exchange(stored.record, encode_register(key, draft.close({})));
+  }
+  const auto answers =
+      ending == Ending::known ? calls.end_round() : std::vector<registers::Answer>();
+  collect_errands(coordinator);
+  for (const registers::Answer& answer : answers) take_answer(answer);
+}
+
+void World::collect_errands(std::size_t coordinator) {
+  for (auto& errand : coordinators_[coordinator].take_errands()) {
+    messages_.push_back({.from = coordinator, .errand = std::move(errand)});
+  }
+}
+
+void World::take_answer(const registers::Answer& answer) {
+  if (answer.request >= first_errand) {
+    const auto found = std::ranges::find(messages_, answer.request, &Message::request);
+    if (found == messages_.end()) return;
+    const Message message = std::move(*found);
+    messages_.erase(found);
+    coordinators_[*message.from].on_errand(message.errand, answer.result.value(), now_ms_);
+    return collect_errands(*message.from);
+  }
+  if (answer.request == 0 || !is_open(answer.request - 1)) return;
+  sim::ListTransaction& entry = history_[answer.request - 1];
+  entry.end = ++moments_;
+  ByteReader reader(answer.result.value());
+  for (auto& use : entry.uses) use.seen = reader.sized();
+}
+
+Bytes World::fingerprint() const {
+  Bytes out;
+  ByteWriter writer(out);
+  for (const Stored& each : stored_) {
+    writer.sized(each.record);
+    if ((scope_->faults & stale_copy) != 0) writer.sized(each.before);
+    writer.varint(each.coordinator);
+  }
+  for (const Calls& each : coordinators_) each.describe(writer);
+  std::vector<Bytes> messages;
+  for (const Message& each : messages_) {
+    messages.push_back(text_of(each.errand) + each.errand.arguments + (each.from ? "f" : "") +
+                       (each.has_arrived ? "a" : ""));
+  }
+  std::ranges::sort(messages);
+  for (const Bytes& each : messages) writer.sized(each);
+  for (std::size_t i = 0; i < history_.size(); ++i) {
+    const sim::ListTransaction& each = history_[i];
+    writer.u8(each.begin == 0 ? 0 : 1);
+    writer.u8(is_dropped_[i] ? 1 : 0);
+    writer.u8(each.is_refused ? 1 : 0);
+    for (const auto& other : history_) writer.u8(other.end < each.begin ? 1 : 0);
+    for (const auto& use : each.uses) writer.sized(use.seen.value_or("?"));
+  }
+  for (const std::uint64_t number : {generation_, now_ms_, std::uint64_t{misfortune_}})
+    writer.varint(number);
+  return out;
+}
+
+/// Lets time pass and repairs run, without further faults, until nothing is left to do.
+std::string World::calm_down() {
+  misfortune_ = pauses_ = UINT8_MAX;
+  for (int turn = 0; turn < 10; ++turn) {
+    bool is_calm = std::ranges::all_of(coordinators_, &Calls::is_finished);
+    for (std::size_t key = 0; key < register_count; ++key) {
+      if (!contents(key).marks.are_pending()) continue;
+      is_calm = false;
+      coordinators_[stored_[key].coordinator].add({.only_reads = true, .repairs = true});
+    }
+    if (is_calm) return {};
+    pause();
+    std::size_t steps = 0;
+    for (auto next = actions(); !next.empty(); next = actions()) {
+      if (++steps > 1000) return "the transactions go on for ever";
+      perform(next.front());
+    }
+  }
+  return "a call, a lock or a decision stays for ever";
+}
+
+std::string World::violation() const {
+  if (!actions().empty()) return {};
+  World calm = *this;
+  if (auto stuck = calm.calm_down(); !stuck.empty()) return stuck;
+  std::map<Bytes, Bytes> lists;
+  for (std::size_t key = 0; key < register_count; ++key) {
+    const Register value = calm.contents(key);
+    lists[name_of(key)] = value.entries.empty() ? "" : value.entries[0].value;
+  }
+  return sim::judge_lists(calm.history_, lists);
+}
+
+}  // namespace coterie::explore::transactions

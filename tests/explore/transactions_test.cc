@@ -1,0 +1,69 @@
+#include <doctest/doctest.h>
+
+#include <string>
+
+#include "tests/explore/explorer.h"
+#include "tests/explore/transactions/world.h"
+#include "tests/explore/walker.h"
+#include "tests/scale.h"
+
+using namespace coterie::explore;
+using namespace coterie::explore::transactions;
+
+namespace {
+
+void explore_transactions(const Scope& scope) {
+  const Explored explored = Explorer(transactions::World(scope)).run();
+  MESSAGE(explored.states << " states, depth " << explored.depth << ", " << explored.seconds
+                          << " s");
+  CHECK(explored.violation == "");
+}
+
+}  // namespace
+
+TEST_CASE("a transaction is whole or absent beside a plain write and a plain read") {
+  explore_transactions({.plans = {{'A', "AB"}, {'B', "B"}, {'B', "b", 0}}});
+}
+
+TEST_CASE("late and repeated errands apply no write twice, and lose none") {
+  explore_transactions(
+      {.plans = {{'A', "AB"}, {'B', "b"}}, .faults = late_errand | duplicate, .misfortune = 2});
+}
+
+TEST_CASE("a commit with an unknown outcome is settled before its locks go") {
+  explore_transactions({.plans = {{'A', "AB"}},
+                        .faults = lost_round | deadline | stale_copy,
+                        .misfortune = 3,
+                        .pauses = 0});
+}
+
+TEST_CASE("a retry at a second coordinator is executed once") {
+  explore_transactions({.plans = {{'A', "AB"}}, .faults = failover | lost_round, .misfortune = 2});
+}
+
+TEST_CASE("a purge forgets no lock and no bar") {
+  explore_transactions({.plans = {{'A', "BC"}, {'B', "b"}}, .faults = purge, .misfortune = 2});
+}
+
+TEST_CASE("two crossing transactions do not both miss the other's write") {
+  explore_transactions({.plans = {{'A', "Ab"}, {'B', "Ba"}}});
+}
+
+TEST_CASE("a transaction that only reads sees one moment") {
+  explore_transactions({.plans = {{'A', "ab"}, {'B', "AB"}, {'B', "B"}}, .pauses = 0});
+}
+
+// This world has too many states to visit all of them.
+TEST_CASE("many transactions with all faults are strictly serializable, and end") {
+  const Scope scope{.plans = {{'A', "ABc"},
+                              {'B', "BCa"},
+                              {'C', "CA"},
+                              {'A', "AB"},
+                              {'A', "abc"},
+                              {'C', "b", 0},
+                              {'B', "B"}},
+                    .faults = 127,
+                    .misfortune = 12,
+                    .pauses = 4};
+  CHECK(walk(transactions::World(scope), coterie::test::is_small() ? 100 : 3000, 1, 2000) == "");
+}
