@@ -430,4 +430,18 @@ std::vector<std::string> Client::buckets() const {
   });
 }
 
+std::vector<std::string> Client::redis_addresses() const {
+  return impl_->look([](const ClientCore& core) { return core.known_ring().redis_addresses; });
+}
+
+std::vector<std::pair<std::string, std::uint32_t>> Client::redis_databases() const {
+  return impl_->look([](const ClientCore& core) {
+    std::vector<std::pair<std::string, std::uint32_t>> found;
+    for (const auto& [id, number] : core.known_ring().redis_databases) {
+      if (const auto* bucket = core.epoch()->bucket(id)) found.emplace_back(bucket->name, number);
+    }
+    return found;
+  });
+}
+
 }  // namespace coterie::client

@@ -6,6 +6,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 #include <version>
 
@@ -116,6 +117,10 @@ class Client final {
   [[nodiscard]] std::uint32_t partitions() const;
   /// Returns the names of the buckets that this client knows now.
   [[nodiscard]] std::vector<std::string> buckets() const;
+  /// Returns the addresses at which nodes serve Redis clients. Those of living nodes come first.
+  [[nodiscard]] std::vector<std::string> redis_addresses() const;
+  /// Returns the name and the database number of each bucket that is a Redis database.
+  [[nodiscard]] std::vector<std::pair<std::string, std::uint32_t>> redis_databases() const;
 
  private:
   friend struct BackupRequest;

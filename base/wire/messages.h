@@ -184,6 +184,12 @@ struct RingMember {
   std::uint16_t shards = 0;
   BytesView client_address;  // where clients connect, as host:port; empty if unknown
   BytesView peer_address;
+  BytesView redis_address = {};  // empty if the member does not serve Redis clients
+};
+
+struct RedisDatabase {
+  BucketId bucket;
+  std::uint32_t number = 0;
 };
 
 struct RingReply {
@@ -193,6 +199,8 @@ struct RingReply {
   NodeId self;
   /// The state of each member of the epoch. There are at most limits::nodes entries.
   std::vector<RingMember> members;
+  /// The epoch of a client lacks these numbers, because older clients cannot decode them there.
+  std::vector<RedisDatabase> redis_databases = {};
 };
 
 /// The sender's view of the partition. Every request to a replica carries it.

@@ -77,6 +77,7 @@ class ClientCore final : public TransportHandler, private LinkUser {
   [[nodiscard]] std::size_t pending() const { return calls_.size(); }
   /// Returns the epoch that the client uses, or nullptr until the first ring has arrived.
   [[nodiscard]] std::shared_ptr<const Epoch> epoch() const { return source_.ring().epoch; }
+  [[nodiscard]] const Ring& known_ring() const { return source_.ring(); }
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
   void on_open(ConnectionId connection, const wire::Hello& theirs) override;

@@ -37,8 +37,10 @@ struct Ring {
   };
 
   std::shared_ptr<const Epoch> epoch;
-  std::vector<Node> nodes;  // sorted by node id
-  std::string told_by;      // address of the node that sent this ring
+  std::vector<Node> nodes;                        // sorted by node id
+  std::string told_by;                            // address of the node that sent this ring
+  std::vector<std::string> redis_addresses = {};  // those of living nodes come first
+  std::vector<wire::RedisDatabase> redis_databases = {};
 
   [[nodiscard]] const Node* node(NodeId id) const;
 };

@@ -176,17 +176,23 @@ Bytes NativeProtocol::ring_reply(ConnectionId connection, const wire::RingReques
   }
   std::vector<std::string> texts;
   // The reply holds views of the strings in `texts`, so the vector must never reallocate.
-  texts.reserve(2 * view_->peers.size());
+  texts.reserve(3 * view_->peers.size());
   for (const auto& peer : view_->peers) {
     if (epoch.member(peer.node) == nullptr) continue;
     const bool is_known = peer.meta.shards > 0;
     texts.push_back(is_known ? peer.meta.client.text() : std::string());
     texts.push_back(is_known ? peer.meta.peer.text() : std::string());
+    texts.push_back(peer.meta.redis.port != 0 ? peer.meta.redis.text() : std::string());
     reply.members.push_back({.node = peer.node,
                              .liveness = peer.liveness,
                              .shards = peer.meta.shards,
-                             .client_address = texts[texts.size() - 2],
-                             .peer_address = texts.back()});
+                             .client_address = texts[texts.size() - 3],
+                             .peer_address = texts[texts.size() - 2],
+                             .redis_address = texts.back()});
+  }
+  for (const Bucket& bucket : epoch.buckets()) {
+    if (!bucket.redis_database || bucket.is_staging()) continue;
+    reply.redis_databases.push_back({.bucket = bucket.id, .number = *bucket.redis_database});
   }
   return wire::encode(reply, {.request_id = request_id});
 }

@@ -133,6 +133,11 @@ void add_ring(std::vector<SampleFrame>& out) {
                                                              .peer_address = "127.0.0.1:7101"},
                                                             {.node = node_b}}},
                                       envelope)});
+  out.push_back({"ring_reply_redis",
+                 encode(RingReply{.number = {.lineage = 1, .number = 42},
+                                  .members = {{.node = node_a, .redis_address = "127.0.0.1:6379"}},
+                                  .redis_databases = {{.bucket = BucketId{2}, .number = 3}}},
+                        envelope)});
 }
 
 void add_registers(std::vector<SampleFrame>& out) {
