@@ -103,6 +103,14 @@ const Command* find_command(BytesView name) {
 std::optional<Bytes> refusal(Words words) {
   const Command* command = find_command(words[0]);
   if (command == nullptr) {
+    if (is_word(words[0], "replicaof") || is_word(words[0], "slaveof")) {
+      return "ERR Coterie cannot be a replica of Redis. To copy the data of a Redis server, run: "
+             "coterie import redis://HOST:PORT";
+    }
+    if (is_word(words[0], "sync") || is_word(words[0], "psync") || is_word(words[0], "replconf")) {
+      return "ERR Coterie sends no snapshots to replicas or to redis-cli --rdb. To get an RDB "
+             "file, run: coterie export --format rdb > dump.rdb";
+    }
     Bytes text = "ERR unknown command '" + Bytes(words[0].substr(0, shown_bytes)) +
                  "', with args beginning with: ";
     std::size_t shown = 0;
