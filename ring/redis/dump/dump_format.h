@@ -24,6 +24,8 @@ enum class Form : std::uint8_t {
   stream_7_0 = 19,
   set_listpack = 20,
   stream_7_2 = 21,
+  stream_8_6 = 26,
+  stream_8_8 = 27,
 };
 
 inline constexpr std::uint16_t version_5_0 = 9;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cmath>
 #include <limits>
 #include <map>
@@ -11,106 +10,13 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "ring/redis/dump/dump_format.h"
+#include "ring/redis/dump/dump_parts.h"
 #include "ring/redis/dump/dumped.h"
 #include "ring/redis/dump/packed_lists.h"
 
 namespace coterie::redis {
 namespace dump {
 namespace {
-
-constexpr BytesView malformed = "ERR Bad data format";
-constexpr BytesView too_large = "ERR the value is too large to be restored in one command";
-constexpr BytesView unknown_form =
-    "ERR Bad data format: Coterie cannot store this kind of value, such as a hash whose fields "
-    "expire, a stream of Redis 8, or the data of a module";
-
-/// Reads the parts of a dump, and counts the memory that they take. It keeps the first
-/// error. After an error, texts are empty and repeat() stops.
-class Source {
- public:
-  Source(BytesView body, std::size_t most_bytes) : bytes(body), room_(most_bytes) {}
-
-  [[nodiscard]] bool ok() const { return error_.empty() && bytes.ok(); }
-  [[nodiscard]] BytesView error() const { return error_.empty() ? malformed : error_; }
-  void require(bool holds, BytesView why = malformed) {
-    if (!holds && ok()) error_ = why;
-  }
-  /// Returns false if there is no room for an item of this size.
-  bool reserve(std::uint64_t size) {
-    require(size < room_ && room_ - size >= sizeof(Bytes), too_large);
-    if (ok()) room_ -= size + sizeof(Bytes);
-    return ok();
-  }
-
-  std::uint64_t length() { return length_after(bytes.u8()); }
-  StreamId id_in_lengths() { return {length(), length()}; }
-
-  /// Reads a length, and calls `read` so many times.
-  void repeat(const auto& read) {
-    for (std::uint64_t left = length(); left > 0 && reserve(0); --left) read();
-  }
-
-  Bytes text() {
-    const unsigned code = bytes.u8();
-    Bytes out;
-    if (code == 0xc0) {
-      out = std::to_string(static_cast<std::int8_t>(bytes.u8()));
-    } else if (code == 0xc1) {
-      out = std::to_string(static_cast<std::int16_t>(bytes.u16()));
-    } else if (code == 0xc2) {
-      out = std::to_string(static_cast<std::int32_t>(bytes.u32()));
-    } else if (code == 0xc3) {
-      return unpacked_text();
-    } else {
-      out = bytes.raw(length_after(code));
-    }
-    return reserve(out.size()) ? out : Bytes();
-  }
-
-  /// Reads a text that holds a compact list, and appends its items.
-  void items(bool (*read)(BytesView, const TakeItem&), std::vector<Bytes>& out) {
-    require(read(text(), [&](BytesView item) {
-      if (reserve(item.size())) out.emplace_back(item);
-    }));
-  }
-
-  template <class Number>
-  Number number(BytesView digits) {
-    Number out = 0;
-    const auto [end, error] = std::from_chars(digits.begin(), digits.end(), out);
-    require(error == std::errc() && end == digits.end());
-    return out;
-  }
-
-  ByteReader bytes;
-
- private:
-  std::uint64_t length_after(unsigned code) {
-    if (code < 0x40) return code;
-    if (code < 0x80) return (code & 63) << 8 | bytes.u8();
-    if (code == length_of_32_bits) return bytes.u32_sorted();
-    require(code == length_of_64_bits);
-    return ok() ? bytes.u64_sorted() : 0;
-  }
-
-  Bytes unpacked_text() {
-    const std::uint64_t packed_size = length();
-    const std::uint64_t size = length();
-    const BytesView packed = bytes.raw(packed_size);
-    // LZF makes at most 264 bytes from three.
-    require(!packed.empty() && size != 0 && size / 88 <= packed.size());
-    require(size <= UINT32_MAX && packed_size <= UINT32_MAX, too_large);
-    if (!reserve(size)) return {};
-    Bytes out(size, '\0');
-    require(lzf_decompress(packed.data(), static_cast<unsigned>(packed.size()), out.data(),
-                           static_cast<unsigned>(size)) == size);
-    return out;
-  }
-
-  std::size_t room_;
-  BytesView error_;
-};
 
 /// Reads the entries of one listpack of a stream; see listpack_of() in dump_writer.cc.
 void read_entries(Source& source, DumpedStream& stream) {
@@ -163,20 +69,46 @@ DumpedStream::Group read_group(Source& source, Form form) {
     const DumpedStream::Pending pending{read_id(source.bytes), source.bytes.u64(), source.length()};
     source.require(unowned.emplace(pending.id, pending).second);
   });
-  std::set<Bytes> names;
-  source.repeat([&] {
-    DumpedStream::Consumer consumer{.name = source.text(), .seen_ms = source.bytes.u64()};
-    source.require(names.insert(consumer.name).second);
-    if (form == Form::stream_7_2) source.bytes.u64();  // when it last got an entry
+  const auto read_own = [&](DumpedStream::Consumer& consumer) {
     source.repeat([&] {
       const auto found = unowned.extract(read_id(source.bytes));
       source.require(!found.empty());
       if (found) consumer.pending.push_back(found.mapped());
     });
+  };
+  std::set<Bytes> names;
+  source.repeat([&] {
+    DumpedStream::Consumer consumer{.name = source.text(), .seen_ms = source.bytes.u64()};
+    source.require(names.insert(consumer.name).second);
+    if (form >= Form::stream_7_2) source.bytes.u64();  // when it last got an entry
+    read_own(consumer);
     group.consumers.push_back(std::move(consumer));
   });
+  if (form == Form::stream_8_8) {
+    // XNACK leaves entries without a consumer. They go to the consumer with the empty name.
+    const bool is_new = !names.contains("");
+    if (is_new) group.consumers.emplace_back();
+    auto& nameless = *std::ranges::find(group.consumers, "", &DumpedStream::Consumer::name);
+    read_own(nameless);
+    if (is_new && nameless.pending.empty()) group.consumers.pop_back();
+  }
   source.require(unowned.empty());
   return group;
+}
+
+/// Skips the ids by which Redis 8.6 recognizes a repeated XADD. Coterie's XADD takes no such ids.
+void skip_producers(Source& source) {
+  source.length();  // how long ids are kept
+  source.length();  // how many are kept
+  source.repeat([&] {
+    source.text();
+    source.repeat([&] {
+      source.text();
+      source.id_in_lengths();
+    });
+  });
+  source.length();  // two counters
+  source.length();
 }
 
 DumpedStream read_stream(Source& source, Form form) {
@@ -197,6 +129,7 @@ DumpedStream read_stream(Source& source, Form form) {
     stream.groups.push_back(read_group(source, form));
     source.require(names.insert(stream.groups.back().name).second);
   });
+  if (form >= Form::stream_8_6) skip_producers(source);
   return stream;
 }
 
@@ -232,6 +165,22 @@ void read_list_part(Source& source, std::vector<Bytes>& items) {
   const std::uint64_t kind = source.length();
   source.require(kind == 1 || kind == 2);
   kind == 1 ? items.push_back(source.text()) : source.items(read_listpack, items);
+}
+
+}  // namespace
+
+Bytes Source::unpacked_text() {
+  const std::uint64_t packed_size = length();
+  const std::uint64_t size = length();
+  const BytesView packed = bytes.raw(packed_size);
+  // LZF makes at most 264 bytes from three.
+  require(!packed.empty() && size != 0 && size / 88 <= packed.size());
+  require(size <= UINT32_MAX && packed_size <= UINT32_MAX, too_large);
+  if (!reserve(size)) return {};
+  Bytes out(size, '\0');
+  require(lzf_decompress(packed.data(), static_cast<unsigned>(packed.size()), out.data(),
+                         static_cast<unsigned>(size)) == size);
+  return out;
 }
 
 Dumped read_value(Source& source, Form form) {
@@ -276,13 +225,14 @@ Dumped read_value(Source& source, Form form) {
     case Form::stream_5_0:
     case Form::stream_7_0:
     case Form::stream_7_2:
+    case Form::stream_8_6:
+    case Form::stream_8_8:
       return {.type = Type::stream, .stream = read_stream(source, form)};
   }
   source.require(false, unknown_form);
   return {};
 }
 
-}  // namespace
 }  // namespace dump
 
 std::expected<Dumped, BytesView> read_dump(BytesView dump, std::size_t most_bytes) {

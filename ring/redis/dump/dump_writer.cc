@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "ring/redis/dump/dump_format.h"
+#include "ring/redis/dump/dump_parts.h"
 #include "ring/redis/dump/dumped.h"
 #include "ring/redis/dump/packed_lists.h"
 
@@ -14,36 +14,6 @@ namespace dump {
 namespace {
 
 constexpr std::size_t entries_a_listpack = 100;
-
-/// The CRC-64 with the polynomial of Jones, as Redis computes it.
-std::uint64_t checksum_of(BytesView bytes) {
-  static constexpr auto table = [] {
-    std::array<std::uint64_t, 256> out{};
-    for (std::size_t byte = 0; byte < out.size(); ++byte) {
-      std::uint64_t sum = byte;
-      for (int bit = 0; bit < 8; ++bit) sum = sum >> 1 ^ ((sum & 1) != 0 ? 0x95ac9329ac4bc9b5 : 0);
-      out[byte] = sum;
-    }
-    return out;
-  }();
-  std::uint64_t sum = 0;
-  for (const char byte : bytes)
-    sum = table[(sum ^ static_cast<std::uint8_t>(byte)) & 255] ^ sum >> 8;
-  return sum;
-}
-
-void write_length(ByteWriter& writer, std::uint64_t length) {
-  if (length < 0x40) return writer.u8(static_cast<std::uint8_t>(length));
-  if (length < 0x4000) return writer.u16_sorted(static_cast<std::uint16_t>(0x4000 | length));
-  const bool is_long = length > UINT32_MAX;
-  writer.u8(is_long ? length_of_64_bits : length_of_32_bits);
-  is_long ? writer.u64_sorted(length) : writer.u32_sorted(static_cast<std::uint32_t>(length));
-}
-
-void write_text(ByteWriter& writer, BytesView text) {
-  write_length(writer, text.size());
-  writer.raw(text);
-}
 
 void write_lengths(ByteWriter& writer, StreamId id) {
   write_length(writer, id.ms);
@@ -112,6 +82,37 @@ void write_stream(ByteWriter& writer, const DumpedStream& stream) {
   for (const auto& group : stream.groups) write_group(writer, group);
 }
 
+}  // namespace
+
+std::uint64_t checksum_of(BytesView bytes, std::uint64_t sum) {
+  static constexpr auto table = [] {
+    std::array<std::uint64_t, 256> out{};
+    for (std::size_t byte = 0; byte < out.size(); ++byte) {
+      std::uint64_t rest = byte;
+      for (int bit = 0; bit < 8; ++bit)
+        rest = rest >> 1 ^ ((rest & 1) != 0 ? 0x95ac9329ac4bc9b5 : 0);
+      out[byte] = rest;
+    }
+    return out;
+  }();
+  for (const char byte : bytes)
+    sum = table[(sum ^ static_cast<std::uint8_t>(byte)) & 255] ^ sum >> 8;
+  return sum;
+}
+
+void write_length(ByteWriter& writer, std::uint64_t length) {
+  if (length < 0x40) return writer.u8(static_cast<std::uint8_t>(length));
+  if (length < 0x4000) return writer.u16_sorted(static_cast<std::uint16_t>(0x4000 | length));
+  const bool is_long = length > UINT32_MAX;
+  writer.u8(is_long ? length_of_64_bits : length_of_32_bits);
+  is_long ? writer.u64_sorted(length) : writer.u32_sorted(static_cast<std::uint32_t>(length));
+}
+
+void write_text(ByteWriter& writer, BytesView text) {
+  write_length(writer, text.size());
+  writer.raw(text);
+}
+
 Form form_of(Type type) {
   if (type == Type::string) return Form::string;
   if (type == Type::list) return Form::list;
@@ -120,22 +121,25 @@ Form form_of(Type type) {
   return type == Type::sorted_set ? Form::sorted_set : Form::stream_7_0;
 }
 
-}  // namespace
+void write_value(ByteWriter& writer, const Dumped& value) {
+  if (value.type == Type::stream) {
+    write_stream(writer, value.stream);
+  } else if (value.type != Type::string) {
+    write_length(writer, value.items.size() / (value.type == Type::hash ? 2 : 1));
+  }
+  for (std::size_t i = 0; i < value.items.size(); ++i) {
+    write_text(writer, value.items[i]);
+    if (value.type == Type::sorted_set) writer.u64(std::bit_cast<std::uint64_t>(value.scores[i]));
+  }
+}
+
 }  // namespace dump
 
 Bytes write_dump(const Dumped& value) {
   Bytes out;
   ByteWriter writer(out);
   writer.u8(std::to_underlying(dump::form_of(value.type)));
-  if (value.type == Type::stream) {
-    dump::write_stream(writer, value.stream);
-  } else if (value.type != Type::string) {
-    dump::write_length(writer, value.items.size() / (value.type == Type::hash ? 2 : 1));
-  }
-  for (std::size_t i = 0; i < value.items.size(); ++i) {
-    dump::write_text(writer, value.items[i]);
-    if (value.type == Type::sorted_set) writer.u64(std::bit_cast<std::uint64_t>(value.scores[i]));
-  }
+  dump::write_value(writer, value);
   seal_dump(out, value.type == Type::stream ? dump::version_7_0 : dump::version_5_0);
   return out;
 }

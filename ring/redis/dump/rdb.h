@@ -1,0 +1,89 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "ring/redis/dump/dumped.h"
+
+/// RDB files, the snapshots of Redis and Valkey.
+namespace coterie::redis {
+
+namespace dump {
+class Source;
+}
+
+/// A key with its value, or a library of functions.
+struct Saved {
+  bool is_library = false;
+  std::uint32_t database = 0;
+  Bytes key = {};                ///< for a library, its source code
+  std::uint64_t expires_ms = 0;  ///< in milliseconds since 1970; 0 means never
+  Dumped value = {};
+  std::string problem = {};  ///< says why there is no value; empty if there is one
+
+  bool operator==(const Saved&) const = default;
+};
+
+/// Returns true if a file with these first bytes is an RDB file. Nine bytes are enough.
+[[nodiscard]] bool begins_rdb(BytesView head);
+
+/// Reads an RDB file from its beginning. Only one value is in memory at a time.
+class RdbReader {
+ public:
+  /// Fills the buffer with the next bytes of the file, and returns their number: 0 at its end.
+  using Read = std::function<Result<std::size_t>(std::span<char>)>;
+
+  /// A value may take about `most_bytes` of memory. Error messages begin with `name`.
+  RdbReader(std::string name, Read read, std::size_t most_bytes);
+
+  /// Returns nullopt at the end of the file. Only then has the checksum been compared. Errors:
+  /// `invalid_argument`, and those of `read`. Do not call this again after the end or an error.
+  [[nodiscard]] Result<std::optional<Saved>> next();
+
+ private:
+  [[nodiscard]] BytesView unread() const { return BytesView(buffer_).substr(used_); }
+  /// Reads until `size` bytes are unread, or the file ends.
+  Result<void> fill(std::size_t size);
+  void consume(std::size_t size);
+  Result<void> read_header();
+  Result<void> read_footer();
+  /// Returns true if the record was a key or a library, which is then in `out`.
+  bool read_record(dump::Source& source, Saved& out);
+  bool read_key(dump::Source& source, std::uint8_t code, Saved& out) const;
+  [[nodiscard]] std::unexpected<Error> refuse(const std::string& why) const;
+  [[nodiscard]] std::unexpected<Error> refuse(const dump::Source& source) const;
+
+  std::string name_;
+  Read read_;
+  std::size_t most_bytes_;
+  Bytes buffer_;
+  std::size_t used_ = 0;      // the bytes of buffer_ that have been consumed
+  std::uint64_t offset_ = 0;  // the bytes of the file that have been consumed
+  std::uint64_t checksum_ = 0;
+  bool has_all_ = false;  // true if buffer_ reaches the end of the file
+  bool is_valkey_ = false;
+  unsigned version_ = 0;
+  std::uint32_t database_ = 0;
+};
+
+/// Makes the bytes of an RDB file. Redis 5 and later load it; streams and libraries need Redis 7.
+class RdbWriter {
+ public:
+  /// Returns the next bytes of the file. No key may come twice.
+  [[nodiscard]] Bytes add(const Saved& saved);
+  /// Returns the last bytes of the file.
+  [[nodiscard]] Bytes finish();
+
+ private:
+  Bytes header_ = "REDIS0009";  // empty once it has been returned
+  std::optional<std::uint32_t> database_;
+  std::uint64_t checksum_ = 0;
+};
+
+}  // namespace coterie::redis
