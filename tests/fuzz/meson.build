@@ -4,9 +4,12 @@
 wire_reencode = declare_dependency(
   sources: files('../unit/wire/reencode.cc'), include_directories: root,
   dependencies: [wire, wire_schema])
-# The folder node/admin is compiled without the fuzzer's counters, so these two files are compiled again with them.
+# Some libraries are compiled without the fuzzer's counters, so these files are compiled again with them.
 http_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
   sources: files('../../node/admin/http/host_rules.cc', '../../node/admin/http/http_server.cc'))
+values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
+  sources: files('../../node/redis/formats/hyperloglog.cc', '../../node/redis/lua/message_pack.cc',
+    '../../node/redis/lua/structs.cc'))
 fuzz_targets = [
   ['acceptor', [ring]],
   ['backup', [wire]],
@@ -24,6 +27,8 @@ fuzz_targets = [
   ['record', [storage]],
   ['redis', [redis]],
   ['redis_dump', [redis_dump]],
+  ['redis_rdb', [redis_dump]],
+  ['redis_values', [redis_commands, lua, values_counted]],
   ['tls', [tls_files]],
   ['wire_header', [wire]],
   ['wire_message', [wire_reencode]],
