@@ -66,6 +66,12 @@ inline constexpr std::size_t redis_delivered_entries = 5000;
 inline constexpr std::size_t redis_delivered_bytes = 2U << 20;
 /// The memory that the value of one RESTORE may take when it is unpacked.
 inline constexpr std::size_t redis_restored_bytes = 64U << 20;
+/// The memory that one value may take in `coterie import` and `coterie export`.
+inline constexpr std::size_t redis_moved_bytes = std::size_t{4} << 30;
+/// Those commands write a collection in parts of this size, and send at most this much at once.
+inline constexpr std::size_t redis_moved_part_bytes = 1U << 20;
+/// How long those commands wait for a server that is silent.
+inline constexpr auto redis_moving_patience = std::chrono::seconds(30);
 /// The LCS command fails if the product of the lengths of its two strings exceeds this.
 inline constexpr std::size_t redis_lcs_cells = 16U << 20;
 /// Matching a text against a pattern may take this many steps, plus redis_pattern_steps_a_byte for

@@ -5,8 +5,6 @@ bench_args = ['-DCOTERIE_VERSION="' + meson.project_version() + '"',
 # The commit from which coterie-bench is built, or "unknown" outside a git checkout.
 built_commit = vcs_tag(input: 'machine/built_commit.cc.in', output: 'built_commit.cc', fallback: 'unknown',
   command: ['git', 'describe', '--always', '--dirty', '--abbrev=10', '--exclude=*'])
-# `coterie-bench compare` speaks to Redis with this library.
-hiredis = dependency('hiredis', include_type: 'system')
 # etcd's gRPC is carried by HTTP/2.
 nghttp2 = dependency('libnghttp2', include_type: 'system')
 bench_lib = static_library('coterie_bench',

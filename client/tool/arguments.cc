@@ -106,6 +106,12 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
   if (raw.format == "csv") out.format = Format::csv;
   if (raw.format.starts_with("json")) out.format = Format::json_lines;
   out.file.format = out.format;
+  out.is_rdb = raw.format == "rdb";
+  if (out.is_rdb && out.command == Command::export_ &&
+      (!out.key.empty() || out.is_raw || out.json)) {
+    return fail(ErrorCode::invalid_argument,
+                "--format rdb exports whole databases; leave out the key, --raw and --json");
+  }
   if (auto good = interpret_file_options(raw.file, out.file); !good) return good;
   if (out.coordination.has_condition() && (out.is_blind || raw.context)) {
     return fail(ErrorCode::invalid_argument,
@@ -190,7 +196,7 @@ void add_reading(CLI::App& command, Arguments& out, Raw& raw, const std::string&
   add_bulk(command, out, raw, examples,
            "format of the file; jsonl is JSON lines or an array. Without this option, the name and "
            "the first line decide",
-           {"tsv", "csv", "jsonl", "json"});
+           {"tsv", "csv", "jsonl", "json", "rdb"});
   add_file_options(command, out.file, raw.file);
   take_time(*command
                  .add_option("--retry-for", out.retry_for_s,
@@ -308,12 +314,21 @@ CLI::App* add_elect(CLI::App& app, Arguments& out, Raw& raw) {
 }
 
 CLI::App* add_import(CLI::App& app, Arguments& out, Raw& raw) {
-  auto* command = app.add_subcommand("import", "Write the records of a file to a bucket");
+  auto* command = app.add_subcommand(
+      "import",
+      "Write the records of a file to a bucket\n\nFrom an RDB file or from "
+      "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], the keys go to the Redis databases with "
+      "the same numbers, or to --bucket. Keys that exist keep their values, unless --overwrite is "
+      "given.");
   add_common(*command, out, raw, false, true);
   add_reading(
       *command, out, raw,
       "Examples:\n  coterie import --bucket words words.tsv\n  coterie import --dry-run --key "
-      "id prices.csv\n  ssh db dump | coterie import -b words\n");
+      "id prices.csv\n  ssh db dump | coterie import -b words\n  coterie import dump.rdb\n  "
+      "coterie import redis://old.example.org\n");
+  command->add_option_function<std::uint32_t>(
+      "--database", [&out](const std::uint32_t& number) { out.database = number; },
+      "of Redis data, import only the database with this number");
   command->add_flag("--overwrite", out.overwrite,
                     "read each key first, and replace its values; if a key is in the file several "
                     "times, its last value stays");
@@ -327,8 +342,11 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
   add_common(*command, out, raw, true, false);
   add_bulk(*command, out, raw,
            "Examples:\n  coterie export --bucket words > words.tsv\n  coterie export -b words "
-           "--format jsonl | jq .key\n  coterie export visits --from 2026-11 --to 2026-12\n",
-           "format of the output; the default is tsv", {"tsv", "jsonl"});
+           "--format jsonl | jq .key\n  coterie export visits --from 2026-11 --to 2026-12\n  "
+           "coterie export --format rdb > dump.rdb\n",
+           "format of the output; the default is tsv. rdb is a file for Redis, with all Redis "
+           "databases or that of --bucket",
+           {"tsv", "jsonl", "rdb"});
   auto* key = command->add_option(
       "key", out.key, "print only the records with this partition key, ordered by sort key");
   command->add_option("--from", out.sort_key, "print only sort keys from this one on")->needs(key);
@@ -396,6 +414,7 @@ std::variant<Arguments, int> parse_arguments(int argc, const char* const* argv) 
   if (complain_of_command(app, words)) return static_cast<int>(Exit::usage);
   if (const auto code = parse(app, words, static_cast<int>(Exit::usage))) return *code;
   out.command = command_of(all);
+  out.names_bucket = app.get_subcommands().front()->count("--bucket") > 0;
   if (auto good = interpret(raw, out); !good) {
     std::fprintf(stderr, "coterie: %s\n", good.error().message.c_str());
     return static_cast<int>(Exit::usage);

@@ -37,6 +37,7 @@ struct Arguments {
   bool has_usual_seeds = true;  // true if no option, variable or profile names seeds
   Access access;
   std::string bucket = "default";
+  bool names_bucket = false;  // true if --bucket is given
   bool json = false;
   std::int64_t deadline_ms = 5000;
   client::Quorum r;
@@ -59,6 +60,8 @@ struct Arguments {
 
   // The output format of `export`. For `import` and `compare`, the input format is in `file`.
   std::optional<Format> format;
+  bool is_rdb = false;                    // true for --format rdb; `format` is then nullopt
+  std::optional<std::uint32_t> database;  // the only Redis database that `import` reads
   bool is_raw = false;  // `export` prints the records that hold Redis keys, not the keys
   std::size_t in_flight = 128;
   FileChoice file;

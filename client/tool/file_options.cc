@@ -18,7 +18,7 @@ std::optional<std::string> given(const std::string& text) {
 void add_file_options(CLI::App& command, FileChoice& choice, RawFileOptions& raw) {
   command
       .add_option("file", choice.path,
-                  "TSV, CSV or JSON file, also compressed with gzip; - is standard input")
+                  "TSV, CSV, JSON or RDB file, also compressed with gzip; - is standard input")
       ->capture_default_str();
   command.add_option("--key", raw.key,
                      "column that has the key: its name or number, or the name of a JSON field");

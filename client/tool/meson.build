@@ -1,5 +1,6 @@
 json_library = dependency('nlohmann_json', include_type: 'system')
 zlib = dependency('zlib', include_type: 'system')
+hiredis = dependency('hiredis', include_type: 'system')
 # Debian's libcsv has no pkg-config file.
 csv_library = cpp.find_library('csv', has_headers: 'csv.h')
 # The part of the command line that `coterie` and `cluster-admin` share.
@@ -22,7 +23,9 @@ tool_lib = static_library('coterie_tool',
   'files/gzip_reader.cc', 'files/json.cc', 'files/json_objects.cc', 'files/json_record.cc', 'files/lines.cc',
   'files/record_file.cc', 'files/redis_lines.cc', 'files/text.cc', 'files/tsv.cc', 'files/tsv_reading.cc',
   'files/tsv_rows.cc',
+  'moving/key_writer.cc', 'moving/redis_url.cc', 'moving/run_moving.cc', 'moving/server.cc',
+  'moving/server_keys.cc', 'moving/value_parts.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: get_option('b_sanitize') == 'none' ? [] : unhurried,
-  link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library])
+  link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library, hiredis, redis_dump])
 tool = declare_dependency(link_with: tool_lib, include_directories: root, dependencies: [client])

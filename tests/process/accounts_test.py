@@ -153,6 +153,13 @@ class OneNode(Checks):
         self.fails(coterie("eye", "get", "app:1"), "lacks the role read")
         self.fails(coterie("app", "get", "app:1", "--bucket", "redis"), "whole bucket")
 
+    def test_an_export_for_redis_logs_in_at_the_redis_port(self):
+        words = [COTERIE, "export", "--format", "rdb", "--bucket", "redis", *self.cluster.seeds()]
+        for user, code in (("root", 0), ("app", 1)):
+            done = subprocess.run(words, env=account(user), capture_output=True, check=False)
+            self.assertEqual(done.returncode, code, done.stderr)
+        self.assertIn(b"NOPERM", done.stderr)
+
     def test_commands_that_run_say_that_their_user_is_gone(self):
         cluster = self.cluster
         self.works(cluster.admin("bucket", "create", "locks", "--kind", "linearizable"))

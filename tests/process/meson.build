@@ -42,6 +42,7 @@ foreach name, suites : {
     'doctor': ['process'],
     'redis_port': ['process'],
     'redis_layout': ['process'],
+    'moving': ['process'],
     'growth': ['process'],
     'daily': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -16,6 +17,8 @@
 #include "client/tool/files/json.h"
 #include "client/tool/files/record_file.h"
 #include "client/tool/interruption.h"
+#include "client/tool/moving/redis_url.h"
+#include "client/tool/moving/run_moving.h"
 
 namespace coterie::tool {
 namespace {
@@ -60,10 +63,28 @@ RecordFlow::Options flow_options(const Arguments& arguments) {
           .retry_for = std::chrono::seconds(arguments.retry_for_s)};
 }
 
-/// Opens and validates the whole input file. On failure, prints the error and returns the exit
-/// code.
-std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summary& summary) {
-  auto file = RecordFile::open(arguments.file);
+Exit take_redis_data(const Arguments& arguments, std::optional<ByteSource> file,
+                     client::Client* client) {
+  if (arguments.command == Command::import) {
+    return run_redis_import(arguments, std::move(file), client);
+  }
+  return complain(arguments, {.code = ErrorCode::invalid_argument,
+                              .message = "compare reads only text files, not Redis data"});
+}
+
+/// Opens and validates the whole input file. Returns an exit code if the command has ended: after
+/// an error, or because the input is Redis data, which takes another way.
+std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summary& summary,
+                                         client::Client* client) {
+  if (is_redis_url(arguments.file.path)) return take_redis_data(arguments, std::nullopt, client);
+  auto bytes = ByteSource::open(arguments.file.path);
+  if (!bytes) return complain(arguments, bytes.error());
+  if (is_rdb_file(arguments, *bytes)) return take_redis_data(arguments, *std::move(bytes), client);
+  if (arguments.database) {
+    return complain(arguments, {.code = ErrorCode::invalid_argument,
+                                .message = "--database works only with Redis data"});
+  }
+  auto file = RecordFile::open(arguments.file, *std::move(bytes));
   if (!file) return complain(arguments, file.error());
   const Problems& problems = file->problems();
   for (const auto& line : problems.first) std::fprintf(stderr, "coterie: %s\n", line.c_str());
@@ -167,7 +188,7 @@ Exit report(const Arguments& arguments, const RecordFlow& flow, const Run& run,
 
 Exit run_import(const Arguments& arguments, client::Client& client) {
   const Summary summary = Summary::of_import();
-  auto opened = open_file(arguments, summary);
+  auto opened = open_file(arguments, summary, &client);
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
   auto& file = std::get<RecordFile>(opened);
   if (auto fine = check_ids(file.collections(), arguments.bucket, client); !fine) {
@@ -189,7 +210,7 @@ Exit run_import(const Arguments& arguments, client::Client& client) {
 
 Exit run_dry_import(const Arguments& arguments) {
   constexpr std::uint64_t shown_most = 10;
-  auto opened = open_file(arguments, Summary::of_import());
+  auto opened = open_file(arguments, Summary::of_import(), nullptr);
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
   auto& file = std::get<RecordFile>(opened);
   const std::uint64_t total = records_left(file);
@@ -206,7 +227,7 @@ Exit run_dry_import(const Arguments& arguments) {
 
 Exit run_compare(const Arguments& arguments, client::Client& client) {
   const Summary summary = Summary::of_compare();
-  auto opened = open_file(arguments, summary);
+  auto opened = open_file(arguments, summary, &client);
   if (const Exit* exit = std::get_if<Exit>(&opened)) return *exit;
   auto& file = std::get<RecordFile>(opened);
   const SystemClock clock;

@@ -12,6 +12,7 @@
 #include "client/tool/files/json.h"
 #include "client/tool/files/text.h"
 #include "client/tool/files/tsv.h"
+#include "client/tool/moving/run_moving.h"
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
 #include "ring/redis/partition_key.h"
@@ -110,6 +111,7 @@ void print_export_summary(const Printer& printer, Duration time) {
 }  // namespace
 
 Exit run_export(const Arguments& arguments, client::Client& client) {
+  if (arguments.is_rdb) return run_rdb_export(arguments, client);
   const Format by_flag = arguments.json ? Format::json_lines : Format::tsv;
   Printer printer(arguments.format.value_or(by_flag));
   RedisDecoder decoder(

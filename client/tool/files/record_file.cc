@@ -221,7 +221,13 @@ RecordFile& RecordFile::operator=(RecordFile&& other) noexcept = default;
 RecordFile::~RecordFile() = default;
 
 Result<RecordFile> RecordFile::open(FileChoice choice) {
-  auto text = Text::open(choice.path, choice.encoding);
+  auto source = ByteSource::open(choice.path);
+  if (!source) return std::unexpected(source.error());
+  return open(std::move(choice), *std::move(source));
+}
+
+Result<RecordFile> RecordFile::open(FileChoice choice, ByteSource source) {
+  auto text = Text::open(std::move(source), choice.encoding);
   if (!text) return std::unexpected(text.error());
   RecordFile out(std::move(choice), std::move(*text));
   Reading& reading = out.reading_ = out.choose_reading();

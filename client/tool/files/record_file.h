@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "client/tool/files/byte_source.h"
 #include "client/tool/files/choice.h"
 #include "client/tool/files/csv_shape.h"
 #include "client/tool/files/redis_lines.h"
@@ -27,6 +28,8 @@ class RecordFile {
   /// any record. Errors: `io`, or `invalid_argument` if the file is rejected (the message says why
   /// and suggests an option).
   [[nodiscard]] static Result<RecordFile> open(FileChoice choice);
+  /// Does the same with a file that is already open.
+  [[nodiscard]] static Result<RecordFile> open(FileChoice choice, ByteSource source);
   RecordFile(RecordFile&& other) noexcept;
   RecordFile& operator=(RecordFile&& other) noexcept;
   ~RecordFile();

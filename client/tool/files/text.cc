@@ -10,6 +10,8 @@
 #include <span>
 #include <utility>
 
+#include "ring/redis/dump/rdb.h"
+
 namespace coterie::tool {
 namespace {
 
@@ -63,8 +65,13 @@ bool is_unicode(const std::string& encoding) {
 
 }  // namespace
 
+bool looks_like_rdb(std::string_view head) {
+  // The first record begins with a byte that UTF-8 never has.
+  return redis::begins_rdb(head) && head.size() > 9 && static_cast<unsigned char>(head[9]) >= 0xf5;
+}
+
 bool may_be_mistaken(std::string_view head) {
-  return head.starts_with("\x1f\x8b") || !kind_without_text(head).empty() ||
+  return head.starts_with("\x1f\x8b") || looks_like_rdb(head) || !kind_without_text(head).empty() ||
          std::ranges::any_of(marks, [&](const Mark& mark) { return head.starts_with(mark.bytes); });
 }
 
@@ -72,10 +79,8 @@ void Text::Close::operator()(void* converter) const {
   iconv_close(converter);
 }
 
-Result<Text> Text::open(const std::string& path, const std::string& encoding) {
-  auto source = ByteSource::open(path);
-  if (!source) return std::unexpected(source.error());
-  Text out(std::move(*source));
+Result<Text> Text::open(ByteSource source, const std::string& encoding) {
+  Text out(std::move(source));
   out.raw_.resize(piece_bytes);
   if (auto good = out.recognize(encoding); !good) return std::unexpected(good.error());
   return out;

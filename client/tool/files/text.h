@@ -18,6 +18,9 @@ inline constexpr const char* encoding_help =
     "Europe";
 inline constexpr const char* bytes_help = "; --encoding bytes stores the bytes as they are";
 
+/// Returns true if a file that begins with `head` is a snapshot of Redis.
+[[nodiscard]] bool looks_like_rdb(std::string_view head);
+
 /// Returns true if an import would misidentify a text file that begins with `head`. This happens if
 /// `head` looks like a byte-order mark, or like the magic bytes of a compressed file or another
 /// known file type.
@@ -34,9 +37,9 @@ class Text {
  public:
   /// Opens a file. `encoding` is a name that iconv knows, or "bytes" to leave all bytes unchanged.
   /// If it is empty, UTF-16 and UTF-32 are recognized and converted, and everything else is left
-  /// unchanged. Errors: those of ByteSource::open(); `invalid_argument` if iconv does not know the
+  /// unchanged. Errors: those of ByteSource::read(); `invalid_argument` if iconv does not know the
   /// encoding, or if the file begins with the byte-order mark of another encoding.
-  [[nodiscard]] static Result<Text> open(const std::string& path, const std::string& encoding);
+  [[nodiscard]] static Result<Text> open(ByteSource source, const std::string& encoding);
 
   /// Returns the next chunk of text, or an empty string at the end of the file. The chunk is valid
   /// until the next call. Errors: those of ByteSource::read(); `invalid_argument` if the bytes are

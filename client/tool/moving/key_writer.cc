@@ -1,0 +1,340 @@
+#include "client/tool/moving/key_writer.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/redis_limits.h"
+#include "client/tool/files/excerpt.h"
+#include "ring/redis/partition_key.h"
+
+namespace coterie::tool {
+namespace {
+
+using redis::Dumped;
+using redis::DumpedStream;
+using redis::Saved;
+using redis::Type;
+
+constexpr std::size_t key_complaints_most = 20;
+/// An estimate of the bytes that the cluster stores for an element, apart from its text.
+constexpr std::size_t element_overhead = 32;
+/// Each element of a part may change pages of its own, and one command may change only so many.
+constexpr std::size_t elements_a_part = 1000;
+/// If the import is killed, a value that is half written expires after a day.
+constexpr const char* unfinished_life_ms = "86400000";
+
+std::size_t weight_of(std::span<const Bytes> items) {
+  std::size_t sum = 0;
+  for (const Bytes& item : items) sum += item.size() + element_overhead;
+  return sum;
+}
+
+std::size_t weight_of(const Dumped& value) {
+  // A sorted set stores each member twice, and so does a group with each pending entry.
+  std::size_t sum = weight_of(value.items) * (value.type == Type::sorted_set ? 2 : 1);
+  for (const auto& entry : value.stream.entries) sum += weight_of(entry.fields);
+  for (const auto& group : value.stream.groups) {
+    for (const auto& each : group.consumers) {
+      sum +=
+          (2 * each.pending.size() + 1) * (group.name.size() + each.name.size() + element_overhead);
+    }
+  }
+  return sum;
+}
+
+/// Returns the size of the largest text or stream entry.
+std::size_t largest_part_of(const Dumped& value) {
+  std::size_t most = 0;
+  for (const Bytes& item : value.items) most = std::max(most, item.size());
+  for (const auto& entry : value.stream.entries) {
+    most = std::max(most, weight_of(entry.fields) - entry.fields.size() * (element_overhead - 1));
+  }
+  return most;
+}
+
+/// Returns the name under which a large value is put together. It has the key's tag if that is
+/// possible, so that RENAME need not copy the elements.
+Bytes unfinished_name_of(const Bytes& key) {
+  const bool has_tag = redis::tag_of(key).size() != key.size();
+  return (has_tag ? key : "{" + key + "}") + ":coterie-import";
+}
+
+/// Writes a collection with many commands. It keeps the first error, and then sends nothing more.
+class PartWriter {
+ public:
+  PartWriter(Server& server, Bytes key) : server_(server), key_(std::move(key)) {}
+
+  /// Replaces the key. Errors: `refused` if the cluster refuses this value, and those of Server.
+  Result<void> write(const Dumped& value) {
+    send({"DEL", key_});
+    const std::size_t size = value.type == Type::stream ? stream(value.stream) : elements(value);
+    flush();
+    // A command of an earlier try may have arrived late, or another import may write this key.
+    send({commands_for(value.type).second, key_});
+    if (const auto found = flush(); outcome_ && found != static_cast<std::int64_t>(size)) {
+      return fail(ErrorCode::refused, "it has " + std::to_string(size) + " elements, but " +
+                                          std::to_string(found) + " were stored");
+    }
+    return outcome_;
+  }
+
+ private:
+  /// Returns the commands that add and count elements.
+  static std::pair<const char*, const char*> commands_for(Type type) {
+    if (type == Type::list) return {"RPUSH", "LLEN"};
+    if (type == Type::set) return {"SADD", "SCARD"};
+    if (type == Type::hash) return {"HSET", "HLEN"};
+    if (type == Type::sorted_set) return {"ZADD", "ZCARD"};
+    return {"XADD", "XLEN"};
+  }
+
+  std::size_t elements(const Dumped& value) {
+    const std::size_t step = value.type == Type::hash ? 2 : 1;
+    // Members are sent in the order in which they are stored, so that a part changes few pages.
+    std::vector<std::pair<Bytes, std::size_t>> order;
+    for (std::size_t i = 0; i < value.items.size(); i += step) {
+      order.emplace_back(
+          value.type == Type::list ? "" : redis::member_key(value.items[i]).substr(0, 8), i);
+    }
+    std::ranges::sort(order);
+    for (std::size_t at = 0; at < order.size() && outcome_;) {
+      Words command = {commands_for(value.type).first, key_};
+      const std::size_t end = std::min(at + elements_a_part, order.size());
+      for (std::size_t bytes = 0; at < end && bytes < limits::redis_moved_part_bytes; ++at) {
+        const std::size_t index = order[at].second;
+        if (value.type == Type::sorted_set) command.push_back(text_of(value.scores[index]));
+        const auto element = std::span(value.items).subspan(index, step);
+        command.insert(command.end(), element.begin(), element.end());
+        bytes += weight_of(element);
+      }
+      send(std::move(command));
+      send({"PEXPIRE", key_, unfinished_life_ms});
+      flush();
+    }
+    return order.size();
+  }
+
+  std::size_t stream(const DumpedStream& whole) {
+    // XCLAIM can make an entry pending only if it exists. The others come with the groups.
+    const auto exists = [&whole](const DumpedStream::Pending& pending) {
+      return std::ranges::binary_search(whole.entries, pending.id, {}, &DumpedStream::Entry::id);
+    };
+    Dumped groups{.type = Type::stream, .stream = {.groups = whole.groups}};
+    for (auto& group : groups.stream.groups) {
+      for (auto& consumer : group.consumers) std::erase_if(consumer.pending, exists);
+    }
+    if (weight_of(groups) > limits::register_change_bytes) {
+      outcome_ = fail(ErrorCode::refused, "its groups have too many deleted entries pending");
+    }
+    send({"RESTORE", key_, unfinished_life_ms, redis::write_dump(groups)});
+    for (const auto& [id, fields] : whole.entries) {
+      Words command = {"XADD", key_, "NOMKSTREAM", to_text(id)};
+      command.insert(command.end(), fields.begin(), fields.end());
+      send(std::move(command));
+    }
+    send({"XSETID", key_, to_text(whole.last), "ENTRIESADDED", std::to_string(whole.added),
+          "MAXDELETEDID", to_text(whole.last_deleted)});
+    for (const auto& group : whole.groups) {
+      for (const auto& consumer : group.consumers) {
+        for (const auto& pending : consumer.pending) {
+          if (!exists(pending)) continue;
+          send({"XCLAIM", key_, group.name, consumer.name, "0", to_text(pending.id), "TIME",
+                std::to_string(pending.delivered_ms), "RETRYCOUNT",
+                std::to_string(pending.deliveries), "FORCE", "JUSTID"});
+        }
+      }
+    }
+    return whole.entries.size();
+  }
+
+  static Bytes text_of(double score) {
+    std::array<char, 32> text{};
+    return {text.data(), std::to_chars(text.data(), text.data() + text.size(), score).ptr};
+  }
+
+  void send(Words command) {
+    bytes_ += weight_of(command);
+    commands_.push_back(std::move(command));
+    if (bytes_ >= limits::redis_moved_part_bytes || commands_.size() >= elements_a_part) flush();
+  }
+
+  /// Returns the number in the last answer.
+  std::int64_t flush() {
+    const std::vector<Words> commands = std::exchange(commands_, {});
+    bytes_ = 0;
+    if (outcome_ && server_.is_stopped()) outcome_ = fail(ErrorCode::closed, "interrupted");
+    if (!outcome_ || commands.empty()) return 0;
+    const auto answers = server_.ask_once(commands);
+    if (!answers) {
+      outcome_ = std::unexpected(answers.error());
+      return 0;
+    }
+    const auto refusal = std::ranges::find_if(*answers, &Answer::is_error);
+    if (refusal != answers->end()) outcome_ = fail(ErrorCode::refused, refusal->text);
+    return answers->back().number;
+  }
+
+  Server& server_;
+  Bytes key_;
+  std::vector<Words> commands_;
+  std::size_t bytes_ = 0;
+  Result<void> outcome_;
+};
+
+}  // namespace
+
+void KeyTally::complain(const Saved& about, const std::string& why) {
+  ++(about.is_library ? failed_libraries : failed);
+  if (complaints.size() == key_complaints_most) return;
+  const std::string what =
+      about.is_library
+          ? "library " + excerpt(about.key.substr(0, about.key.find('\n')))
+          : "key " + excerpt(about.key) + " of database " + std::to_string(about.database);
+  complaints.push_back(what + ": " + (why.starts_with("ERR ") ? why.substr(4) : why));
+}
+
+bool KeyTally::leaves_out(const Saved& saved) {
+  if (saved.expires_ms != 0 && saved.expires_ms <= wall_ms()) {
+    ++expired;
+  } else if (!saved.problem.empty()) {
+    complain(saved, saved.problem);
+  } else if (saved.key.size() + largest_part_of(saved.value) > limits::register_bytes) {
+    complain(saved, "a key with its string, or with one element, may have at most " +
+                        std::to_string(limits::register_bytes >> 20) + " MiB");
+  } else {
+    return false;
+  }
+  return true;
+}
+
+Result<void> KeyWriter::add(Saved saved, std::uint32_t database) {
+  if (tally_.leaves_out(saved)) return {};
+  if (saved.is_library) return add_library(saved);
+  if (database != database_) {
+    if (auto good = enter(database, saved.key); !good) return good;
+  }
+  const std::size_t bytes = saved.key.size() + weight_of(saved.value);
+  if (bytes > limits::redis_moved_part_bytes && saved.value.type != Type::string) {
+    return add_large(saved);
+  }
+  waiting_.push_back(std::move(saved));
+  waiting_bytes_ += bytes;
+  if (waiting_.size() < options_.batch && waiting_bytes_ < limits::redis_moved_part_bytes)
+    return {};
+  return flush();
+}
+
+Result<void> KeyWriter::enter(std::uint32_t database, const Bytes& some_key) {
+  if (auto good = flush(); !good) return good;
+  if (auto good = server_.select(database); !good) return good;
+  database_ = database;
+  const auto answer = server_.ask({"PEXPIRETIME", some_key});
+  if (!answer) return std::unexpected(answer.error());
+  is_eventual_ = answer->text.contains("needs a linearizable bucket");
+  return {};
+}
+
+Words KeyWriter::command_for(const Saved& saved) const {
+  if (is_eventual_ && saved.value.type == Type::string) {
+    Words command = {"SET", saved.key, saved.value.items[0]};
+    if (saved.expires_ms == 0) return command;
+    const std::uint64_t now_ms = wall_ms();
+    const std::uint64_t left_ms = std::max(saved.expires_ms, now_ms + 1) - now_ms;
+    command.insert(command.end(), {"PX", std::to_string(left_ms)});
+    return command;
+  }
+  Words command = {"RESTORE", saved.key, std::to_string(saved.expires_ms),
+                   redis::write_dump(saved.value), "ABSTTL"};
+  if (options_.overwrites) command.emplace_back("REPLACE");
+  return command;
+}
+
+Result<void> KeyWriter::leave_out_existing() {
+  std::vector<Words> commands;
+  for (const Saved& saved : waiting_) commands.push_back({"EXISTS", saved.key});
+  const auto answers = server_.ask_all(commands);
+  if (!answers) return std::unexpected(answers.error());
+  std::vector<Saved> all = std::exchange(waiting_, {});
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if ((*answers)[i].number == 0) waiting_.push_back(std::move(all[i]));
+  }
+  tally_.existed += all.size() - waiting_.size();
+  return {};
+}
+
+Result<void> KeyWriter::flush() {
+  if (waiting_.empty()) return {};
+  if (is_eventual_ && !options_.overwrites) {
+    if (auto good = leave_out_existing(); !good) return good;
+  }
+  const std::vector<Saved> keys = std::exchange(waiting_, {});
+  waiting_bytes_ = 0;
+  std::vector<Words> commands;
+  for (const Saved& saved : keys) commands.push_back(command_for(saved));
+  const auto answers = server_.ask_all(commands);
+  if (!answers) return std::unexpected(answers.error());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const Answer& answer = (*answers)[i];
+    if (!answer.is_error()) {
+      ++tally_.moved;
+    } else if (answer.text.starts_with("BUSYKEY")) {
+      // After a repeat, the key is most likely the one that the first try has written.
+      ++(answer.tries > 1 ? tally_.moved : tally_.existed);
+    } else {
+      tally_.complain(keys[i], answer.text);
+    }
+  }
+  return {};
+}
+
+Result<void> KeyWriter::add_library(const Saved& saved) {
+  const auto answer =
+      server_.ask(options_.overwrites ? Words{"FUNCTION", "LOAD", "REPLACE", saved.key}
+                                      : Words{"FUNCTION", "LOAD", saved.key});
+  if (!answer) return std::unexpected(answer.error());
+  if (!answer->is_error()) {
+    ++tally_.libraries;
+  } else if (!answer->text.starts_with("ERR Library '") ||
+             !answer->text.contains("already exists")) {
+    tally_.complain(saved, answer->text);
+  }
+  return {};
+}
+
+Result<void> KeyWriter::add_large(const Saved& saved) {
+  if (!options_.overwrites) {
+    const auto found = server_.ask({"EXISTS", saved.key});
+    if (!found) return std::unexpected(found.error());
+    tally_.existed += found->number == 0 ? 0U : 1U;
+    if (found->number != 0) return {};
+  }
+  const Bytes unfinished = unfinished_name_of(saved.key);
+  const std::array<Words, 2> ending = {
+      saved.expires_ms == 0 ? Words{"PERSIST", unfinished}
+                            : Words{"PEXPIREAT", unfinished, std::to_string(saved.expires_ms)},
+      Words{options_.overwrites ? "RENAME" : "RENAMENX", unfinished, saved.key}};
+  Answer renamed;
+  // RPUSH and XADD cannot be repeated, so each try starts from the beginning.
+  auto outcome = server_.repeat([&]() -> Result<void> {
+    if (auto good = PartWriter(server_, unfinished).write(saved.value); !good) return good;
+    const auto answers = server_.ask_once(ending);
+    if (!answers) return std::unexpected(answers.error());
+    renamed = answers->back();
+    return {};
+  });
+  const bool is_moved = outcome && (renamed.text == "OK" || renamed.number == 1);
+  const Words removal = {"DEL", unfinished};
+  if (!is_moved) (void)server_.ask_once({&removal, 1});
+  if (!outcome && outcome.error().code != ErrorCode::refused) return outcome;
+  if (outcome && !renamed.is_error()) {
+    ++(is_moved ? tally_.moved : tally_.existed);
+  } else if (!tally_.leaves_out(saved)) {  // the key may have expired meanwhile
+    tally_.complain(saved, outcome ? renamed.text : outcome.error().message);
+  }
+  return {};
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/tool/moving/server.h"
+#include "ring/redis/dump/rdb.h"
+
+namespace coterie::tool {
+
+/// Counts what has happened to the keys of an import or export.
+struct KeyTally {
+  std::uint64_t moved = 0;
+  std::uint64_t existed = 0;
+  std::uint64_t expired = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t libraries = 0;
+  std::uint64_t failed_libraries = 0;
+  std::vector<std::string> complaints;  ///< about the first few failures
+
+  [[nodiscard]] std::uint64_t keys() const { return moved + existed + expired + failed; }
+  void complain(const redis::Saved& about, const std::string& why);
+  /// Counts a key that has expired, or that Coterie cannot store. Returns false for any other key.
+  [[nodiscard]] bool leaves_out(const redis::Saved& saved);
+};
+
+/// Writes keys to a cluster. Each key appears with its whole value or not at all.
+class KeyWriter {
+ public:
+  struct Options {
+    bool overwrites = false;  ///< if false, a key that exists keeps its value
+    std::size_t batch = 1;    ///< the number of keys that are sent together
+  };
+
+  KeyWriter(Server& server, const Options& options, KeyTally& tally)
+      : server_(server), options_(options), tally_(tally) {}
+
+  /// Writes a key to `database`, now or with later keys. A key that is refused is only counted. An
+  /// error means that no further key can be written.
+  [[nodiscard]] Result<void> add(redis::Saved saved, std::uint32_t database);
+  /// Writes the keys that are waiting.
+  [[nodiscard]] Result<void> flush();
+
+ private:
+  Result<void> enter(std::uint32_t database, const Bytes& some_key);
+  Result<void> leave_out_existing();
+  Result<void> add_library(const redis::Saved& saved);
+  Result<void> add_large(const redis::Saved& saved);
+  [[nodiscard]] Words command_for(const redis::Saved& saved) const;
+
+  Server& server_;
+  Options options_;
+  KeyTally& tally_;
+  std::optional<std::uint32_t> database_;
+  bool is_eventual_ = false;  // such a database has no RESTORE
+  std::vector<redis::Saved> waiting_;
+  std::size_t waiting_bytes_ = 0;
+};
+
+}  // namespace coterie::tool

@@ -1,0 +1,376 @@
+#include "client/tool/moving/run_moving.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "base/env/posix/system.h"
+#include "base/redis_limits.h"
+#include "client/tool/commands.h"
+#include "client/tool/files/text.h"
+#include "client/tool/interruption.h"
+#include "client/tool/moving/key_writer.h"
+#include "client/tool/moving/redis_url.h"
+#include "client/tool/moving/server_keys.h"
+
+namespace coterie::tool {
+namespace {
+
+using redis::Saved;
+
+void tell(const std::string& text) {
+  std::fprintf(stderr, "coterie: %s\n", text.c_str());
+}
+
+std::string counted(std::uint64_t count, const char* one, const char* several) {
+  return grouped(count) + " " + (count == 1 ? one : several);
+}
+
+/// The source of an import: an RDB file or a server.
+class Origin {
+ public:
+  /// Reads a file to its end, so that a damaged one is refused before anything is written.
+  Result<void> open(const Arguments& arguments, ByteSource file) {
+    name = file.name();
+    file_ = std::move(file);
+    const SystemClock clock;
+    Progress progress(arguments.progress, "checked", clock.now());
+    Progress::State state;
+    start_file();
+    auto saved = reader_->next();
+    for (; saved && *saved; saved = reader_->next()) {
+      if ((*saved)->is_library) continue;
+      ++counts[(*saved)->database];
+      state.read = ++state.done;
+      progress.show(state, clock.now());
+    }
+    progress.finish(state, clock.now());
+    if (!saved) return fail(saved.error().code, saved.error().message + ". Nothing was written");
+    start_file();
+    keep_only(arguments.database);
+    return {};
+  }
+
+  Result<void> open(const Arguments& arguments) {
+    auto url = parse_redis_url(arguments.file.path);
+    if (!url) return std::unexpected(url.error());
+    if (url->database && arguments.database && url->database != arguments.database) {
+      return fail(ErrorCode::invalid_argument, "the URL and --database name different databases");
+    }
+    const char* variable = std::getenv("REDISCLI_AUTH");
+    if (url->account.password.empty() && variable != nullptr) url->account.password = variable;
+    name = "redis://" + url->address.text();
+    // A broken connection is not opened again: after a restart, a cursor would miss keys.
+    server_.emplace(Server::Options{.addresses = {url->address}, .account = url->account});
+    keys_.emplace(*server_, arguments.in_flight);
+    auto found = keys_->survey();
+    if (!found) {
+      const bool lacks_password = found.error().message.contains("NOAUTH");
+      return fail(
+          found.error().code,
+          "cannot read from " + found.error().message +
+              (lacks_password ? " Write redis://:PASSWORD@HOST, or set REDISCLI_AUTH" : ""));
+    }
+    if (keys_->is_cluster_node()) {
+      tell(name + " is one node of a Redis Cluster; import the other masters, too");
+    }
+    counts = *std::move(found);
+    keep_only(url->database ? url->database : arguments.database);
+    std::vector<std::uint32_t> databases;
+    for (const auto& [number, count] : counts) databases.push_back(number);
+    keys_->choose(databases);
+    return {};
+  }
+
+  Result<std::optional<Saved>> next() {
+    for (;;) {
+      auto saved = keys_ ? keys_->next() : reader_->next();
+      if (!saved || !*saved || (*saved)->is_library || counts.contains((*saved)->database)) {
+        return saved;
+      }
+    }
+  }
+
+  /// Returns nullopt if the number of keys is unknown.
+  [[nodiscard]] std::optional<std::uint64_t> total() const {
+    std::uint64_t sum = 0;
+    for (const auto& [number, count] : counts) sum += count;
+    return sum == 0 ? std::nullopt : std::optional(sum);
+  }
+
+  std::string name;  ///< has no password
+  KeyCounts counts;  ///< of the databases that are imported
+
+ private:
+  void start_file() {
+    file_->rewind();
+    reader_.emplace(
+        name, [this](std::span<char> buffer) { return file_->read(buffer); },
+        limits::redis_moved_bytes);
+  }
+
+  void keep_only(std::optional<std::uint32_t> database) {
+    std::erase_if(counts, [&](const auto& each) { return database && each.first != *database; });
+    if (!counts.empty()) return;
+    tell(name + " has no keys" + (database ? " in database " + std::to_string(*database) : ""));
+  }
+
+  std::optional<ByteSource> file_;
+  std::optional<redis::RdbReader> reader_;
+  std::optional<Server> server_;
+  std::optional<ServerKeys> keys_;
+};
+
+Result<Server::Options> redis_ports_of(const Arguments& arguments, const client::Client& client) {
+  Server::Options out{.tls = arguments.access.loaded_tls,
+                      .account = arguments.access.account,
+                      .retry_for = std::chrono::seconds(arguments.retry_for_s)};
+  for (const std::string& text : client.redis_addresses()) {
+    if (auto address = Address::parse(text)) out.addresses.push_back(*std::move(address));
+  }
+  if (!out.addresses.empty()) return out;
+  return fail(ErrorCode::refused,
+              "the cluster names no Redis port. Set redis.listen in the files of the nodes, and "
+              "upgrade the nodes if they are older than this program");
+}
+
+Result<void> connect_to_cluster(Server& server) {
+  const auto good = server.connect();
+  if (good) return {};
+  return fail(good.error().code, "cannot use the Redis port " + good.error().message);
+}
+
+/// Returns the number of the database that --bucket names, or else those of all databases.
+Result<std::vector<std::uint32_t>> chosen_databases(const Arguments& arguments,
+                                                    const client::Client& client) {
+  std::vector<std::uint32_t> out;
+  const auto look = [&](const client::Client& at) {
+    for (const auto& [bucket, number] : at.redis_databases()) {
+      if (!arguments.names_bucket || bucket == arguments.bucket) out.push_back(number);
+    }
+  };
+  look(client);
+  // A cluster that has just started takes a moment to give its buckets their numbers.
+  const SystemClock clock;
+  const Instant end = clock.now() + std::chrono::milliseconds(arguments.deadline_ms);
+  while (out.empty() && clock.now() < end) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    if (const auto fresh = client::Client::connect(client_options(arguments))) look(*fresh);
+  }
+  std::ranges::sort(out);
+  if (!out.empty()) return out;
+  return fail(
+      ErrorCode::unknown_bucket,
+      (arguments.names_bucket ? "no Redis database has the bucket \"" + arguments.bucket + '"'
+                              : "the cluster has no Redis database") +
+          ". cluster-admin bucket list shows the buckets and their numbers");
+}
+
+/// Checks that the cluster has the databases of the import. Returns the one that --bucket names.
+Result<std::optional<std::uint32_t>> check_databases(const Arguments& arguments,
+                                                     const Origin& origin, Server& cluster,
+                                                     const client::Client& client) {
+  if (arguments.names_bucket && origin.counts.size() <= 1) {
+    const auto target = chosen_databases(arguments, client);
+    if (!target) return std::unexpected(target.error());
+    return target->front();
+  }
+  if (arguments.names_bucket) {
+    std::string numbers;
+    for (const auto& [number, count] : origin.counts) numbers += ", " + std::to_string(number);
+    return fail(ErrorCode::invalid_argument,
+                origin.name + " has the databases" + numbers.substr(1) +
+                    ", but a bucket takes only one. Add --database, or leave out --bucket");
+  }
+  for (const auto& [database, count] : origin.counts) {
+    const auto chosen = cluster.select(database);
+    if (chosen) continue;
+    if (chosen.error().code != ErrorCode::unknown_bucket) return std::unexpected(chosen.error());
+    const std::string number = std::to_string(database);
+    std::string text = origin.name;
+    text += " has keys in database " + number + ", which the cluster refuses (";
+    text += chosen.error().message + "). Nothing was written. Choose one database with --database";
+    text += ", or create this one: cluster-admin bucket create redis" + number;
+    text += " --kind linearizable --redis-database " + number + " --redis-layout tags";
+    return fail(ErrorCode::unknown_bucket, text);
+  }
+  return std::nullopt;
+}
+
+Progress::State state_of(const KeyTally& tally, std::optional<std::uint64_t> total) {
+  return {.done = tally.keys() - tally.failed,
+          .failed = tally.failed,
+          .total = total,
+          .read = tally.keys()};
+}
+
+/// Prints the complaints, and returns the summary. `verb` says what was done with the keys.
+std::string sum_up(const KeyTally& tally, const std::string& verb, Duration time, bool as_json) {
+  for (const std::string& line : tally.complaints) tell(line);
+  const std::uint64_t more = tally.failed + tally.failed_libraries - tally.complaints.size();
+  if (more > 0) tell("and " + grouped(more) + " more");
+  std::array<char, 32> seconds{};
+  std::snprintf(seconds.data(), seconds.size(), "%.2f",
+                std::chrono::duration<double>(time).count());
+  if (as_json) {
+    const auto field = [](const char* name, std::uint64_t number) {
+      return "\"" + std::string(name) + "\":" + std::to_string(number) + ",";
+    };
+    return "{" + field("keys", tally.keys()) + field("imported", tally.moved) +
+           field("existed", tally.existed) + field("expired", tally.expired) +
+           field("failed", tally.failed) + field("libraries", tally.libraries) +
+           field("failed_libraries", tally.failed_libraries) + "\"seconds\":" + seconds.data() +
+           "}";
+  }
+  std::string out = counted(tally.keys(), "key", "keys") + " in " + seconds.data() + " s (" +
+                    grouped(rate_of(tally.keys(), time)) + "/s): " + grouped(tally.moved) + " " +
+                    verb + ", " + grouped(tally.failed) + " failed";
+  if (tally.existed > 0) out += ", " + grouped(tally.existed) + " existed already";
+  if (tally.expired > 0) out += ", " + grouped(tally.expired) + " skipped because expired";
+  if (tally.libraries > 0)
+    out += "; " + counted(tally.libraries, "library", "libraries") + " of functions";
+  return out;
+}
+
+Exit exit_after(const KeyTally& tally) {
+  return tally.failed + tally.failed_libraries > 0 ? Exit::failed : Exit::success;
+}
+
+Exit preview_import(const Arguments& arguments, Origin& origin) {
+  const SystemClock clock;
+  const Instant begun = clock.now();
+  Progress progress(arguments.progress, "read", begun);
+  KeyTally tally;
+  KeyCounts counts;
+  auto saved = origin.next();
+  for (; saved && *saved; saved = origin.next()) {
+    progress.show(state_of(tally, origin.total()), clock.now());
+    if (tally.leaves_out(**saved)) continue;
+    ++((*saved)->is_library ? tally.libraries : tally.moved);
+    if (!(*saved)->is_library) ++counts[(*saved)->database];
+  }
+  progress.finish(state_of(tally, origin.total()), clock.now());
+  if (!saved) return complain(arguments, saved.error());
+  for (const auto& [number, count] : counts) {
+    tell("database " + std::to_string(number) + ": " + counted(count, "key", "keys"));
+  }
+  std::puts(sum_up(tally, "would be imported", clock.now() - begun, arguments.json).c_str());
+  return exit_after(tally);
+}
+
+Exit import_keys(const Arguments& arguments, Origin& origin, const client::Client& client) {
+  auto options = redis_ports_of(arguments, client);
+  if (!options) return complain(arguments, options.error());
+  const Interruption interruption;
+  options->is_stopped = [&interruption] { return interruption.signal() != 0; };
+  Server cluster(*std::move(options));
+  if (auto good = connect_to_cluster(cluster); !good) return complain(arguments, good.error());
+  const auto target = check_databases(arguments, origin, cluster, client);
+  if (!target) return complain(arguments, target.error());
+  const SystemClock clock;
+  const Instant begun = clock.now();
+  Progress progress(arguments.progress, "imported", begun);
+  KeyTally tally;
+  KeyWriter writer(cluster, {.overwrites = arguments.overwrite, .batch = arguments.in_flight},
+                   tally);
+  Result<void> outcome;
+  while (outcome && !cluster.is_stopped()) {
+    auto saved = origin.next();
+    if (!saved) outcome = std::unexpected(saved.error());
+    if (!saved || !*saved) break;
+    const std::uint32_t database = target->value_or((*saved)->database);
+    outcome = writer.add(**std::move(saved), database);
+    progress.show(state_of(tally, origin.total()), clock.now());
+  }
+  if (outcome) outcome = writer.flush();
+  progress.finish(state_of(tally, origin.total()), clock.now());
+  const std::string summary = sum_up(tally, "imported", clock.now() - begun, arguments.json);
+  if (tally.existed > 0)
+    tell("keys that existed have kept their values; --overwrite replaces them");
+  if (!outcome || cluster.is_stopped()) {
+    tell((cluster.is_stopped() ? "interrupted" : "stopped by " + outcome.error().message) +
+         ". Repeat the command to import the rest");
+  }
+  std::puts(summary.c_str());
+  if (cluster.is_stopped()) Interruption::end_by(interruption.signal());
+  return outcome ? exit_after(tally) : exit_of(outcome.error());
+}
+
+bool print_bytes(const Bytes& bytes) {
+  return std::fwrite(bytes.data(), 1, bytes.size(), stdout) == bytes.size();
+}
+
+}  // namespace
+
+bool is_rdb_file(const Arguments& arguments, ByteSource& file) {
+  if (arguments.is_rdb || arguments.format) return arguments.is_rdb;
+  if (file.name().ends_with(".rdb") || file.name().ends_with(".rdb.gz")) return true;
+  std::array<char, 16> head{};
+  const std::size_t size = file.read(head).value_or(0);
+  file.rewind();
+  return looks_like_rdb({head.data(), size});
+}
+
+Exit run_redis_import(const Arguments& arguments, std::optional<ByteSource> file,
+                      client::Client* client) {
+  const FileChoice& choice = arguments.file;
+  if (choice.has_columns() || choice.skip != 0 || choice.title_lines || choice.skips_bad_lines) {
+    return complain(arguments, {.code = ErrorCode::invalid_argument,
+                                .message = "the options for columns and for skipping work only "
+                                           "with text files, not with Redis data"});
+  }
+  Origin origin;
+  const auto opened = file ? origin.open(arguments, *std::move(file)) : origin.open(arguments);
+  if (!opened) return complain(arguments, opened.error());
+  return client == nullptr ? preview_import(arguments, origin)
+                           : import_keys(arguments, origin, *client);
+}
+
+Exit run_rdb_export(const Arguments& arguments, client::Client& client) {
+  if (::isatty(STDOUT_FILENO) != 0) {
+    return complain(arguments, {.code = ErrorCode::invalid_argument,
+                                .message = "an RDB file is binary; add > dump.rdb to the command"});
+  }
+  const auto options = redis_ports_of(arguments, client);
+  if (!options) return complain(arguments, options.error());
+  const auto databases = chosen_databases(arguments, client);
+  if (!databases) return complain(arguments, databases.error());
+  Server cluster(*options);
+  if (auto good = connect_to_cluster(cluster); !good) return complain(arguments, good.error());
+  ServerKeys keys(cluster, arguments.in_flight);
+  keys.expect_coterie();
+  keys.choose(*databases);
+  const SystemClock clock;
+  const Instant begun = clock.now();
+  Progress progress(arguments.progress, "exported", begun);
+  KeyTally tally;
+  redis::RdbWriter file;
+  auto saved = keys.next();
+  for (; saved && *saved; saved = keys.next()) {
+    if (!(*saved)->problem.empty()) {
+      tally.complain(**saved, (*saved)->problem);
+      continue;
+    }
+    // finish_output() reports a failed write.
+    if (!print_bytes(file.add(**saved))) return Exit::success;
+    ++((*saved)->is_library ? tally.libraries : tally.moved);
+    progress.show(state_of(tally, {}), clock.now());
+  }
+  progress.finish(state_of(tally, {}), clock.now());
+  if (!saved) {
+    tell(saved.error().message + ". The file has no end, so Redis will refuse it");
+    return exit_of(saved.error());
+  }
+  if (!print_bytes(file.finish()) || std::fflush(stdout) != 0) return Exit::success;
+  tell(sum_up(tally, "exported", clock.now() - begun, false));
+  return exit_after(tally);
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <optional>
+
+#include "client/client.h"
+#include "client/tool/arguments.h"
+#include "client/tool/exit_codes.h"
+#include "client/tool/files/byte_source.h"
+
+namespace coterie::tool {
+
+/// Returns true if the options, the file's name or its first bytes say that it is an RDB file.
+[[nodiscard]] bool is_rdb_file(const Arguments& arguments, ByteSource& file);
+
+/// Imports an RDB file, or without `file` the server whose URL is in the arguments. Without
+/// `client`, it only says what it would do.
+[[nodiscard]] Exit run_redis_import(const Arguments& arguments, std::optional<ByteSource> file,
+                                    client::Client* client);
+/// Writes an RDB file to standard output.
+[[nodiscard]] Exit run_rdb_export(const Arguments& arguments, client::Client& client);
+
+}  // namespace coterie::tool

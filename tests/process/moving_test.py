@@ -1,0 +1,282 @@
+"""coterie import and export between a cluster and redis-server.
+
+COTERIE_REDIS_SERVER names another program than Debian's redis-server, such as valkey-server.
+"""
+
+import gzip
+import json
+import os
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+
+import redis
+from cluster import COTERIE, PATIENCE, wait_until
+from ports import free_ports
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, answers_ping, wait_for_databases
+
+SERVER = os.environ.get("COTERIE_REDIS_SERVER", "redis-server")
+DONE, FAILED, USAGE = 0, 1, 2
+LATER = 4_000_000_000_123  # an expiry time in milliseconds
+MIB = 1 << 20
+
+
+def fill_stream(db, key, entries, padding):
+    """Makes a stream with a gap, two groups, and pending entries, of which one is deleted."""
+    with db.pipeline(transaction=False) as pipe:
+        for n in range(1, entries + 1):
+            pipe.xadd(key, {"n": n, f"f{n % 3}": "x" * padding}, id=f"{n}-7")
+        pipe.execute()
+    db.xgroup_create(key, "workers", "0")
+    db.xgroup_create(key, "late", "$")
+    db.xreadgroup("workers", "ann", {key: ">"}, count=3)
+    db.xreadgroup("workers", "bob", {key: ">"}, count=2)
+    db.xclaim(key, "workers", "bob", 0, ["1-7"])
+    db.xgroup_createconsumer(key, "workers", "idle")
+    db.xdel(key, "2-7", f"{entries}-7")
+
+
+def fill(db):
+    """Makes keys of each type, in the compact and in the plain encodings of Redis."""
+    db.mset({b"\xff\r\n": bytes(range(256)), "": "", "number": -70000, "packed": "ab" * 500})
+    db.pfadd("counter", *range(100))
+    for size in (3, 600):
+        db.rpush(f"list{size}", *range(size), "text")
+        db.sadd(f"numbers{size}", *range(size))
+        db.sadd(f"set{size}", *(f"m{n}" for n in range(size)))
+        db.hset(f"hash{size}", mapping={n: f"v{n}" for n in range(size)})
+        db.zadd(f"zset{size}", {"top": float("inf"), **{n: n / 3 for n in range(size)}})
+    fill_stream(db, "stream", 150, 1)
+    db.xgroup_create("empty stream", "group", "$", mkstream=True)
+    for key in ("number", "hash600", "stream"):
+        db.pexpireat(key, LATER)
+
+
+def stream_of(db, key):
+    groups = [(group["name"], group["last-delivered-id"],
+               [consumer["name"] for consumer in db.xinfo_consumers(key, group["name"])],
+               [(each["message_id"], each["consumer"], each["times_delivered"])
+                for each in db.xpending_range(key, group["name"], "-", "+", 100)])
+              for group in db.xinfo_groups(key)]
+    entries = []
+    while page := db.xrange(key, b"(" + entries[-1][0] if entries else "-", count=200):
+        entries += page
+    return entries, db.xinfo_stream(key)["last-generated-id"], groups
+
+
+def contents(db):
+    read = {b"string": db.get, b"set": db.smembers, b"hash": db.hgetall,
+            b"list": lambda key: [item for at in range(0, db.llen(key), 200)
+                                  for item in db.lrange(key, at, at + 199)],
+            b"zset": lambda key: db.zrange(key, 0, -1, withscores=True),
+            b"stream": lambda key: stream_of(db, key)}
+
+    def expiry(key):
+        left = db.pttl(key)
+        return left if left < 0 else round((time.time() * 1000 + left - LATER) / 60_000)
+
+    return {key: (read[db.type(key)](key), expiry(key)) for key in db.scan_iter(count=1000)}
+
+
+class Moving(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(RedisCluster(partitions=16))
+        cls.cluster.start()
+        wait_for_databases(cls.cluster.peers)
+
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.dump = os.path.join(self.folder, "dump.rdb")
+        self.port = self.start_redis(self.folder)
+        self.url = f"redis://127.0.0.1:{self.port}"
+        for database in (PLAIN, ATOMIC):
+            self.ours(database).flushdb()
+
+    def start_redis(self, folder):
+        port, = free_ports(1)
+        server = self.enterContext(subprocess.Popen(
+            [SERVER, "--bind", "127.0.0.1", "--port", str(port), "--save", "", "--dir", folder,
+             "--repl-diskless-sync-delay", "0"], stdout=subprocess.DEVNULL))
+        self.addCleanup(server.kill)
+        wait_until(lambda: server.poll() is not None or answers_ping(port), "redis-server ready")
+        self.assertIsNone(server.poll(), "redis-server has refused its file")
+        return port
+
+    def client(self, port, database):
+        client = redis.Redis("127.0.0.1", port, database, socket_timeout=PATIENCE)
+        self.addCleanup(client.connection_pool.disconnect)
+        return client
+
+    def ours(self, database=PLAIN):
+        return self.client(self.cluster.redis_ports[0], database)
+
+    def theirs(self, database=PLAIN):
+        return self.client(self.port, database)
+
+    def command(self, *words):
+        return [COTERIE, *words, "--seed", self.cluster.peers[0].address("client")]
+
+    def ends(self, code, *words, stdin=b"", env=None):
+        done = subprocess.run(self.command(*words), input=stdin, capture_output=True, check=False,
+                              timeout=3 * PATIENCE, env={**os.environ, **(env or {})})
+        self.assertEqual(done.returncode, code, (words, done.stdout[:500], done.stderr))
+        return done.stdout, done.stderr.decode()
+
+    def imports(self, *words, code=DONE, **options):
+        out, err = self.ends(code, "import", "--json", *words, **options)
+        return {name: count for name, count in json.loads(out).items()
+                if count and name not in ("seconds", "keys")}, err
+
+    def saved(self):
+        self.theirs().save()
+        with open(self.dump, "rb") as file:
+            return file.read()
+
+    def exported(self, *words):
+        """Returns the port of a redis-server that has loaded an export."""
+        folder = tempfile.mkdtemp(dir=self.folder)
+        with open(os.path.join(folder, "dump.rdb"), "wb") as file:
+            file.write(self.ends(DONE, "export", "--format", "rdb", *words)[0])
+        return self.start_redis(folder)
+
+    def same(self, one, other):
+        one, other = contents(one), contents(other)
+        self.assertEqual(sorted(one), sorted(other))
+        self.assertEqual([key for key in one if one[key] != other[key]], [])
+
+    def test_all_types_move_in_from_a_file_and_out_again(self):
+        for database in (PLAIN, ATOMIC):
+            fill(self.theirs(database))
+        self.theirs(ATOMIC).delete("packed")
+        self.saved()
+        counts, err = self.imports(self.dump, "--progress", "lines")
+        self.assertEqual(counts, {"imported": 33})
+        self.assertIn("imported 33 of 33, 0 failed", err)
+        self.assertEqual(self.ours().execute_command("PEXPIRETIME", "stream"), LATER)
+        port = self.exported()
+        for database in (PLAIN, ATOMIC):
+            self.same(self.theirs(database), self.ours(database))
+            self.same(self.theirs(database), self.client(port, database))
+        port = self.exported("--bucket", "redis-atomic")
+        self.assertEqual(list(self.client(port, 0).info("keyspace")), ["db1"])
+
+    def test_all_types_move_in_from_a_server_with_a_password(self):
+        theirs = self.theirs()
+        fill(theirs)
+        theirs.config_set("requirepass", "p@ss/w:rd")
+        address = f"127.0.0.1:{self.port}"
+        self.assertIn("REDISCLI_AUTH", self.ends(FAILED, "import", self.url)[1])
+        err = self.ends(FAILED, "import", f"redis://:hunter2@{address}")[1]
+        self.assertIn("WRONGPASS", err)
+        self.assertNotIn("hunter2", err)
+        counts, _ = self.imports(f"redis://default:p%40ss/w:rd@{address}/0", "--in-flight", "5")
+        self.assertEqual(counts, {"imported": 17})
+        self.same(theirs, self.ours())
+        counts, _ = self.imports(self.url, env={"REDISCLI_AUTH": "p@ss/w:rd"})
+        self.assertEqual(counts, {"existed": 17})
+
+    def test_large_values_move_in_parts(self):
+        theirs = self.theirs()
+        theirs.rpush("list", *(b"%d" % n + b"x" * 100_000 for n in range(260)))  # beyond DUMP
+        theirs.sadd("{tag}set", *(f"{n:1000}" for n in range(1100)))
+        theirs.hset("hash", mapping={n: "x" * 1000 for n in range(1100)})
+        theirs.zadd("zset", {"low": float("-inf"), **{f"{n:500}": n / 7 for n in range(1100)}})
+        fill_stream(theirs, "stream", 260, 100_000)
+        theirs.pexpireat("hash", LATER)
+        self.ours().set("zset", "old")
+        self.assertEqual(self.imports(self.url, "--overwrite")[0], {"imported": 5})
+        self.assertEqual(self.imports(self.url)[0], {"existed": 5})
+        self.same(theirs, self.ours())
+        self.same(theirs, self.client(self.exported("--bucket", "redis"), 0))
+
+    def test_keys_that_cannot_be_stored_are_named_and_expired_ones_are_counted(self):
+        theirs = self.theirs()
+        theirs.mset({"huge": b"x" * 17 * MIB, "fine": "1"})
+        theirs.set("brief", "1", px=500)
+        self.saved()
+        wait_until(lambda: not theirs.exists("brief"), "the expiry")
+        expected = {"imported": 1, "expired": 1, "failed": 1}
+        self.assertEqual(self.imports("--dry-run", self.dump, code=FAILED)[0], expected)
+        self.assertEqual(self.ours().dbsize(), 0)
+        counts, err = self.imports(self.dump, code=FAILED)
+        self.assertEqual(counts, expected)
+        self.assertRegex(err, 'key "huge" of database 0: .* at most 4 MiB')
+        self.assertEqual(self.ours().keys(), [b"fine"])
+
+    def test_a_damaged_file_writes_nothing(self):
+        self.theirs().mset({f"key{n}": f"value{n}" for n in range(300)})
+        good = self.saved()
+        for file, why in [(good[:-100], "is cut off or damaged at byte"),
+                          (good[:-3], "is cut off in its checksum"),
+                          (good.replace(b"value299", b"value29x"), "its checksum is wrong"),
+                          (good[:-9] + b"\x63" + good[-8:], "unknown kind 99"),
+                          (good + b"*1\r\n$4\r\nPING\r\n", "append-only file"),
+                          (b"key\tvalue\n", "is not an RDB file"), (b"", "is not an RDB file")]:
+            self.assertIn(why, self.ends(USAGE, "import", "--format", "rdb", stdin=file)[1])
+        self.assertEqual(self.ours().dbsize(), 0)
+        self.assertEqual(self.imports(stdin=gzip.compress(good))[0], {"imported": 300})
+
+    def test_databases_are_checked_first_and_can_be_chosen(self):
+        self.theirs(0).set("zero", "0")
+        self.theirs(9).set("nine", "9", px=600_000)
+        self.saved()
+        for source in (self.dump, self.url):
+            self.assertIn("--redis-database 9", self.ends(USAGE, "import", source)[1])
+            self.assertIn("databases 0, 9", self.ends(USAGE, "import", "-b", "redis", source)[1])
+        self.assertEqual(self.ours().dbsize(), 0)
+        self.imports(self.dump, "--database", "9", "--bucket", "redis")
+        self.assertEqual(self.ours().keys(), [b"nine"])
+        for expected in ("imported", "existed"):
+            counts, _ = self.imports(self.url + "/9", "--bucket", "redis-eventual")
+            self.assertEqual(counts, {expected: 1})
+        copy = self.client(self.exported("--bucket", "redis-eventual"), EVENTUAL)
+        self.assertEqual(copy.get("nine"), b"9")
+        self.assertTrue(0 < copy.ttl("nine") <= 610)
+
+    def start_import(self, keys):
+        """Returns an import that has written some keys."""
+        self.theirs().mset({f"key{n}": n for n in range(keys)})
+        running = self.enterContext(subprocess.Popen(
+            self.command("import", "--json", "--in-flight", "4", self.url), stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)))
+        self.addCleanup(running.kill)
+        wait_until(self.ours().randomkey, "the first key")
+        return running
+
+    def test_an_interrupted_import_is_finished_by_a_repeat(self):
+        running = self.start_import(2000)
+        running.send_signal(signal.SIGINT)
+        out, err = running.communicate(timeout=PATIENCE)
+        self.assertEqual(running.returncode, -signal.SIGINT)
+        self.assertIn(b"interrupted. Repeat the command", err)
+        done = json.loads(out)["imported"]
+        self.assertEqual(self.imports(self.url)[0], {"existed": done, "imported": 2000 - done})
+
+    def test_an_import_goes_on_when_its_node_is_killed(self):
+        running = self.start_import(500)
+        own = {os.readlink(entry) for entry in os.scandir(f"/proc/{running.pid}/fd")}
+        with open("/proc/net/tcp") as table:
+            ports = {int(row[2].split(":")[1], 16) for row in map(str.split, table)
+                     if f"socket:[{row[9]}]" in own}
+        victim, = (peer for peer in self.cluster.peers if peer.ports["redis"] in ports)
+        victim.kill()
+        out, err = running.communicate(timeout=PATIENCE)
+        victim.start()
+        self.cluster.wait_ready()
+        self.assertEqual((running.returncode, json.loads(out)["imported"]), (DONE, 500), err)
+        self.assertEqual(self.ours().dbsize(), 500)
+
+    def test_replication_commands_name_the_tools(self):
+        with self.assertRaisesRegex(redis.ResponseError, "coterie import redis://"):
+            self.ours().execute_command("REPLICAOF", "127.0.0.1", self.port)
+        done = subprocess.run(["redis-cli", "-p", str(self.cluster.redis_ports[0]), "--rdb",
+                               self.dump], capture_output=True, check=False, timeout=PATIENCE)
+        self.assertIn(b"coterie export --format rdb", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

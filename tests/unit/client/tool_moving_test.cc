@@ -1,0 +1,110 @@
+// URLs, and the records of RDB files that Redis 7.0 does not write.
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+#include "client/tool/files/text.h"
+#include "client/tool/moving/redis_url.h"
+#include "ring/redis/dump/rdb.h"
+
+namespace coterie::tool::moving_test {
+namespace {
+
+using namespace std::string_literals;
+
+/// Reads a file without a checksum that has these records.
+Result<std::vector<redis::Saved>> keys_in(const Bytes& header_and_records) {
+  const Bytes file = header_and_records + '\xff' + Bytes(8, 0);
+  BytesView rest = file;
+  redis::RdbReader reader(
+      "x.rdb",
+      [&rest](std::span<char> buffer) -> Result<std::size_t> {
+        const std::size_t size = rest.copy(buffer.data(), buffer.size());
+        rest.remove_prefix(size);
+        return size;
+      },
+      1U << 20);
+  std::vector<redis::Saved> out;
+  auto saved = reader.next();
+  for (; saved && *saved; saved = reader.next()) out.push_back(**saved);
+  if (!saved) return std::unexpected(saved.error());
+  return out;
+}
+
+}  // namespace
+
+TEST_CASE("a Redis URL has a host, and may have an account, a port and a database") {
+  const auto plain = parse_redis_url("redis://[::1]/");
+  REQUIRE(plain);
+  CHECK(plain->address == Address{"::1", 6379});
+  CHECK(!plain->database);
+  const auto full = parse_redis_url("valkey://ann:a%2Fb@c:%zz%@old:7000/12");
+  REQUIRE(full);
+  CHECK(full->account.user == "ann");
+  CHECK(full->account.password == "a/b@c:%zz%");
+  CHECK(full->address == Address{"old", 7000});
+  CHECK(full->database == 12U);
+  CHECK(parse_redis_url("redis://secret@old")->account.password == "secret");
+  for (const char* wrong : {"redis://:secret@", "redis://:secret@old/x", "redis://:secret@old:0x",
+                            "redis://old?password=secret", "rediss://:secret@old"}) {
+    const auto url = parse_redis_url(wrong);
+    REQUIRE(!url);
+    CHECK(!url.error().message.contains("secret"));
+  }
+}
+
+TEST_CASE("a text that begins like an RDB file is still a text") {
+  CHECK(!looks_like_rdb("REDIS0009\tvalue\n"));
+  CHECK(looks_like_rdb("VALKEY080\xfa"));
+  CHECK(may_be_mistaken("REDIS0009\xfa\tvalue\n"));
+}
+
+TEST_CASE("the keys behind a value that cannot be stored are still read") {
+  const Bytes time(8, 1);
+  const Bytes module = "\x09\2\7\3abcd\4abcdefgh\5\1x\0"s;
+  for (const Bytes& file :
+       {"REDIS0009\7\1k" + module, "REDIS0012\x18\1k" + time + "\1\5\1f\1v",
+        "REDIS0012\x19\1k" + time + "\3any", "VALKEY080\x16\1k\1\1f\1v" + time}) {
+    const auto keys = keys_in(file + "\0\1n\1v"s);
+    REQUIRE(keys);
+    REQUIRE(keys->size() == 2);
+    CHECK(keys->front().problem.starts_with("Coterie cannot store"));
+    CHECK(keys->back() == redis::Saved{.key = "n", .value = {.items = {"v"}}});
+  }
+}
+
+TEST_CASE("an RDB file has libraries, expiry times and records that say nothing about keys") {
+  const auto keys = keys_in(
+      "REDIS0012\xf7\x09\2\2\0\xf5\4code\xfe\3\xf4\1\2\3"  // a module, a library, a slot
+      "\xfd\2\0\0\0\xf8\5\xf9\7\0\1k\1v"                   // seconds, idle time, frequency
+      "\xfc\0\0\0\0\0\0\0\0\0\1z\1v"                       // expired in 1970
+      "\xfd\2\0\0\0\2\1s\0\0\1n\1v"s);                     // an empty set is left out
+  REQUIRE(keys);
+  const redis::Dumped value{.items = {"v"}};
+  CHECK(*keys ==
+        std::vector<redis::Saved>{{.is_library = true, .key = "code"},
+                                  {.database = 3, .key = "k", .expires_ms = 2000, .value = value},
+                                  {.database = 3, .key = "z", .expires_ms = 1, .value = value},
+                                  {.database = 3, .key = "n", .value = value}});
+}
+
+TEST_CASE("an entry that Redis 8.8 has released stays pending") {
+  const Bytes id = Bytes(15, 0) + '\1';
+  const auto keys = keys_in("REDIS0014\x1b\1s" + Bytes(9, 0) +                      // no entries
+                            "\1\1g\0\1\1\1"s + id + Bytes(8, 0) + "\2\0\1"s + id +  // a group
+                            "\x09\x09\1\1p\1\1i\0\1\1\0"s);                         // a producer
+  REQUIRE(keys);
+  CHECK(keys->at(0).value.stream.groups.at(0).consumers ==
+        std::vector<redis::DumpedStream::Consumer>{{.pending = {{{0, 1}, 0, 2}}}});
+}
+
+TEST_CASE("a damaged length does not make the reader take the whole file") {
+  const auto keys = keys_in("REDIS0009\0\1k\x80\x7f\0\0\0"s + Bytes(2U << 20, 'x'));
+  REQUIRE(!keys);
+  CHECK(keys.error().message ==
+        "x.rdb is damaged at byte 9, or has a value of more than 1 MiB there");
+}
+
+}  // namespace coterie::tool::moving_test
