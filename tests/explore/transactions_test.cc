@@ -64,6 +64,7 @@ TEST_CASE("many transactions with all faults are strictly serializable, and end"
                               {'B', "B"}},
                     .faults = 127,
                     .misfortune = 12,
-                    .pauses = 4};
+                    .pauses = 4,
+                    .locks = 200};
   CHECK(walk(transactions::World(scope), coterie::test::is_small() ? 100 : 3000, 1, 2000) == "");
 }

@@ -71,6 +71,7 @@ Register World::contents(std::size_t key) const {
 
 std::vector<Action> World::actions() const {
   std::vector<Action> out;
+  if (locks_ > scope_->locks && misfortune_ != UINT8_MAX) return out;
   for (std::size_t i = 0; i < history_.size(); ++i) {
     const int after = scope_->plans[i].after;
     const auto before = static_cast<std::size_t>(after);
@@ -236,6 +237,7 @@ void World::run_round(std::size_t coordinator, Ending ending, bool is_stale) {
 
 void World::collect_errands(std::size_t coordinator) {
   for (auto& errand : coordinators_[coordinator].take_errands()) {
+    if (errand.kind == registers::Errand::Kind::lock) ++locks_;
     messages_.push_back({.from = coordinator, .errand = std::move(errand)});
   }
 }

@@ -36,6 +36,9 @@ struct Scope {
   unsigned faults = 0;          ///< the kinds, as bits
   std::uint8_t misfortune = 0;  ///< how many faults may happen
   std::uint8_t pauses = 1;      ///< how often so much time may pass that locks count as old
+  /// How many locks may be asked for. Two coordinators of one home can abort each other for as long
+  /// as their steps alternate, so the states would never end without a bound.
+  std::size_t locks = 5;
 };
 
 struct Action {
@@ -116,6 +119,7 @@ class World {
   std::uint64_t moments_ = 0;
   std::uint64_t now_ms_ = 1000;
   std::uint64_t generation_ = 1;
+  std::size_t locks_ = 0;
   std::uint8_t misfortune_ = 0;
   std::uint8_t pauses_ = 0;
 };
