@@ -99,6 +99,19 @@ inline constexpr std::size_t redis_script_depth = 200;
 /// The maximum number of scripts that a shard caches for EVALSHA.
 inline constexpr std::size_t redis_known_scripts = 10'000;
 inline constexpr std::size_t redis_known_script_bytes = 8U << 20;
+/// The maximum number of libraries of FUNCTION LOAD, and their size in the catalog.
+inline constexpr std::size_t redis_libraries = 1000;
+inline constexpr std::size_t redis_library_bytes = 2U << 20;
+/// FCALL uses no copy of the catalog that was read longer ago than this.
+inline constexpr auto redis_catalog_age = std::chrono::seconds(2);
+/// How long CONFIG and a shard's first writes wait for the setting notify-keyspace-events.
+inline constexpr auto redis_catalog_patience = std::chrono::seconds(1);
+/// The maximum size of the events on keys of one request. Further events are dropped.
+inline constexpr std::size_t redis_event_bytes = 2U << 20;
+/// The memory in which a shard keeps expiry times, for the event `expired`.
+inline constexpr std::size_t redis_expiry_bytes_a_shard = 32U << 20;
+/// A shard asks the owners of this many expiring keys at a time.
+inline constexpr std::size_t redis_expiry_looks = 64;
 /// The maximum size of a published message plus its channel name. Also limits the total size of the
 /// channel names in a PUBSUB reply.
 inline constexpr std::size_t redis_message_bytes = 4U << 20;
@@ -110,8 +123,9 @@ inline constexpr std::size_t redis_channel_bytes_a_shard = 64U << 20;
 /// subscriptions, because each message is matched against every pattern.
 inline constexpr std::size_t redis_pattern_bytes_a_shard = 2U << 20;
 /// The maximum number of broadcasts (for PUBLISH, for example) that one shard may have in flight to
-/// other shards and nodes.
-inline constexpr std::size_t redis_broadcasts_a_shard = 4096;
+/// other shards and nodes. Each counts once for every node. Further broadcasts wait in a queue.
+inline constexpr std::size_t redis_broadcasts_a_shard = 512;
+/// The memory limit for a shard's broadcasts, in flight or waiting.
 inline constexpr std::size_t redis_broadcast_bytes_a_shard = 32U << 20;
 /// How long a broadcast waits for the answers of other shards and nodes.
 inline constexpr auto redis_broadcast_patience = std::chrono::seconds(2);

@@ -13,12 +13,17 @@ namespace coterie::wire {
 /// not understand this message, so send it only to nodes that announce a Redis address.
 struct Broadcast {
   enum class Topic : std::uint8_t {
-    publish = 1,        ///< publishes a message; `words` holds the channel and the message
-    channels = 2,       ///< asks for channels with subscribers; `words` may hold a pattern
-    subscribers = 3,    ///< asks how many subscribers each channel in `words` has
-    patterns = 4,       ///< asks which channel patterns clients have subscribed to
-    keep_script = 5,    ///< adds the script in `words` to the script cache
-    forget_scripts = 6  ///< clears the script cache; `words` is empty
+    publish = 1,            ///< publishes a message; `words` holds the channel and the message
+    channels = 2,           ///< asks for channels with subscribers; `words` may hold a pattern
+    subscribers = 3,        ///< asks how many subscribers each channel in `words` has
+    patterns = 4,           ///< asks which channel patterns clients have subscribed to
+    keep_script = 5,        ///< adds the script in `words` to the script cache
+    forget_scripts = 6,     ///< clears the script cache; `words` is empty
+    shard_publish = 7,      ///< like `publish`, for a shard channel
+    shard_channels = 8,     ///< like `channels`, for shard channels
+    shard_subscribers = 9,  ///< like `subscribers`, for shard channels
+    catalog_changed = 10,   ///< `words` holds the new event setting, or nothing for libraries
+    key_events = 11         ///< `words` holds the event setting, a database number, and events
   };
   /// The maximum number of entries in `words`, and in BroadcastReply::counts.
   static constexpr std::size_t entries_most = 65536;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/redis/commands/run.h"
+#include "node/redis/lua/catalog.h"
 #include "node/redis/server/server.h"
 #include "node/shard/shard.h"
 
@@ -30,6 +31,10 @@ Duration thread_cpu_time() {
 
 Result<Bytes> run_with_clock(registers::Draft& draft, BytesView arguments) {
   return run(draft, arguments, thread_cpu_time);
+}
+
+Result<Bytes> run_catalog_with_clock(registers::Draft& draft, BytesView arguments) {
+  return run_catalog(draft, arguments, thread_cpu_time);
 }
 
 /// Returns the error reply for a refused connection. Both messages below are standard Redis errors,
@@ -65,9 +70,11 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
 }  // namespace
 
 std::span<const registers::Function> register_functions() {
-  static constexpr registers::Function function{
-      .name = function_name, .run = run_with_clock, .only_reads = only_reads};
-  return {&function, 1};
+  static constexpr auto functions = std::to_array<registers::Function>({
+      {.name = function_name, .run = run_with_clock, .only_reads = only_reads},
+      {.name = catalog_function_name, .run = run_catalog_with_clock, .only_reads = only_reads},
+  });
+  return functions;
 }
 
 Port make_port(const Config& config, accounts::Accounts& accounts, Adoption::Propose propose) {

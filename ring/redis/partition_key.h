@@ -8,6 +8,8 @@ namespace coterie::redis {
 
 /// In an atomic Redis database, all keys use this partition key and so share one register.
 inline constexpr BytesView atomic_partition_key = "{atomic}";
+/// The register with the scripts and functions. No Redis key has this partition key.
+inline constexpr BytesView catalog_partition_key = "{catalog}";
 
 /// Returns the key's hash tag: the text between the first "{" and the next "}", or the whole key if
 /// that text is missing or empty. Keys with the same tag are stored in the same register.

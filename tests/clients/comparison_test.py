@@ -11,7 +11,7 @@ import sys
 import unittest
 
 from generated_commands import ALL_FORMS, KEYS, Generator
-from sample_scripts import SCRIPTS
+from sample_scripts import FUNCTION_COMMANDS, LIBRARIES, SCRIPTS
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
 from cluster import PATIENCE, wait_until  # noqa: E402
@@ -47,7 +47,7 @@ class Client:
     def read(self):
         line = self.file.readline().decode("latin-1")
         kind, rest = line[0], line[1:-2]
-        if kind not in "$*~%":
+        if kind not in "$*~%>":
             return kind, rest
         if rest == "-1":
             return kind, None
@@ -263,6 +263,57 @@ class Comparison(unittest.TestCase):
                 if ours[0] == theirs[0] == "-" and not script.startswith("#!"):
                     continue  # the texts of Lua's errors differ
                 self.same([script], ours, theirs)
+
+    def test_functions(self):
+        for version in "23":
+            for words in (["HELLO", version], ["FUNCTION", "FLUSH"], ["DEL", "n"]):
+                self.ours(*words)
+                self.theirs(*words)
+            for words in (*(["FUNCTION", "LOAD", code] for code in LIBRARIES),
+                          *map(str.split, FUNCTION_COMMANDS)):
+                self.same(words, self.ours(*words), self.theirs(*words))
+        for source, target in ((self.ours, self.theirs), (self.theirs, self.ours)):
+            dump = source("FUNCTION", "DUMP")[1]
+            self.assertIn("already exists", target("FUNCTION", "RESTORE", dump)[1])
+            for policy in ("REPLACE", "FLUSH"):
+                self.assertEqual(target("FUNCTION", "RESTORE", dump, policy), ("+", "OK"))
+            for words in map(str.split, FUNCTION_COMMANDS[:4]):
+                self.same(words, self.ours(*words), self.theirs(*words))
+
+    def test_shard_channels(self):
+        for client in (self.ours, self.theirs):
+            client("HELLO", "3")
+        for line in ("SUNSUBSCRIBE", "SUBSCRIBE a", "SSUBSCRIBE a", "SSUBSCRIBE b", "PSUBSCRIBE c",
+                     "SPUBLISH c 1", "PUBLISH b 1", "PUBSUB SHARDCHANNELS b*", "PUBSUB CHANNELS",
+                     "PUBSUB SHARDNUMSUB a c", "PUBSUB NUMSUB b", "UNSUBSCRIBE", "SUNSUBSCRIBE a",
+                     "SUNSUBSCRIBE", "SPUBLISH a", "PUBSUB SHARDCHANNELS"):
+            self.same([line], self.ours(*line.split()), self.theirs(*line.split()))
+
+    def test_events_on_keys(self):
+        listeners = Client(self.cluster.redis_ports[1]), Client(self.port)
+        for client, listener in zip((self.ours, self.theirs), listeners):
+            self.addCleanup(listener.file.close)
+            self.addCleanup(client, "CONFIG", "SET", "notify-keyspace-events", "")
+            client("SELECT", str(ATOMIC))
+            client("FLUSHDB")
+            client("CONFIG", "SET", "notify-keyspace-events", "EKtzhsl$g")
+            listener("PSUBSCRIBE", "__key*")
+        self.compare(["CONFIG", "GET", "notify-keyspace-events"])
+
+        def events(client, listener):
+            client("PUBLISH", "__key", "end")
+            return list(iter(lambda: texts(listener.read())[2:], ["__key", "end"]))
+
+        generator = Generator(SEED, 4)
+        for number in range(1000 * ROUNDS):
+            refill = generator.refill(KEYS[number // 8 % len(KEYS)]) if number % 8 == 0 else []
+            for words in (*refill, generator.command(0.05)):
+                self.compare(words)
+                ours, theirs = map(events, (self.ours, self.theirs), listeners)
+                # compare_random() sends further commands to Redis. And Redis has no event if
+                # BITFIELD extends a string, but then fails to set the field.
+                if "RAND" not in words[0] and not {"SPOP", "FAIL"} & set(words):
+                    self.same(words, ours, theirs)
 
     def test_ranges_of_names_in_small_sets_with_several_scores(self):
         self.addCleanup(self.theirs, "CONFIG", "SET", "zset-max-listpack-entries", "0")

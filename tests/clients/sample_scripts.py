@@ -44,3 +44,36 @@ SCRIPTS = [
         "#!lua name=a", "#!lua\tflags=no-writes\r", "#!js")),
     "#!lua",
 ]
+
+BODY = "function() return 1 end"
+LIBRARIES = [
+    "x", "#!lua", "#!lua\n", "#!js name=a\n", "#!LUA name=a-b\n", "#!lua name=a name=b\n",
+    "#!lua name=a x=1\n", "#!lua name=a\n", "#!lua name=a\nx x",
+    *(f"#!lua name=a\nredis.register_function{arguments}" for arguments in (
+        "()", "('a')", "('a', 1)", "({}, 1)", f"('a-', {BODY})", "{function_name='a'}",
+        f"{{callback={BODY}}}", f"('a', {BODY}) redis.register_function('a', {BODY})",
+        *(f"{{function_name='a', callback={BODY}, {more}}}"
+          for more in ("flags={'x'}", "flags='no-writes'", "x=1", "description={}")))),
+    """#!lua name=shop
+    local function add(keys, args) return redis.call('incrby', keys[1], args[1]) end
+    redis.register_function('add', add)
+    redis.register_function('fail', function() error('x') end)
+    redis.register_function('echo', function(keys, args) return {keys, args} end)
+    redis.register_function{function_name='sneak', callback=add, flags={'no-writes'}}""",
+    """#!lua name=Reader
+    redis.register_function{function_name='Peek', description='reads',
+      callback=function(keys) return redis.call('get', keys[1]) end,
+      flags={'no-cluster', 'NO-WRITES'}}""",
+    f"#!lua name=shop\nredis.register_function('other', {BODY})",
+    f"#!lua name=other\nredis.register_function('add', {BODY})",
+    f"#!lua name=gone\nredis.register_function('gone', {BODY})",
+]
+FUNCTION_COMMANDS = [
+    "FCALL add 1 n 5", "FCALL_RO peek 1 n", "FUNCTION LIST LIBRARYNAME r* WITHCODE",
+    "FUNCTION STATS", "FCALL PEEK 1 n", "FCALL echo 2 {a}1 {a}2 b", "FCALL_RO add 1 n 5",
+    "FCALL sneak 1 n 5", "FCALL fail 0", "FCALL add 1 n x", "FCALL none 0", "FCALL add x",
+    "FCALL add -1", "FCALL add 1", "FCALL gone 0", "FUNCTION DELETE gone", "FCALL gone 0",
+    "FUNCTION DELETE gone", "FUNCTION LIST x", "FUNCTION LIST LIBRARYNAME", "FUNCTION LOAD x y",
+    "FUNCTION FLUSH x", "FUNCTION KILL", "FUNCTION RESTORE x", "FUNCTION RESTORE x y",
+    "FUNCTION DUMP x", "MULTI", "FCALL add 1 n 1", "FCALL none 0", "EXEC",
+]

@@ -15,6 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)redis::read_dump(dump, most_bytes);
   // The fuzzer would never guess a checksum.
   redis::seal_dump(dump, 10);
+  (void)redis::read_function_dump(dump, most_bytes);
   const auto value = redis::read_dump(dump, most_bytes);
   if (!value) return 0;
   const Bytes again = redis::write_dump(*value);

@@ -1,11 +1,13 @@
 // The bytes of a Redis client give the same commands wherever the network cuts them, and the
-// commands reach the owner unchanged. The same bytes are also decoded as a request and an answer.
+// commands reach the owner unchanged. The same bytes are also decoded as a request, an answer,
+// notices and libraries.
 
 #include <cstddef>
 #include <cstdint>
 
 #include "base/check.h"
 #include "node/redis/formats/request.h"
+#include "node/redis/lua/catalog.h"
 #include "node/redis/server/reader.h"
 
 using namespace coterie;
@@ -47,5 +49,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     check(foreign->only_reads == redis::only_reads(bytes), "both decoders agree");
   }
   (void)redis::decode_answer(bytes);
+  for (ByteReader reader(bytes); const auto notice = redis::read_notice(reader);) {
+    (void)redis::announces(notice->text, notice->event_class);
+  }
+  (void)redis::decode_catalog_state(bytes);
+  (void)redis::library_name_in("#!" + Bytes(bytes));
+  if (const auto libraries = redis::decode_libraries(bytes)) {
+    check(redis::decode_libraries(encode(*libraries)).has_value(), "libraries can be stored again");
+  }
   return 0;
 }

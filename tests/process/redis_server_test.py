@@ -2,12 +2,17 @@
 
 import binascii
 import itertools
+import signal
 import unittest
 
 import redis
 
 from cluster import COTERIE, PATIENCE, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
+
+
+def library(body):
+    return f"#!lua name=test\nredis.register_function('f', function(keys) {body} end)"
 
 
 class Served(unittest.TestCase):
@@ -151,6 +156,68 @@ class Healthy(Served):
         self.assertEqual(client.publish("c", "x" * ((4 << 20) - 1)), 1)
         self.assertEqual(len(self.heard(listener)), (4 << 20) - 1)
 
+    def test_shard_channels_work_at_every_node(self):
+        listener = self.client(1).connection_pool.get_connection("SSUBSCRIBE")
+        listener.send_command("SSUBSCRIBE", "news")
+        self.assertEqual(listener.read_response(), ["ssubscribe", "news", 1])
+        client = self.client()
+        self.assertEqual(client.publish("news", "plain"), 0)
+        self.assertEqual(client.execute_command("SPUBLISH", "news", 1), 1)
+        client.eval("redis.call('spublish', 'news', 2)", 0)
+        client.pipeline().execute_command("SPUBLISH", "news", 3).execute()
+        self.assertEqual([listener.read_response() for _ in "123"],
+                         [["smessage", "news", number] for number in "123"])
+
+    def test_every_node_calls_the_latest_function(self):
+        clients = [self.client(i // 2, (PLAIN, ATOMIC)[i % 2]) for i in range(6)]
+        for number, loader in enumerate(clients):
+            loader.function_load(library(f"return {number}"), replace=True)
+            self.assertEqual([client.fcall("f", 1, "key") for client in clients], [number] * 6)
+        clients[0].function_flush()
+        self.assertRaisesRegex(redis.ResponseError, "not found", clients[3].fcall, "f", 0)
+
+    def events(self, setting, pattern):
+        """Returns a function that returns the next events as "event key"."""
+        self.client(2).config_set("notify-keyspace-events", setting)
+        self.addCleanup(self.client().config_set, "notify-keyspace-events", "")
+        listener = self.listener(1, pattern)
+
+        def take(count):
+            messages = [listener.get_message(timeout=PATIENCE) for _ in range(count)]
+            return [f"{each['channel'].split(':')[1]} {each['data']}" for each in messages]
+        return take
+
+    def test_only_changes_that_take_effect_give_events(self):
+        take, client = self.events("Egls", "__keyevent@0__:*"), self.client()
+        self.assertRaises(redis.ResponseError, client.eval,
+                          "redis.call('sadd', KEYS[1], 1) while true do end", 1, "undone")
+        self.client(db=ATOMIC).sadd("elsewhere", 1)
+        client.set("string", 1)
+        client.pipeline().rpush("list", 1).publish("__keyevent@0__:between", 2).execute()
+        client.blpop("list")
+        client.sadd("set", 1)
+        client.spop("set")
+        self.assertEqual(take(7), ["rpush list", "between 2", "lpop list", "del list", "sadd set",
+                                   "spop set", "del set"])
+
+    def test_keys_that_nobody_touches_expire_once(self):
+        take, client = self.events("Ex", "__keyevent@*"), self.client()
+        client.set("flushed", 1, px=2500)
+        client.flushdb()
+        for key in ("deleted", "kept", "replaced", "{t}renamed", "prolonged"):
+            client.pipeline().set(key, 1).pexpire(key, 2500).execute()
+        client.delete("deleted")
+        self.client(1).persist("kept")
+        self.client(2).set("replaced", 2)
+        client.rename("{t}renamed", "{t}new")
+        client.pexpire("prolonged", 2600)
+        self.assertEqual(take(2), ["expired {t}new", "expired prolonged"])
+        client.set("lock", 1, px=1)
+        while not client.set("lock", 2, nx=True):
+            pass
+        client.set("last", 1, px=100)
+        self.assertEqual(take(2), ["expired lock", "expired last"])
+
     def test_a_node_describes_itself(self):
         client = self.client()
         self.assertEqual(client.info()["process_id"], self.cluster.peers[0].process.pid)
@@ -162,6 +229,39 @@ class Healthy(Served):
         self.assertEqual(client.command_getkeys("eval", "", 1, "a", "b"), ["a"])
         self.assertEqual(client.cluster("KEYSLOT", "{a}b"), binascii.crc_hqx(b"a", 0) % 16384)
         self.assertRaisesRegex(redis.ResponseError, "unknown subcommand", client.cluster, "MEET")
+
+
+class Interruptions(Served):
+    def test_scripts_functions_and_the_event_setting_survive_a_restart(self):
+        client = self.client()
+        flushed = client.script_load("return 0")
+        client.script_flush()
+        names = [client.script_load(f"return {i}".ljust(100_000)) for i in range(3)]
+        client.function_load(library("return redis.call('incr', keys[1])"))
+        client.config_set("notify-keyspace-events", "K$")
+        client.flushall()
+        self.assertEqual((client.dbsize(), client.keys()), (0, []))
+        for peer in self.cluster.peers:
+            peer.kill()
+        self.cluster.start()
+        self.assertEqual(self.client(1).script_exists(names[0], flushed), [True, False])
+        pipeline = self.client(2, ATOMIC).pipeline(transaction=False).ping().get("a")
+        for name in names:
+            pipeline.evalsha(name, 0)
+        self.assertEqual(pipeline.fcall("f", 1, "a").execute(), [True, None, 0, 1, 2, 1])
+        self.assertEqual(self.client(1).pipeline().evalsha(names[1], 0).execute(), [1])
+        self.assertRaises(redis.exceptions.NoScriptError, self.client().evalsha, flushed, 0)
+        listener = self.listener(0, "__keyspace@0__:a")
+        self.client().set("a", 1)
+        self.assertEqual(self.heard(listener), "set")
+
+    def test_thousands_of_messages_arrive_while_a_node_hangs(self):
+        listener, client = self.listener(1, "news"), self.client()
+        wait_until(lambda: client.publish("news", 0) == 1, "the nodes to know each other")
+        self.cluster.peers[2].signal(signal.SIGSTOP)
+        self.addCleanup(self.cluster.peers[2].signal, signal.SIGCONT)
+        client.eval("for i = 1, 3000 do redis.call('publish', 'news', i) end", 0)
+        self.assertEqual([int(self.heard(listener)) for _ in range(3001)], list(range(3001)))
 
 
 class OneNodeDies(Served):
@@ -176,9 +276,15 @@ class OneNodeDies(Served):
 
         write_as_cluster_client(map(str, range(20)), ports)
         listener = self.listener(1, "news")
+        expired = self.listener(1, "__keyevent@0__:expired")
+        client.config_set("notify-keyspace-events", "Ex")
+        writer = self.client(2)
+        writer.set("brief", 1, px=500)
+        writer.publish("news", "the event has arrived")
         self.cluster.peers[2].kill()
         self.assertEqual(client.publish("news", "still"), 1)
-        self.assertEqual(self.heard(listener), "still")
+        self.assertEqual([self.heard(listener) for _ in "12"][1], "still")
+        self.assertEqual(self.heard(expired), "brief")
         wait_until(lambda: len(client.execute_command("CLUSTER NODES")) == 2, "the death noticed")
         write_as_cluster_client(map(str, range(20, 40)), ports[:2])
         client.delete(*range(10))

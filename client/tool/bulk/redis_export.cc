@@ -37,6 +37,7 @@ void RedisDecoder::extract(const client::Range& range, client::ScanPage& page) {
 
 bool RedisDecoder::decode(const client::ScanRecord& record, Registers& registers) {
   if (record.siblings.size() != 1) return false;
+  if (record.partition_key == redis::catalog_partition_key) return true;
   const client::Sibling& stored = record.siblings.front();
   if (const auto head = redis::head_in(record.sort_key, stored.value)) {
     Collections& collections = registers[record.partition_key];

@@ -47,6 +47,11 @@ void expire_at(Keyspace& data, BytesView key, std::int64_t time_ms) {
   }
 }
 
+void change_expiry(Invocation& call, std::int64_t time_ms) {
+  expire_at(call.data, call.words[1], time_ms);
+  call.notify_result(EventClass::generic, "expire", call.words[1], true);
+}
+
 void check_timeout(Invocation& call, std::size_t index) {
   const auto seconds = read_long_number(call.words[index]);
   if (!seconds) return call.fail("ERR timeout is not a float or out of range");

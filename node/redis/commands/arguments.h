@@ -37,6 +37,8 @@ enum class TimeForm : std::uint8_t { ex, px, exat, pxat };
 [[nodiscard]] std::int64_t read_expiry(Invocation& call, std::size_t index, TimeForm form);
 /// Sets the expiry of a key that exists, or removes the key if the time has passed.
 void expire_at(Keyspace& data, BytesView key, std::int64_t time_ms);
+/// Does expire_at() for the command's first key, which must exist, and records the event.
+void change_expiry(Invocation& call, std::int64_t time_ms);
 
 /// Validates the timeout argument of a blocking command. The waiting itself is handled by the
 /// client's connection.

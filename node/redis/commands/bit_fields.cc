@@ -118,7 +118,9 @@ void apply_bit_fields(Invocation& call, const std::vector<BitField>& fields, boo
     after ? call.reply.integer(field.action == BitAction::add ? *after : before)
           : call.reply.null();
   }
-  if (text != old.text) call.data.put_string(call.words[1], text, old.expires_ms);
+  if (text == old.text) return;
+  call.data.put_string(call.words[1], text, old.expires_ms);
+  call.notify(EventClass::string, "setbit", call.words[1]);
 }
 
 }  // namespace

@@ -105,11 +105,9 @@ void bitop(Invocation& call) {
       std::ranges::transform(source, result, result.begin(), std::bit_xor<char>());
     }
   }
-  if (result.empty()) {
-    call.data.remove(call.words[2]);
-  } else {
-    call.data.put_string(call.words[2], result, 0);
-  }
+  const bool is_deleted = result.empty() && call.data.remove(call.words[2]);
+  if (!result.empty()) call.data.put_string(call.words[2], result, 0);
+  call.notify_result(EventClass::string, "set", call.words[2], is_deleted);
   call.reply.count(result.size());
 }
 

@@ -144,9 +144,10 @@ void combine_sets(Invocation& call, Combination combination, Delivery delivery) 
     for (const Scored& member : result) call.reply.bulk(member.name);
     return;
   }
-  call.data.remove(call.words[1]);
+  const bool existed = call.data.remove(call.words[1]);
   Members destination(call.data.open(call.words[1], Type::set), Type::set);
   for (const Scored& member : result) destination.put(member.name);
+  call.notify_result(EventClass::set, in_lower_case(call.words[0]), call.words[1], existed);
   call.reply.count(result.size());
 }
 

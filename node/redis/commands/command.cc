@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 
+#include "base/redis_limits.h"
 #include "node/redis/formats/numbers.h"
 
 namespace coterie::redis {
@@ -11,12 +12,6 @@ namespace {
 
 char lower(char each) {
   return each >= 'A' && each <= 'Z' ? static_cast<char>(each - 'A' + 'a') : each;
-}
-
-Bytes lower(BytesView text) {
-  Bytes out(text);
-  std::ranges::transform(out, out.begin(), [](char each) { return lower(each); });
-  return out;
 }
 
 // Redis quotes at most this many bytes of an unknown command in its error message.
@@ -30,7 +25,7 @@ void Invocation::fail(BytesView error) {
 }
 
 void Invocation::fail_by_name(BytesView problem) {
-  fail("ERR " + Bytes(problem) + " '" + lower(words[0]) + "' command");
+  fail("ERR " + Bytes(problem) + " '" + in_lower_case(words[0]) + "' command");
 }
 
 bool Invocation::is(std::size_t index, std::string_view lower_case) const {
@@ -73,6 +68,33 @@ std::optional<Value> Invocation::string(BytesView key) {
   if (!present || present->type == Type::string) return present;
   fail(wrong_type);
   return std::nullopt;
+}
+
+void Invocation::notify(EventClass event_class, BytesView event, BytesView key) {
+  if (!effects->wants_events || effects->event_bytes + key.size() > limits::redis_event_bytes) {
+    return;
+  }
+  const auto present = event_class == EventClass::flush ? std::nullopt : data.find(key);
+  const std::size_t before = effects->published.size();
+  append_notice(effects->published, {.kind = Notice::Kind::event,
+                                     .subject = key,
+                                     .text = event,
+                                     .event_class = event_class,
+                                     .at_ms = data.now_ms(),
+                                     .expires_ms = present ? present->expires_ms : 0});
+  effects->event_bytes += effects->published.size() - before;
+}
+
+void Invocation::notify_removal(EventClass event_class, BytesView event, BytesView key) {
+  notify(event_class, event, key);
+  if (effects->wants_events && !data.find(key)) notify(EventClass::generic, "del", key);
+}
+
+void Invocation::notify_result(EventClass event_class, BytesView event, BytesView key,
+                               bool existed) {
+  if (!effects->wants_events) return;
+  if (data.find(key)) return notify(event_class, event, key);
+  if (existed) notify(EventClass::generic, "del", key);
 }
 
 std::span<const Group> all_groups() {
@@ -154,6 +176,17 @@ std::optional<std::vector<BytesView>> keys_of(const Command& command, Words word
 
 bool is_word(BytesView word, std::string_view lower_case) {
   return std::ranges::equal(word, lower_case, {}, [](char each) { return lower(each); });
+}
+
+Bytes in_lower_case(BytesView text) {
+  Bytes out(text);
+  std::ranges::transform(out, out.begin(), [](char each) { return lower(each); });
+  return out;
+}
+
+bool changes_functions(Words words) {
+  return is_word(words[1], "load") || is_word(words[1], "delete") || is_word(words[1], "flush") ||
+         is_word(words[1], "restore");
 }
 
 }  // namespace coterie::redis

@@ -10,6 +10,7 @@
 #include "base/instant.h"
 #include "base/random.h"
 #include "node/redis/formats/keyspace.h"
+#include "node/redis/formats/notices.h"
 #include "node/redis/formats/reply.h"
 
 namespace coterie::redis {
@@ -22,8 +23,9 @@ using CpuClock = Duration (*)();
 
 /// The side effects of one request's commands, besides changed data and answers.
 struct Effects {
-  /// The messages to publish, encoded as pairs of length-prefixed strings: channel, then message.
-  Bytes published;
+  Bytes published;                 ///< the messages and events to publish (notices.h)
+  bool wants_events = false;       ///< see Request::wants_events
+  std::size_t event_bytes = 0;     ///< how much of `published` the events take
   std::uint64_t script_steps = 0;  ///< the execution steps that scripts have used so far
   CpuClock cpu_clock = nullptr;    ///< limits scripts; if it is null, only their steps do
   Bytes next_try;                  ///< see Answer::next_try
@@ -87,6 +89,14 @@ struct Invocation {
   /// Returns the string stored at `key`, or nullopt if there is none. Fails the command if the key
   /// holds another type.
   [[nodiscard]] std::optional<Value> string(BytesView key);
+
+  /// Records an event for keyspace notifications. Call this after the key has changed.
+  void notify(EventClass event_class, BytesView event, BytesView key);
+  /// Like notify(), for a removal of elements. Adds the event "del" if none is left.
+  void notify_removal(EventClass event_class, BytesView event, BytesView key);
+  /// Like notify(), for a result that has replaced `key`. An empty result gives the event "del" if
+  /// the key `existed` before, and otherwise no event.
+  void notify_result(EventClass event_class, BytesView event, BytesView key, bool existed);
 };
 
 /// Describes which arguments of a Redis command are keys.
@@ -199,5 +209,13 @@ struct Group {
 
 /// Returns true if `word` equals `lower_case`, ignoring case. Used to match options such as "EX".
 [[nodiscard]] bool is_word(BytesView word, std::string_view lower_case);
+[[nodiscard]] Bytes in_lower_case(BytesView text);
+
+/// Returns true for EVAL, FCALL and their variants.
+[[nodiscard]] inline bool runs_script(const Command& command) {
+  return command.name.starts_with("eval") || command.name.starts_with("fcall");
+}
+/// Returns true if this FUNCTION command may change the libraries.
+[[nodiscard]] bool changes_functions(Words words);
 
 }  // namespace coterie::redis

@@ -25,6 +25,7 @@ HyperLogLog read_union(Invocation& call, Words keys) {
 void store(Invocation& call, const HyperLogLog& counter) {
   const auto before = call.data.find(call.words[1]);
   call.data.put_string(call.words[1], counter.encode(), before ? before->expires_ms : 0);
+  call.notify(EventClass::string, "pfadd", call.words[1]);
 }
 
 void pfadd(Invocation& call) {

@@ -124,9 +124,10 @@ void restore(Invocation& call) {
   if (call.has_failed) return;
   const auto value = read_dump(call.words[3], limits::redis_restored_bytes);
   if (!value) return call.fail(value.error());
-  call.data.remove(key);
+  const bool existed = call.data.remove(key);
   fill(call.data, key, *value);
   if (time != 0) expire_at(call.data, key, expires_ms);
+  call.notify_result(EventClass::generic, "restore", key, existed);
   call.reply.ok();
 }
 

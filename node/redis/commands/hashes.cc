@@ -24,6 +24,7 @@ void hset(Invocation& call) {
     if (!hash->find(call.words[i])) ++added;
     hash->put(call.words[i], call.words[i + 1]);
   }
+  call.notify(EventClass::hash, "hset", call.words[1]);
   call.is(0, "hmset") ? call.reply.ok() : call.reply.count(added);
 }
 
@@ -32,6 +33,7 @@ void hsetnx(Invocation& call) {
   if (!hash) return;
   if (hash->find(call.words[2])) return call.reply.integer(0);
   hash->put(call.words[2], call.words[3]);
+  call.notify(EventClass::hash, "hset", call.words[1]);
   call.reply.integer(1);
 }
 
@@ -74,6 +76,7 @@ void hincrby(Invocation& call) {
   const std::int64_t sum = add_integers(call, *old, step);
   if (call.has_failed) return;
   hash->put(call.words[2], std::to_string(sum));
+  call.notify(EventClass::hash, "hincrby", call.words[1]);
   call.reply.integer(sum);
 }
 
@@ -88,6 +91,7 @@ void hincrbyfloat(Invocation& call) {
   const Bytes sum = add_numbers(call, *old, *step);
   if (call.has_failed) return;
   hash->put(call.words[2], sum);
+  call.notify(EventClass::hash, "hincrbyfloat", call.words[1]);
   call.reply.bulk(sum);
 }
 

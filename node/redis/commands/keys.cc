@@ -12,7 +12,11 @@ namespace on_keys {
 
 void del(Invocation& call) {
   std::int64_t removed = 0;
-  for (const BytesView key : call.words.subspan(1)) removed += call.data.remove(key) ? 1 : 0;
+  for (const BytesView key : call.words.subspan(1)) {
+    if (!call.data.remove(key)) continue;
+    call.notify(EventClass::generic, "del", key);
+    ++removed;
+  }
   call.reply.integer(removed);
 }
 
@@ -54,7 +58,7 @@ void expire(Invocation& call) {
   const auto old_ms = static_cast<std::int64_t>(present->expires_ms);
   const bool is_refused =
       old_ms == 0 ? xx || gt : nx || (gt && time_ms <= old_ms) || (lt && time_ms >= old_ms);
-  if (!is_refused) expire_at(call.data, call.words[1], time_ms);
+  if (!is_refused) change_expiry(call, time_ms);
   call.reply.integer(is_refused ? 0 : 1);
 }
 
@@ -72,19 +76,26 @@ void persist(Invocation& call) {
   const auto present = call.data.find(call.words[1]);
   if (!present || present->expires_ms == 0) return call.reply.integer(0);
   call.data.set_expiry(call.words[1], 0);
+  call.notify(EventClass::generic, "persist", call.words[1]);
   call.reply.integer(1);
+}
+
+void move_to_new_name(Invocation& call) {
+  call.data.rename(call.words[1], call.words[2]);
+  call.notify(EventClass::generic, "rename_from", call.words[1]);
+  call.notify(EventClass::generic, "rename_to", call.words[2]);
 }
 
 void rename(Invocation& call) {
   if (!call.data.find(call.words[1])) return call.fail(no_such_key);
-  if (call.words[1] != call.words[2]) call.data.rename(call.words[1], call.words[2]);
+  if (call.words[1] != call.words[2]) move_to_new_name(call);
   call.reply.ok();
 }
 
 void renamenx(Invocation& call) {
   if (!call.data.find(call.words[1])) return call.fail(no_such_key);
   if (call.data.find(call.words[2])) return call.reply.integer(0);
-  call.data.rename(call.words[1], call.words[2]);
+  move_to_new_name(call);
   call.reply.integer(1);
 }
 
@@ -99,6 +110,7 @@ void copy(Invocation& call) {
   const bool replaces = call.words.size() > 3;
   if (!call.data.find(from) || (!replaces && call.data.find(to))) return call.reply.integer(0);
   call.data.copy(from, to);
+  call.notify(EventClass::generic, "copy_to", to);
   call.reply.integer(1);
 }
 

@@ -10,11 +10,20 @@ namespace coterie::redis {
 namespace {
 namespace on_lists {
 
+void notify_push(Invocation& call, BytesView key, End end) {
+  call.notify(EventClass::list, end == End::front ? "lpush" : "rpush", key);
+}
+
+void notify_pop(Invocation& call, BytesView key, End end) {
+  call.notify_removal(EventClass::list, end == End::front ? "lpop" : "rpop", key);
+}
+
 template <End end>
 void push(Invocation& call) {
   auto list = List::open(call, call.words[1]);
   if (!list) return;
   for (const BytesView value : call.words.subspan(2)) list->push(end, value);
+  notify_push(call, call.words[1], end);
   call.reply.count(list->size());
 }
 
@@ -25,12 +34,14 @@ void pushx(Invocation& call) {
 
 /// Pops up to `wanted` elements and replies with an array. If `wanted` is nullopt, pops one element
 /// and replies with a bulk string.
-void take(Reply& reply, List list, End end, std::optional<std::size_t> wanted) {
+void take(Invocation& call, BytesView key, List list, End end, std::optional<std::size_t> wanted) {
+  Reply& reply = call.reply;
   const std::size_t size = list.size();
   const std::size_t count = std::min(wanted.value_or(1), size);
   if (wanted) reply.array(count);
   for (std::size_t i = 0; i < count; ++i) reply.bulk(list.at(end == End::front ? i : size - 1 - i));
   list.remove({.first = end == End::front ? 0 : size - count, .count = count});
+  if (count > 0) notify_pop(call, key, end);
 }
 
 template <End end>
@@ -41,7 +52,7 @@ void pop(Invocation& call) {
   auto list = List::open(call, call.words[1]);
   if (!list) return;
   if (list->empty()) return count ? call.reply.null_array() : call.reply.null();
-  take(call.reply, std::move(*list), end, count);
+  take(call, call.words[1], std::move(*list), end, count);
 }
 
 template <End end>
@@ -51,7 +62,7 @@ void bpop(Invocation& call) {
   if (!key) return;
   call.reply.array(2);
   call.reply.bulk(*key);
-  take(call.reply, List(call.data.open(*key, Type::list)), end, std::nullopt);
+  take(call, *key, List(call.data.open(*key, Type::list)), end, std::nullopt);
 }
 
 template <bool blocks>
@@ -61,7 +72,7 @@ void mpop(Invocation& call) {
   if (!key) return;
   call.reply.array(2);
   call.reply.bulk(*key);
-  take(call.reply, List(call.data.open(*key, Type::list)), wanted.end, wanted.count);
+  take(call, *key, List(call.data.open(*key, Type::list)), wanted.end, wanted.count);
 }
 
 void move_element(Invocation& call, End from, End to, bool blocks) {
@@ -80,6 +91,8 @@ void move_element(Invocation& call, End from, End to, bool blocks) {
   destination->push(to, value);
   if (call.words[1] == call.words[2] && to == End::front) ++index;
   source->remove({.first = index, .count = 1});
+  notify_push(call, call.words[2], to);
+  notify_pop(call, call.words[1], from);
   call.reply.bulk(value);
 }
 
@@ -120,6 +133,7 @@ void lset(Invocation& call) {
   const auto index = read_index(call, *list);
   if (!index) return call.fail("ERR index out of range");
   list->set(*index, call.words[3]);
+  call.notify(EventClass::list, "lset", call.words[1]);
   call.reply.ok();
 }
 
@@ -142,6 +156,7 @@ void ltrim(Invocation& call) {
   const Slice kept = slice_of(start, stop, size);
   list->remove({.first = kept.end(), .count = size - kept.end()});
   list->remove({.first = 0, .count = kept.first});
+  if (size > 0) call.notify_removal(EventClass::list, "ltrim", call.words[1]);
   call.reply.ok();
 }
 
@@ -174,6 +189,7 @@ void linsert(Invocation& call) {
   const auto found = indexes_of(*list, {.value = call.words[3], .most_found = 1});
   if (found.empty()) return call.reply.integer(list->empty() ? 0 : -1);
   list->insert(found[0] + (is_after ? 1 : 0), call.words[4]);
+  call.notify(EventClass::list, "linsert", call.words[1]);
   call.reply.count(list->size());
 }
 
@@ -186,6 +202,7 @@ void lrem(Invocation& call) {
   // Remove from back to front, so that the remaining indexes stay valid.
   std::ranges::sort(found, std::greater());
   for (const std::size_t index : found) list->remove({.first = index, .count = 1});
+  if (!found.empty()) call.notify_removal(EventClass::list, "lrem", call.words[1]);
   call.reply.count(found.size());
 }
 

@@ -111,6 +111,9 @@ void remove_members(Invocation& call, Type type) {
   if (!members) return;
   std::int64_t removed = 0;
   for (const BytesView name : call.words.subspan(2)) removed += members->remove(name) ? 1 : 0;
+  if (removed > 0 && type == Type::hash)
+    call.notify_removal(EventClass::hash, "hdel", call.words[1]);
+  if (removed > 0 && type == Type::set) call.notify_removal(EventClass::set, "srem", call.words[1]);
   call.reply.integer(removed);
 }
 

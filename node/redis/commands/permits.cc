@@ -36,7 +36,9 @@ bool may_use_channels(BytesView permits, BytesView name, Words words) {
     return is_permitted(permits, {.prefix = channel, .is_for_channels = true});
   };
   if (name.ends_with("unsubscribe")) return true;
-  if (name == "subscribe") return std::ranges::all_of(words.subspan(1), hears);
+  if (name == "subscribe" || name == "ssubscribe") {
+    return std::ranges::all_of(words.subspan(1), hears);
+  }
   if (name == "psubscribe") return std::ranges::all_of(words.subspan(1), hears, fixed_beginning);
   if (name == "pubsub") {
     return words.size() == 2 ? hears("")
@@ -48,7 +50,7 @@ bool may_use_channels(BytesView permits, BytesView name, Words words) {
 bool may_use_keys(BytesView permits, const Command& command, Words words) {
   // EVAL itself needs only read access to its keys. Each command that the script calls is checked
   // separately.
-  const bool writes = (command.flags & write) != 0 && !command.name.starts_with("eval");
+  const bool writes = (command.flags & write) != 0 && !runs_script(command);
   const auto allows = [&](BytesView key) { return is_permitted(permits, {key, writes}); };
   if (allows("")) return true;
   const auto keys = keys_of(command, words);
@@ -80,7 +82,7 @@ BytesView denial(BytesView permits, const Command& command, Words words) {
     if (may_use_channels(permits, command.name, words)) return {};
     return "NOPERM the user's roles do not allow this command for one of its channels";
   }
-  if (command.keys.are_possible() || command.name == "script") {
+  if (command.keys.are_possible() || command.name == "script" || command.name == "function") {
     if (may_use_keys(permits, command, words)) return {};
     return "NOPERM the user's roles do not allow this command for one of its keys";
   }

@@ -201,6 +201,9 @@ void zremrange_by(Invocation& call, RangeBy by) {
   auto range = open_range(call, 1, by, End::front);
   if (!range) return;
   range->set.remove(range->ranks);
+  if (range->ranks.count > 0) {
+    call.notify_removal(EventClass::sorted_set, in_lower_case(call.words[0]), call.words[1]);
+  }
   call.reply.count(range->ranks.count);
 }
 

@@ -59,6 +59,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
   if (request->is_transaction) reply.array(request->commands.size());
   Effects effects;
   effects.cpu_clock = cpu_clock;
+  effects.wants_events = request->wants_events;
   SmallVector<std::size_t, 16> sizes;
   for (const auto& words : request->commands) {
     const std::size_t before = reply.bytes().size();

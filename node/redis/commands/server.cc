@@ -82,6 +82,7 @@ void draw_from_register(Invocation& call) {
 void clear_register(Invocation& call) {
   if (!is_valid_flush(call.words)) return call.reply.error(syntax_error);
   call.data.clear();
+  call.notify(EventClass::flush, "", "");
   call.reply.ok();
 }
 

@@ -21,6 +21,7 @@ void sadd(Invocation& call) {
     set->put(name);
     ++added;
   }
+  if (added > 0) call.notify(EventClass::set, "sadd", call.words[1]);
   call.reply.count(added);
 }
 
@@ -52,6 +53,7 @@ void spop(Invocation& call) {
     call.reply.bulk(member.name);
     set->remove(member.name);
   }
+  if (!chosen.empty()) call.notify_removal(EventClass::set, "spop", call.words[1]);
 }
 
 void smove(Invocation& call) {
@@ -62,8 +64,11 @@ void smove(Invocation& call) {
   const BytesView name = call.words[3];
   if (!source->find(name)) return call.reply.integer(0);
   if (call.words[1] != call.words[2]) {
-    if (!destination->find(name)) destination->put(name);
+    const bool is_new = !destination->find(name);
+    if (is_new) destination->put(name);
     source->remove(name);
+    call.notify_removal(EventClass::set, "srem", call.words[1]);
+    if (is_new) call.notify(EventClass::set, "sadd", call.words[2]);
   }
   call.reply.integer(1);
 }

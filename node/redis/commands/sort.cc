@@ -166,9 +166,10 @@ void sort_elements(Invocation& call) {
     }
   }
   if (options.destination) {
-    call.data.remove(*options.destination);
+    const bool existed = call.data.remove(*options.destination);
     List list(call.data.open(*options.destination, Type::list));
     for (const auto& result : results) list.push(End::back, result.value_or(""));
+    call.notify_result(EventClass::list, "sortstore", *options.destination, existed);
     return call.reply.count(results.size());
   }
   call.reply.array(results.size());

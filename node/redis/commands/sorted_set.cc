@@ -69,9 +69,10 @@ void answer_scored(Reply& reply, std::span<const Scored> members, bool with_scor
 }
 
 void store_scored(Invocation& call, std::span<const Scored> members) {
-  call.data.remove(call.words[1]);
+  const bool existed = call.data.remove(call.words[1]);
   SortedSet destination(call.data.open(call.words[1], Type::sorted_set));
   for (const Scored& member : members) destination.put(member);
+  call.notify_result(EventClass::sorted_set, in_lower_case(call.words[0]), call.words[1], existed);
   call.reply.count(members.size());
 }
 

@@ -66,6 +66,7 @@ void zadd(Invocation& call) {
   if (!set) return;
   std::size_t count = 0;
   std::optional<double> last_score;
+  bool is_changed = false;
   for (Scored member : add.members) {
     const auto old = set->score(member.name);
     if (old ? add.nx : add.xx) continue;
@@ -75,8 +76,10 @@ void zadd(Invocation& call) {
     last_score = member.score;
     if (old == member.score) continue;
     set->put(member);
+    is_changed = true;
     if (!old || add.ch) ++count;
   }
+  if (is_changed) call.notify(EventClass::sorted_set, add.incr ? "zincr" : "zadd", call.words[1]);
   add.incr ? answer_score(call.reply, last_score) : call.reply.count(count);
 }
 
@@ -85,6 +88,7 @@ void zrem(Invocation& call) {
   if (!set) return;
   std::int64_t removed = 0;
   for (const BytesView name : call.words.subspan(2)) removed += set->remove(name) ? 1 : 0;
+  if (removed > 0) call.notify_removal(EventClass::sorted_set, "zrem", call.words[1]);
   call.reply.integer(removed);
 }
 
@@ -120,6 +124,9 @@ std::vector<Scored> take(Invocation& call, BytesView key, End end, std::size_t c
   const Slice ranks{.first = end == End::front ? 0 : size - count, .count = count};
   std::vector<Scored> members = set->read(ranks, end);
   set->remove(ranks);
+  if (count > 0) {
+    call.notify_removal(EventClass::sorted_set, end == End::front ? "zpopmin" : "zpopmax", key);
+  }
   return members;
 }
 

@@ -81,11 +81,15 @@ void set_with(Invocation& call, BytesView text, const SetOptions& options) {
   }
   if (is_refused) return;
   if (options.keepttl && present) expires_ms = present->expires_ms;
-  if (expires_ms != 0 && expires_ms <= call.data.now_ms()) {
+  const bool has_expired = expires_ms != 0 && expires_ms <= call.data.now_ms();
+  if (has_expired) {
     call.data.remove(key);
   } else {
     call.data.put_string(key, text, expires_ms);
   }
+  call.notify(EventClass::string, "set", key);
+  if (options.form) call.notify(EventClass::generic, "expire", key);
+  if (has_expired) call.notify(EventClass::expired, "expired", key);
 }
 
 void set(Invocation& call) {
@@ -110,7 +114,8 @@ void get(Invocation& call) {
 
 void getdel(Invocation& call) {
   get(call);
-  if (!call.has_failed) call.data.remove(call.words[1]);
+  if (call.has_failed || !call.data.remove(call.words[1])) return;
+  call.notify(EventClass::generic, "del", call.words[1]);
 }
 
 void getex(Invocation& call) {
@@ -121,8 +126,10 @@ void getex(Invocation& call) {
   if (call.has_failed) return;
   if (!present) return call.reply.null();
   call.reply.bulk(present->text);
-  if (options.form) expire_at(call.data, call.words[1], expires_ms);
-  if (options.persist && present->expires_ms != 0) call.data.set_expiry(call.words[1], 0);
+  if (options.form) change_expiry(call, expires_ms);
+  if (!options.persist || present->expires_ms == 0) return;
+  call.data.set_expiry(call.words[1], 0);
+  call.notify(EventClass::generic, "persist", call.words[1]);
 }
 
 void mget(Invocation& call) {
@@ -137,6 +144,7 @@ void mget(Invocation& call) {
 void put_pairs(Invocation& call) {
   for (std::size_t i = 1; i + 1 < call.words.size(); i += 2) {
     call.data.put_string(call.words[i], call.words[i + 1], 0);
+    call.notify(EventClass::string, "set", call.words[i]);
   }
 }
 
@@ -160,6 +168,7 @@ void add(Invocation& call, std::int64_t step) {
   const std::int64_t sum = add_integers(call, *number, step);
   if (call.has_failed) return;
   call.data.put_string(call.words[1], std::to_string(sum), old.expires_ms);
+  call.notify(EventClass::string, "incrby", call.words[1]);
   call.reply.integer(sum);
 }
 
@@ -183,6 +192,7 @@ void incrbyfloat(Invocation& call) {
   const Bytes sum = add_numbers(call, *number, *step);
   if (call.has_failed) return;
   call.data.put_string(call.words[1], sum, old.expires_ms);
+  call.notify(EventClass::string, "incrbyfloat", call.words[1]);
   call.reply.bulk(sum);
 }
 
@@ -195,6 +205,7 @@ void overwrite(Invocation& call, const Value& old, std::size_t offset) {
   text.resize(std::max(text.size(), offset + part.size()));
   text.replace(offset, part.size(), part);
   call.data.put_string(call.words[1], text, old.expires_ms);
+  call.notify(EventClass::string, call.is(0, "append") ? "append" : "setrange", call.words[1]);
   call.reply.count(text.size());
 }
 

@@ -17,6 +17,7 @@ constexpr std::uint8_t transaction_bit = 1;
 constexpr std::uint8_t only_reads_bit = 2;
 constexpr std::uint8_t whole_database_bit = 4;
 constexpr std::uint8_t waited_bit = 8;
+constexpr std::uint8_t events_bit = 32;
 // These two are set only when all nodes know them.
 constexpr std::uint8_t may_spread_bit = 16;
 constexpr std::uint8_t spread_bit = 128;
@@ -36,7 +37,7 @@ Bytes encode(const Request& request) {
       (request.is_transaction ? transaction_bit : 0) | (request.only_reads ? only_reads_bit : 0) |
       (request.is_whole_database ? whole_database_bit : 0) |
       (request.may_spread ? may_spread_bit : 0) | (request.is_spread ? spread_bit : 0) |
-      (request.has_waited ? waited_bit : 0)));
+      (request.wants_events ? events_bit : 0) | (request.has_waited ? waited_bit : 0)));
   writer.u64(request.seed);
   if (request.permits) writer.sized(*request.permits);
   writer.varint(request.watched.size());
@@ -75,6 +76,7 @@ Result<Request> decode_request(BytesView bytes) {
   const std::uint8_t bits = reader.u8();
   out.version = static_cast<Version>(version);
   out.is_transaction = (bits & transaction_bit) != 0;
+  out.wants_events = (bits & events_bit) != 0;
   out.only_reads = (bits & only_reads_bit) != 0;
   out.is_whole_database = (bits & whole_database_bit) != 0;
   out.may_spread = (bits & may_spread_bit) != 0;

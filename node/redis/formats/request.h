@@ -49,6 +49,8 @@ struct Request {
   /// The user's permits, which limit the commands that scripts may call (permits.h). If nullopt,
   /// scripts are not limited by the user's grants.
   std::optional<BytesView> permits = {};
+  /// True if Answer::published shall also hold the events on keys. Older nodes ignore this.
+  bool wants_events = false;
 };
 
 [[nodiscard]] Bytes encode(const Request& request);
@@ -74,8 +76,7 @@ struct Answer {
   /// The reply to each command that was executed. These are consecutive slices at the end of
   /// `reply`.
   SmallVector<BytesView, 1> replies;
-  /// The messages that the caller must publish, encoded as pairs of length-prefixed strings:
-  /// channel, then message.
+  /// The messages and events that the caller must publish (notices.h).
   BytesView published = {};
   /// If this is not empty, it replaces the blocking command in later tries. It is encoded by
   /// append_command(). XREAD uses it to fix the meaning of "$".

@@ -1,5 +1,6 @@
 #include "node/redis/keyless/broadcasts.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/redis_limits.h"
@@ -60,18 +61,40 @@ void Broadcasts::spread(Message message, bool reaches_nodes, Then then) {
   if (bytes > limits::redis_message_bytes || message.words.size() > wire::Broadcast::entries_most) {
     return then(std::unexpected("ERR the message is too large"));
   }
-  if (pending_.size() >= limits::redis_broadcasts_a_shard ||
-      pending_bytes_ + bytes > limits::redis_broadcast_bytes_a_shard) {
+  constexpr std::size_t overhead_bytes = 192;
+  bytes += overhead_bytes;
+  if (pending_bytes_ + bytes > limits::redis_broadcast_bytes_a_shard) {
     return then(std::unexpected("TRYAGAIN too many messages are under way"));
   }
+  pending_bytes_ += bytes;
+  Waiting next{.message = std::move(message), .bytes = bytes, .then = std::move(then)};
+  // The broadcasts of other nodes do not wait, or two nodes could wait for each other.
+  if (!reaches_nodes) return start(std::move(next), false);
+  waiting_.push_back(std::move(next));
+  start_waiting();
+}
+
+void Broadcasts::start_waiting() {
+  if (waiting_.empty() || std::exchange(is_starting_, true)) return;
+  const std::size_t nodes = std::max<std::size_t>(context_.view().peers.size(), 1);
+  while (!waiting_.empty() && sending_ * nodes < limits::redis_broadcasts_a_shard) {
+    Waiting next = std::move(waiting_.front());
+    waiting_.pop_front();
+    ++sending_;
+    start(std::move(next), true);
+  }
+  is_starting_ = false;
+}
+
+void Broadcasts::start(Waiting next, bool reaches_nodes) {
   const std::uint64_t id = ++last_id_;
   Pending& pending = pending_[id];
-  pending.bytes = bytes;
-  pending_bytes_ += bytes;
-  pending.then = std::move(then);
+  pending.bytes = next.bytes;
+  pending.reaches_nodes = reaches_nodes;
+  pending.then = std::move(next.then);
   pending.timer =
       context_.timers.start(limits::redis_broadcast_patience, [this, id] { finish(id); });
-  const auto shared = std::make_shared<const Message>(std::move(message));
+  const auto shared = std::make_shared<const Message>(std::move(next.message));
   if (reaches_nodes) pending.missing += ask_nodes(id, *shared);
   pending.missing += ask_shards(id, shared);
   take(id, hear(*shared));
@@ -90,19 +113,23 @@ std::size_t Broadcasts::ask_nodes(std::uint64_t id, const Message& message) {
     if (!is_alive && peer.liveness != wire::Liveness::suspect) continue;
     const bool is_awaited =
         is_alive && !calls_.is_silent(peer.node, PartitionId{context_.shard.value});
+    // Calls to a hanging node must not use up the room for those to the other nodes.
+    if (!is_awaited && unawaited_ >= limits::redis_broadcasts_a_shard / 4) continue;
     auto answered = [weak = weak_from_this(), id,
                      is_awaited](const Result<wire::BroadcastReply>& reply) {
       Counts counts;
       if (reply) {
         for (const auto& each : reply->counts) counts.add(each.name, each.count);
       }
-      if (const auto self = weak.lock(); self && is_awaited) self->take(id, counts);
+      const auto self = weak.lock();
+      if (self != nullptr && is_awaited) self->take(id, counts);
+      if (self != nullptr && !is_awaited) --self->unawaited_;
     };
     // Always send to the same shard of the peer, so that this shard's broadcasts arrive in order.
     const bool is_sent = calls_.ask_shard<wire::BroadcastReply>(
         peer.node, PartitionId{context_.shard.value}, asked, limits::redis_broadcast_patience,
         std::move(answered));
-    if (is_sent && is_awaited) ++awaited;
+    if (is_sent) ++(is_awaited ? awaited : unawaited_);
   }
   return awaited;
 }
@@ -145,7 +172,9 @@ void Broadcasts::finish(std::uint64_t id) {
   Pending pending = std::move(pending_.extract(id).mapped());
   context_.timers.cancel(pending.timer);
   pending_bytes_ -= pending.bytes;
+  if (pending.reaches_nodes) --sending_;
   pending.then(std::move(pending.counts));
+  start_waiting();
 }
 
 }  // namespace coterie::redis

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -76,12 +77,22 @@ class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
   struct Pending {
     std::size_t missing = 1;  // the number of answers still pending
     std::size_t bytes = 0;
+    bool reaches_nodes = false;
     Counts counts;
     TimerId timer;
     Then then;
   };
 
+  struct Waiting {
+    Message message;
+    std::size_t bytes = 0;
+    Then then;
+  };
+
   void spread(Message message, bool reaches_nodes, Then then);
+  void start(Waiting next, bool reaches_nodes);
+  /// Starts waiting broadcasts, as long as the calls to other nodes have room for them.
+  void start_waiting();
   // These two functions send a broadcast to the other nodes and to this node's other shards,
   // respectively. Each returns the number of answers to expect.
   std::size_t ask_nodes(std::uint64_t id, const Message& message);
@@ -95,7 +106,11 @@ class Broadcasts : public std::enable_shared_from_this<Broadcasts> {
   std::shared_ptr<Shards> shards_;
   std::vector<Listener> listeners_;
   std::map<std::uint64_t, Pending> pending_;
-  std::size_t pending_bytes_ = 0;
+  std::deque<Waiting> waiting_;
+  std::size_t sending_ = 0;    // how many of `pending_` go to other nodes
+  std::size_t unawaited_ = 0;  // the calls in flight to nodes that seem to be down
+  bool is_starting_ = false;
+  std::size_t pending_bytes_ = 0;  // the memory of `pending_` and `waiting_`
   std::uint64_t last_id_ = 0;
 };
 

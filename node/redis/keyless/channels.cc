@@ -1,8 +1,8 @@
 #include "node/redis/keyless/channels.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "base/codec.h"
 #include "base/redis_limits.h"
 #include "node/redis/commands/subcommands.h"
 #include "node/redis/formats/glob.h"
@@ -15,22 +15,18 @@ std::size_t subscription_bytes(BytesView name) {
   return 256 + 2 * name.size();
 }
 
-void confirm_subscription(Reply& reply, BytesView verb, std::optional<BytesView> name,
-                          const Caller& caller) {
-  reply.push(3);
-  reply.bulk(verb);
-  name ? reply.bulk(*name) : reply.null();
-  reply.integer(static_cast<std::int64_t>(caller.subscriptions));
+bool is_for_shard_channels(BytesView verb) {
+  return verb == "ssubscribe" || verb == "sunsubscribe";
 }
 
 Bytes counts_reply(Broadcasts::Topic topic, const std::vector<Bytes>& names,
                    const Broadcasts::Counts& counts) {
   Reply reply(Version::resp2);  // these answers are the same in RESP2 and RESP3
-  if (topic == Broadcasts::Topic::publish) {
+  if (topic == Broadcasts::Topic::publish || topic == Broadcasts::Topic::shard_publish) {
     reply.integer(counts.of(""));
   } else if (topic == Broadcasts::Topic::patterns) {
     reply.integer(std::ssize(counts.all()));
-  } else if (topic == Broadcasts::Topic::channels) {
+  } else if (topic == Broadcasts::Topic::channels || topic == Broadcasts::Topic::shard_channels) {
     reply.array(counts.all().size());
     for (const auto& [name, count] : counts.all()) reply.bulk(name);
   } else {
@@ -69,25 +65,43 @@ std::vector<Bytes> Channels::Book::names_of(const Caller& caller) const {
   return {found->second.begin(), found->second.end()};
 }
 
+std::size_t Channels::Book::count_of(const Caller& caller) const {
+  const auto found = by_connection.find(caller.connection);
+  return found == by_connection.end() ? 0 : found->second.size();
+}
+
+void Channels::Book::count_matching(const std::vector<Bytes>& words,
+                                    Broadcasts::Counts& counts) const {
+  for (const auto& [name, subscribers] : by_name) {
+    if (words.empty() || matches(words[0], name)) counts.add(name, subscribers.size());
+  }
+}
+
+void Channels::Book::count_named(const std::vector<Bytes>& names,
+                                 Broadcasts::Counts& counts) const {
+  for (const Bytes& name : names) {
+    const auto found = by_name.find(name);
+    if (found != by_name.end() && counts.of(name) == 0) counts.add(name, found->second.size());
+  }
+}
+
 Channels::Channels(Context& context, std::shared_ptr<Broadcasts> broadcasts)
     : context_(context),
       broadcasts_(std::move(broadcasts)),
       channels_{.bytes_most = limits::redis_channel_bytes_a_shard},
-      patterns_{.bytes_most = limits::redis_pattern_bytes_a_shard} {
+      patterns_{.bytes_most = limits::redis_pattern_bytes_a_shard},
+      shard_channels_{.bytes_most = limits::redis_channel_bytes_a_shard} {
   broadcasts_->listen(std::bind_front(&Channels::hear, this));
-  context_.publish = [this](BytesView published) {
-    for (ByteReader reader(published); reader.ok() && reader.left() > 0;) {
-      const BytesView channel = reader.sized();
-      broadcasts_->send({Broadcasts::Topic::publish, {Bytes(channel), Bytes(reader.sized())}});
-    }
-  };
 }
 
 bool Channels::execute(const Command& command, Words words, Caller& caller, Done& done) {
   if ((command.flags & pubsub) == 0) return false;
-  Book& book = command.name.starts_with('p') ? patterns_ : channels_;
+  Book& plain = command.name.starts_with('p') ? patterns_ : channels_;
+  Book& book = is_for_shard_channels(command.name) ? shard_channels_ : plain;
   if (command.name == "publish") {
     ask(Broadcasts::Topic::publish, words.subspan(1), done);
+  } else if (command.name == "spublish") {
+    ask(Broadcasts::Topic::shard_publish, words.subspan(1), done);
   } else if (command.name == "pubsub") {
     inquire(command, words, done);
   } else if (command.name.ends_with("unsubscribe")) {
@@ -99,7 +113,7 @@ bool Channels::execute(const Command& command, Words words, Caller& caller, Done
 }
 
 void Channels::forget(Caller& caller) {
-  for (Book* book : {&channels_, &patterns_}) {
+  for (Book* book : {&channels_, &patterns_, &shard_channels_}) {
     for (const Bytes& name : book->names_of(caller)) book->remove(caller, name);
   }
 }
@@ -111,7 +125,7 @@ Bytes Channels::subscribe(Book& book, BytesView verb, Words names, Caller& calle
   Reply reply(caller.version);
   for (const BytesView name : names) {
     book.add(caller, name);
-    confirm_subscription(reply, verb, name, caller);
+    confirm(reply, verb, name, caller);
   }
   return reply.take();
 }
@@ -120,28 +134,46 @@ Bytes Channels::unsubscribe(Book& book, BytesView verb, Words names, Caller& cal
   const auto ended =
       names.empty() ? book.names_of(caller) : std::vector<Bytes>(names.begin(), names.end());
   Reply reply(caller.version);
-  if (ended.empty()) confirm_subscription(reply, verb, std::nullopt, caller);
+  if (ended.empty()) confirm(reply, verb, std::nullopt, caller);
   for (const Bytes& name : ended) {
     book.remove(caller, name);
-    confirm_subscription(reply, verb, name, caller);
+    confirm(reply, verb, name, caller);
   }
   return reply.take();
 }
 
+void Channels::confirm(Reply& reply, BytesView verb, std::optional<BytesView> name,
+                       const Caller& caller) const {
+  reply.push(3);
+  reply.bulk(verb);
+  reply.bulk_or_null(name);
+  // Redis counts shard channels apart from the other subscriptions.
+  const std::size_t sharded = shard_channels_.count_of(caller);
+  reply.count(is_for_shard_channels(verb) ? sharded : caller.subscriptions - sharded);
+}
+
 void Channels::inquire(const Command& command, Words words, Done& done) {
-  const auto chosen = choose_subcommand(
-      command, words, {{"channels", words.size() > 2 ? 3 : 2}, {"numsub", -2}, {"numpat", 2}});
+  using Topic = Broadcasts::Topic;
+  const int with_pattern = words.size() > 2 ? 3 : 2;
+  const auto chosen = choose_subcommand(command, words,
+                                        {{"channels", with_pattern},
+                                         {"numsub", -2},
+                                         {"numpat", 2},
+                                         {"shardchannels", with_pattern},
+                                         {"shardnumsub", -2}});
   if (!chosen) return done(chosen.error());
-  if (*chosen == "numpat") return ask(Broadcasts::Topic::patterns, {}, done);
-  ask(*chosen == "numsub" ? Broadcasts::Topic::subscribers : Broadcasts::Topic::channels,
-      words.subspan(2), done);
+  if (*chosen == "numpat") return ask(Topic::patterns, {}, done);
+  const Words rest = words.subspan(2);
+  if (*chosen == "channels") return ask(Topic::channels, rest, done);
+  if (*chosen == "shardchannels") return ask(Topic::shard_channels, rest, done);
+  ask(*chosen == "numsub" ? Topic::subscribers : Topic::shard_subscribers, rest, done);
 }
 
 void Channels::ask(Broadcasts::Topic topic, Words words, Done& done) {
   Broadcasts::Message message{.topic = topic, .words = {words.begin(), words.end()}};
-  auto then = [topic,
-               names =
-                   topic == Broadcasts::Topic::subscribers ? message.words : std::vector<Bytes>(),
+  const bool has_names =
+      topic == Broadcasts::Topic::subscribers || topic == Broadcasts::Topic::shard_subscribers;
+  auto then = [topic, names = has_names ? message.words : std::vector<Bytes>(),
                answer = std::move(done)](const Refusable<Broadcasts::Counts>& counts) mutable {
     answer(counts ? counts_reply(topic, names, *counts) : error_reply(counts.error()));
   };
@@ -149,32 +181,42 @@ void Channels::ask(Broadcasts::Topic topic, Words words, Done& done) {
 }
 
 void Channels::hear(const Broadcasts::Message& message, Broadcasts::Counts& counts) {
-  const auto& words = message.words;
-  if (message.topic == Broadcasts::Topic::publish && words.size() == 2) {
-    if (const auto found = channels_.by_name.find(words[0]); found != channels_.by_name.end()) {
-      counts.add("", deliver(found->second, {"message", words[0], words[1]}));
-    }
-    for (const auto& [pattern, subscribers] : patterns_.by_name) {
-      if (!matches(pattern, words[0])) continue;
-      counts.add("", deliver(subscribers, {"pmessage", pattern, words[0], words[1]}));
-    }
-  } else if (message.topic == Broadcasts::Topic::channels) {
-    for (const auto& [name, subscribers] : channels_.by_name) {
-      if (words.empty() || matches(words[0], name)) counts.add(name, subscribers.size());
-    }
-  } else if (message.topic == Broadcasts::Topic::patterns) {
-    for (const auto& [name, subscribers] : patterns_.by_name) counts.add(name, subscribers.size());
-  } else if (message.topic == Broadcasts::Topic::subscribers) {
-    for (const Bytes& name : words) {
-      const auto found = channels_.by_name.find(name);
-      if (found == channels_.by_name.end() || counts.of(name) > 0) continue;
-      counts.add(name, found->second.size());
-    }
+  using Topic = Broadcasts::Topic;
+  const auto& [topic, words] = message;
+  if (topic == Topic::publish && words.size() == 2) {
+    if (const std::size_t count = deliver(words[0], words[1]); count > 0) counts.add("", count);
+  } else if (topic == Topic::shard_publish && words.size() == 2) {
+    const auto found = shard_channels_.by_name.find(words[0]);
+    if (found == shard_channels_.by_name.end()) return;
+    counts.add("", push(found->second, {"smessage", words[0], words[1]}));
+  } else if (topic == Topic::channels || topic == Topic::shard_channels) {
+    (topic == Topic::channels ? channels_ : shard_channels_).count_matching(words, counts);
+  } else if (topic == Topic::patterns) {
+    patterns_.count_matching({}, counts);
+  } else if (topic == Topic::subscribers || topic == Topic::shard_subscribers) {
+    (topic == Topic::subscribers ? channels_ : shard_channels_).count_named(words, counts);
   }
 }
 
-std::size_t Channels::deliver(const Subscribers& subscribers,
-                              std::initializer_list<BytesView> parts) {
+std::size_t Channels::deliver(BytesView channel, BytesView message) {
+  std::size_t count = 0;
+  if (const auto found = channels_.by_name.find(channel); found != channels_.by_name.end()) {
+    count += push(found->second, {"message", channel, message});
+  }
+  for (const auto& [pattern, subscribers] : patterns_.by_name) {
+    if (!matches(pattern, channel)) continue;
+    count += push(subscribers, {"pmessage", pattern, channel, message});
+  }
+  return count;
+}
+
+bool Channels::is_heard(BytesView channel) const {
+  return channels_.by_name.contains(channel) ||
+         std::ranges::any_of(patterns_.by_name,
+                             [channel](const auto& each) { return matches(each.first, channel); });
+}
+
+std::size_t Channels::push(const Subscribers& subscribers, std::initializer_list<BytesView> parts) {
   Reply older(Version::resp2);
   Reply newer(Version::resp3);
   for (const auto& [connection, caller] : subscribers) {

@@ -104,7 +104,7 @@ void Facts::config(const Command& command, Words words, Reply& reply) const {
                          {"databases", std::to_string(context_.database_names().size())},
                          {"maxmemory", "0"},
                          {"maxmemory-policy", "noeviction"},
-                         {"notify-keyspace-events", ""},
+                         {"notify-keyspace-events", context_.event_setting},
                          {"save", ""},
                          {"timeout", "0"}};
   std::erase_if(settings, [words](const auto& setting) {

@@ -1,6 +1,5 @@
 #include "node/redis/keyless/known_scripts.h"
 
-#include <cctype>
 #include <utility>
 
 #include "base/redis_limits.h"
@@ -9,9 +8,14 @@
 #include "node/redis/lua/script.h"
 
 namespace coterie::redis {
+namespace {
 
-KnownScripts::KnownScripts(std::shared_ptr<Broadcasts> broadcasts)
-    : broadcasts_(std::move(broadcasts)) {
+constexpr std::size_t sha1_digits = 40;
+
+}  // namespace
+
+KnownScripts::KnownScripts(std::shared_ptr<Broadcasts> broadcasts, CatalogCopy& catalog)
+    : broadcasts_(std::move(broadcasts)), catalog_(catalog) {
   broadcasts_->listen(
       [this](const Broadcasts::Message& message, Broadcasts::Counts&) { hear(message); });
 }
@@ -24,7 +28,23 @@ bool KnownScripts::execute(const Command& command, Words words, Caller& /*caller
   return true;
 }
 
+bool KnownScripts::is_ready_for(Words words) {
+  if (!is_word(words[0], "evalsha") && !is_word(words[0], "evalsha_ro")) return true;
+  return words.size() < 3 || words[1].size() != sha1_digits || use(words[1]) != nullptr;
+}
+
+void KnownScripts::prepare(Words words, Done done) {
+  // After an error the client gets NOSCRIPT, and so it sends the script's text.
+  catalog_.ask(
+      {.only_reads = true, .commands = {{"find-script", words[1]}}},
+      [this, flushes = flushes_, go_on = std::move(done)](const Result<BytesView>& found) mutable {
+        if (found && !found->empty() && flushes == flushes_) keep(found->substr(1));
+        go_on({});
+      });
+}
+
 Refusable<void> KnownScripts::rewrite(std::vector<BytesView>& words) {
+  if (!is_word(words[0].substr(0, 4), "eval")) return {};
   const bool only_reads = is_word(words[0], "evalsha_ro");
   if (only_reads || is_word(words[0], "evalsha")) {
     const Bytes* text = use(words[1]);
@@ -44,26 +64,54 @@ void KnownScripts::serve(std::string_view subcommand, Words words, Done& done) {
   if (subcommand == "load") {
     if (const auto error = lua::compile_error(words[2])) return done(error_reply(*error));
     reply.bulk(lua::sha1_hex(words[2]));
-    return tell_all({Broadcasts::Topic::keep_script, {Bytes(words[2])}}, reply.take(), done);
+    return tell_all({.commands = {{"keep-script", words[2]}}},
+                    {Broadcasts::Topic::keep_script, {Bytes(words[2])}}, reply.take(), done);
   }
-  if (subcommand == "exists") {
-    reply.array(words.size() - 2);
-    for (const BytesView hash : words.subspan(2)) reply.integer(use(hash) != nullptr ? 1 : 0);
-  } else if (subcommand == "kill") {
+  if (subcommand == "exists") return check(words.subspan(2), done);
+  if (subcommand == "kill") {
     reply.error("NOTBUSY No scripts in execution right now.");
   } else if (is_valid_flush(words.subspan(1))) {
-    return tell_all({Broadcasts::Topic::forget_scripts, {}}, Bytes(ok_reply), done);
+    return tell_all({.commands = {{"forget-scripts"}}}, {Broadcasts::Topic::forget_scripts, {}},
+                    Bytes(ok_reply), done);
   } else {
     reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
   }
   done(reply.take());
 }
 
-void KnownScripts::tell_all(Broadcasts::Message message, Bytes reply, Done& done) {
-  auto then = [text = std::move(reply), answer = std::move(done)](const auto& counts) mutable {
+void KnownScripts::check(Words hashes, Done& done) {
+  Request request{.only_reads = true, .commands = {{"have-scripts"}}};
+  std::vector<bool> are_known;
+  for (const BytesView hash : hashes) {
+    are_known.push_back(use(hash) != nullptr);
+    if (!are_known.back()) request.commands[0].push_back(hash);
+  }
+  auto then = [known = std::move(are_known),
+               answer = std::move(done)](const Result<BytesView>& stored) mutable {
+    ByteReader digits(stored.value_or(""));
+    Reply reply(Version::resp2);
+    reply.array(known.size());
+    for (const bool is_known : known) reply.integer(is_known || digits.u8() == '1' ? 1 : 0);
+    answer(reply.take());
+  };
+  request.commands[0].size() == 1 ? then(BytesView()) : catalog_.ask(request, std::move(then));
+}
+
+void KnownScripts::tell_all(const Request& change, Broadcasts::Message message, Bytes reply,
+                            Done& done) {
+  auto then = [text = std::move(reply),
+               answer = std::move(done)](const Refusable<Broadcasts::Counts>& counts) mutable {
     answer(counts ? text : error_reply(counts.error()));
   };
-  broadcasts_->send(std::move(message), std::move(then));
+  catalog_.ask(change, [this, told = std::move(message),
+                        last = std::move(then)](const Result<BytesView>& stored) mutable {
+    // Scripts also work where they cannot be stored. They are then only kept in memory.
+    const bool goes_on = stored || stored.error().code == ErrorCode::unsupported_version ||
+                         stored.error().code == ErrorCode::read_only;
+    if (goes_on) return broadcasts_->send(std::move(told), std::move(last));
+    last(std::unexpected(Bytes(retryable(stored.error().code) ? "CLUSTERDOWN" : "ERR") +
+                         " the scripts cannot be stored: " + stored.error().message));
+  });
 }
 
 void KnownScripts::hear(const Broadcasts::Message& message) {
@@ -71,12 +119,17 @@ void KnownScripts::hear(const Broadcasts::Message& message) {
     by_hash_.clear();
     by_use_.clear();
     bytes_ = 0;
+    ++flushes_;
   }
-  if (message.topic != Broadcasts::Topic::keep_script || message.words.size() != 1) return;
-  Bytes hash = lua::sha1_hex(message.words[0]);
+  if (message.topic == Broadcasts::Topic::keep_script && message.words.size() == 1) {
+    keep(message.words[0]);
+  }
+}
+
+void KnownScripts::keep(BytesView text) {
+  Bytes hash = lua::sha1_hex(text);
   if (use(hash) != nullptr) return;
-  const auto added =
-      by_use_.insert(by_use_.end(), {.hash = std::move(hash), .text = message.words[0]});
+  const auto added = by_use_.insert(by_use_.end(), {.hash = std::move(hash), .text = Bytes(text)});
   by_hash_.emplace(added->hash, added);
   bytes_ += added->text.size();
   while (by_use_.size() > limits::redis_known_scripts ||
@@ -88,10 +141,7 @@ void KnownScripts::hear(const Broadcasts::Message& message) {
 }
 
 const Bytes* KnownScripts::use(BytesView hash) {
-  Bytes lowered(hash);
-  for (char& each : lowered)
-    each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
-  const auto found = by_hash_.find(lowered);
+  const auto found = by_hash_.find(in_lower_case(hash));
   if (found == by_hash_.end()) return nullptr;
   by_use_.splice(by_use_.end(), by_use_, found->second);
   return &found->second->text;

@@ -111,6 +111,7 @@ void PartitionWalk::on_page(const wire::ScanReply& page) {
     const bool is_hidden = task_.database.is_linearizable && task_.purpose != Purpose::erase &&
                            entry.partition_key == atomic_partition_key;
     if (is_hidden) continue;
+    if (task_.database.is_linearizable && entry.partition_key == catalog_partition_key) continue;
     Sight sight{.stretch = stretch_of(epoch.token(task_.database.bucket, entry.partition_key)),
                 .partition_key = Bytes(entry.partition_key)};
     if (!task_.database.is_linearizable) {

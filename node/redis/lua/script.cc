@@ -15,6 +15,7 @@
 #include "base/redis_limits.h"
 #include "node/redis/commands/permits.h"
 #include "node/redis/lua/library.h"
+#include "node/redis/lua/registration.h"
 #include "node/redis/lua/values.h"
 #include "ring/redis/partition_key.h"
 
@@ -26,7 +27,10 @@ constexpr std::uint64_t steps_a_command = 200;
 constexpr std::uint64_t steps_a_record = 4;
 constexpr std::uint64_t steps_a_word = 20;
 constexpr std::size_t error_bytes = 4096;  // longer script error messages are truncated
-constexpr const char* chunk_name = "@user_script";
+constexpr const char* script_chunk = "@user_script";
+constexpr const char* library_chunk = "@user_function";
+constexpr BytesView writes_in_ro =
+    "ERR Can not execute a script with write flag using *_ro command.";
 
 /// The state of a running script, shared by the functions in the Lua table `redis`.
 struct Running {
@@ -34,6 +38,7 @@ struct Running {
   Script script;
   Version spoken = Version::resp2;
   int failed_line = 0;
+  Registration registration = {};
 };
 
 Running& running_in(lua_State* state) {
@@ -195,16 +200,16 @@ void push_function(lua_State* state, Running& running, lua_CFunction function) {
   lua_pushcclosure(state, function, 1);
 }
 
-void set_words(lua_State* state, const char* name, Words words) {
+void push_words(lua_State* state, Words words) {
   lua_createtable(state, static_cast<int>(words.size()), 0);
   for (int i = 0; const BytesView word : words) {
     push_text(state, word);
     lua_rawseti(state, -2, ++i);
   }
-  lua_setglobal(state, name);
 }
 
-void set_globals(lua_State* state, Running& running) {
+/// Adds the functions that need a running script to the table `redis`, which is at `index`.
+void add_commands(lua_State* state, int index, Running& running) {
   static constexpr auto functions = std::to_array<luaL_Reg>({
       {"call", call_command<true>},
       {"pcall", call_command<false>},
@@ -212,16 +217,21 @@ void set_globals(lua_State* state, Running& running) {
       {"status_reply", make_reply<false>},
       {"sha1hex", hash_text},
       {"setresp", choose_version},
-      {"log", drop_log},
       {"replicate_commands", confirm_replication},
       {"set_repl", ignore_replication},
       {"acl_check_cmd", check_roles},
   });
-  lua_newtable(state);
   for (const luaL_Reg& each : functions) {
     push_function(state, running, each.func);
-    lua_setfield(state, -2, each.name);
+    lua_setfield(state, index, each.name);
   }
+}
+
+/// Makes the global table `redis` with its constants, and leaves it on the Lua stack.
+void push_redis_table(lua_State* state) {
+  lua_newtable(state);
+  lua_pushcfunction(state, drop_log);
+  lua_setfield(state, -2, "log");
   static constexpr auto numbers =
       std::to_array<std::pair<const char*, int>>({{"LOG_DEBUG", 0},
                                                   {"LOG_VERBOSE", 1},
@@ -239,9 +249,8 @@ void set_globals(lua_State* state, Running& running) {
   }
   push_text(state, "7.0.0");
   lua_setfield(state, -2, "REDIS_VERSION");
+  lua_pushvalue(state, -1);
   lua_setglobal(state, "redis");
-  set_words(state, "KEYS", running.script.keys);
-  set_words(state, "ARGV", running.script.arguments);
 }
 
 /// The first line of a script, such as "#!lua flags=no-writes".
@@ -250,17 +259,7 @@ struct Shebang {
   bool only_reads = false;
 };
 
-/// Removes the text up to the next separator from `rest`, and returns it.
-BytesView take_until(BytesView& rest, BytesView separators) {
-  const BytesView part = rest.substr(0, rest.find_first_of(separators));
-  rest.remove_prefix(std::min(part.size() + 1, rest.size()));
-  return part;
-}
-
 std::expected<Shebang, Bytes> shebang_of(BytesView text) {
-  // These flags allow what Coterie always allows, or forbid what it never needs.
-  static constexpr auto ignored =
-      std::to_array<BytesView>({"allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"});
   const auto refuse = [](BytesView why, BytesView word) {
     return std::unexpected("ERR " + Bytes(why) + ": " + Bytes(word.substr(0, error_bytes)));
   };
@@ -278,28 +277,30 @@ std::expected<Shebang, Bytes> shebang_of(BytesView text) {
     for (take_until(option, "="); !option.empty();) {
       const BytesView flag = take_until(option, ",");
       out.only_reads = out.only_reads || flag == "no-writes";
-      if (flag == "no-writes" || std::ranges::count(ignored, flag) != 0) continue;
+      if (std::ranges::count(script_flags, flag) != 0) continue;
       return refuse("Unexpected flag in script shebang", flag);
     }
   }
   return out;
 }
 
-/// Compiles the script and pushes it onto the Lua stack as a function. On failure, returns the
-/// error message.
-std::optional<Bytes> compile(lua_State* state, BytesView text) {
-  const Bytes failed = "ERR Error compiling script (new function): ";
+/// Compiles a script or library, and pushes it onto the Lua stack as a function. On failure,
+/// returns the error message.
+std::optional<Bytes> compile(lua_State* state, BytesView text, bool is_library = false) {
+  const Bytes failed =
+      is_library ? "ERR Error compiling function: " : "ERR Error compiling script (new function): ";
   if (text.size() > limits::redis_script_bytes) {
     return failed + "it has more than " + std::to_string(limits::redis_script_bytes) + " bytes";
   }
-  const auto shebang = shebang_of(text);
+  const auto shebang = is_library ? Shebang{text.substr(0, text.find('\n'))} : shebang_of(text);
   if (!shebang) return shebang.error();
   text.remove_prefix(shebang->line.size());
   if (text.starts_with(LUA_SIGNATURE[0])) return failed + "bytecode is not allowed";
   // Stop the garbage collector while compiling. Otherwise it could free the script's name, which
   // the parser of Lua 5.1 still uses but does not protect.
   lua_gc(state, LUA_GCSTOP, 0);
-  const int status = luaL_loadbuffer(state, text.data(), text.size(), chunk_name);
+  const int status =
+      luaL_loadbuffer(state, text.data(), text.size(), is_library ? library_chunk : script_chunk);
   lua_gc(state, LUA_GCRESTART, 0);
   if (status == 0) return std::nullopt;
   return failed + Bytes(text_at(state, -1).substr(0, error_bytes));
@@ -308,9 +309,59 @@ std::optional<Bytes> compile(lua_State* state, BytesView text) {
 Bytes describe_failure(lua_State* state, const Running& running) {
   const bool has_code = lua_istable(state, -1) && push_field(state, "err") == LUA_TSTRING;
   const BytesView text = lua_isstring(state, -1) != 0 ? text_at(state, -1) : "unknown error";
-  return (has_code ? "" : "ERR ") + Bytes(text.substr(0, error_bytes)) +
-         " script: " + sha1_hex(running.script.text) + ", on " + chunk_name + ":" +
+  const Script& script = running.script;
+  const Bytes place = script.function.empty() ? sha1_hex(script.text) + ", on " + script_chunk
+                                              : Bytes(script.function) + ", on " + library_chunk;
+  return (has_code ? "" : "ERR ") + Bytes(text.substr(0, error_bytes)) + " script: " + place + ":" +
          std::to_string(running.failed_line) + ".";
+}
+
+void pay_for_start(Sandbox& box, BytesView text) {
+  box.spend(steps_a_start + 2 * std::min(text.size(), limits::redis_script_bytes));
+}
+
+/// Runs the code of a library. Pushes the table `redis`, and then the table of the callbacks.
+std::optional<Bytes> load_library(lua_State* state, BytesView code, Registration& registration,
+                                  Random& random) {
+  push_redis_table(state);
+  offer_registration(state, registration);
+  if (auto error = compile(state, code, true)) return error;
+  open_library(state, random);
+  const bool is_loaded = lua_pcall(state, 0, 0, 0) == 0;
+  registration.is_open = false;
+  if (is_loaded) return std::nullopt;
+  return "ERR Error registering functions: ERR " + Bytes(text_at(state, -1).substr(0, error_bytes));
+}
+
+// The next two functions push what to call, and its arguments. On failure they return the error.
+
+std::optional<Bytes> push_script(lua_State* state, Running& running, Random& random) {
+  push_redis_table(state);
+  add_commands(state, lua_gettop(state), running);
+  push_words(state, running.script.keys);
+  lua_setglobal(state, "KEYS");
+  push_words(state, running.script.arguments);
+  lua_setglobal(state, "ARGV");
+  if (auto error = compile(state, running.script.text)) return error;
+  open_library(state, random);
+  return std::nullopt;
+}
+
+std::optional<Bytes> push_callback(lua_State* state, Running& running, Random& random) {
+  Script& script = running.script;
+  if (auto error = load_library(state, script.text, running.registration, random)) return error;
+  const Bytes name = in_lower_case(script.function);
+  const auto& functions = running.registration.functions;
+  const auto found = std::ranges::find_if(
+      functions, [&name](const Library::Function& each) { return is_word(each.name, name); });
+  if (found == functions.end()) return Bytes(no_function);
+  if (script.only_reads && !found->only_reads()) return Bytes(writes_in_ro);
+  script.only_reads = found->only_reads();
+  add_commands(state, lua_gettop(state) - 1, running);
+  push_field(state, name.c_str());
+  push_words(state, script.keys);
+  push_words(state, script.arguments);
+  return std::nullopt;
 }
 
 }  // namespace
@@ -318,22 +369,23 @@ Bytes describe_failure(lua_State* state, const Running& running) {
 void run_script(Invocation& call, const Script& script) {
   Effects& effects = *call.effects;
   Running running{.call = call, .script = script};
-  if (const auto shebang = shebang_of(script.text); shebang && !shebang->line.empty()) {
-    if (script.only_reads && !shebang->only_reads) {
-      return call.reply.error("ERR Can not execute a script with write flag using *_ro command.");
-    }
+  const bool is_function = !script.function.empty();
+  const auto shebang = is_function ? Shebang{} : shebang_of(script.text);
+  if (shebang && !shebang->line.empty()) {
+    if (script.only_reads && !shebang->only_reads) return call.reply.error(writes_in_ro);
     running.script.only_reads = shebang->only_reads;
   }
   Random random = call.random.fork();
   Reply reply(call.reply.version());
   Sandbox box(effects.script_steps, effects.cpu_clock);
   const bool has_ended = box.protect([&](lua_State* state) {
-    box.spend(steps_a_start + 2 * std::min(script.text.size(), limits::redis_script_bytes));
+    pay_for_start(box, script.text);
     push_function(state, running, note_line);
-    if (const auto error = compile(state, script.text)) return reply.error(*error);
-    set_globals(state, running);
-    open_library(state, random);
-    if (lua_pcall(state, 0, 1, 1) != 0) return reply.error(describe_failure(state, running));
+    const auto error = (is_function ? push_callback : push_script)(state, running, random);
+    if (error) return reply.error(*error);
+    if (lua_pcall(state, is_function ? 2 : 0, 1, 1) != 0) {
+      return reply.error(describe_failure(state, running));
+    }
     write_value(state, running.spoken, reply);
   });
   effects.script_steps = limits::redis_script_steps - box.steps_left();
@@ -342,6 +394,27 @@ void run_script(Invocation& call, const Script& script) {
     effects.abort_reason = "the answer of the script cannot be written; nothing was changed";
   }
   if (effects.abort_reason.empty()) call.reply.append(reply.bytes());
+}
+
+std::expected<Library, Bytes> inspect_library(BytesView code, Effects& effects) {
+  const auto name = library_name_in(code);
+  if (!name) return std::unexpected(name.error());
+  Registration registration;
+  Random random(0);
+  std::optional<Bytes> error;
+  Sandbox box(effects.script_steps, effects.cpu_clock);
+  const bool has_ended = box.protect([&](lua_State* state) {
+    pay_for_start(box, code);
+    error = load_library(state, code, registration, random);
+  });
+  effects.script_steps = limits::redis_script_steps - box.steps_left();
+  if (!has_ended || !box.exceeded().empty()) {
+    return std::unexpected("ERR Error registering functions: " + Bytes(box.exceeded()));
+  }
+  if (error) return std::unexpected(*error);
+  if (registration.functions.empty()) return std::unexpected("ERR No functions registered");
+  return Library{
+      .name = Bytes(*name), .code = Bytes(code), .functions = std::move(registration.functions)};
 }
 
 std::optional<Bytes> compile_error(BytesView text) {

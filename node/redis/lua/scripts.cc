@@ -7,19 +7,33 @@
 namespace coterie::redis {
 namespace {
 
-template <bool OnlyReads>
-void evaluate(Invocation& call) {
+void run_with_keys(Invocation& call, lua::Script script) {
   const auto count = read_integer(call.words[2]);
   const Words rest = call.words.subspan(3);
+  if (!count && !script.function.empty()) return call.fail("ERR Bad number of keys provided");
   if (!count) return call.reply.error(not_an_integer);
   if (*count < 0) return call.reply.error("ERR Number of keys can't be negative");
   if (*count > std::ssize(rest)) {
     return call.reply.error("ERR Number of keys can't be greater than number of args");
   }
-  lua::run_script(call, {.text = call.words[1],
-                         .keys = rest.first(static_cast<std::size_t>(*count)),
-                         .arguments = rest.subspan(static_cast<std::size_t>(*count)),
-                         .only_reads = OnlyReads});
+  script.keys = rest.first(static_cast<std::size_t>(*count));
+  script.arguments = rest.subspan(script.keys.size());
+  lua::run_script(call, script);
+}
+
+template <bool OnlyReads>
+void evaluate(Invocation& call) {
+  run_with_keys(call, {.text = call.words[1], .only_reads = OnlyReads});
+}
+
+/// The node that the client is connected to has added a line end and the code of the library to
+/// the function's name.
+template <bool OnlyReads>
+void call_function(Invocation& call) {
+  BytesView code = call.words[1];
+  const BytesView name = take_until(code, "\n");
+  if (name.empty() || code.empty()) return call.reply.error(lua::no_function);
+  run_with_keys(call, {.text = code, .only_reads = OnlyReads, .function = name});
 }
 
 /// Answers EVALSHA with NOSCRIPT. Only unknown scripts get here, because the node that the client
@@ -63,6 +77,15 @@ Group script_commands() {
               .flags = noscript,
               .keys = {},
               .help = "Manages the scripts of EVALSHA: LOAD, EXISTS, FLUSH."},
+      data_row("fcall", -3, write | common, call_function<false>,
+               "Runs a function of a library atomically.", counted),
+      data_row("fcall_ro", -3, readonly | common, call_function<true>,
+               "Runs a function that has the flag no-writes.", counted),
+      Command{.name = "function",
+              .arity = -2,
+              .flags = noscript,
+              .keys = {},
+              .help = "Manages libraries: LOAD, DELETE, FLUSH, LIST, DUMP, RESTORE, STATS."},
   };
   return {.name = "scripting", .commands = commands};
 }

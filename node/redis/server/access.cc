@@ -80,8 +80,10 @@ BytesView Access::objection(const Command& command, Words words) {
   const auto may_erase = [user](const std::string& bucket) {
     return bucket.empty() || user->may({accounts::Role::write, accounts::Scope::bucket, bucket});
   };
-  if ((name == "flushall" || (name == "script" && is_word(words[1], "flush"))) &&
-      !std::ranges::all_of(context_.database_names(), may_erase)) {
+  const bool affects_all = name == "flushall" || (name == "script" && is_word(words[1], "flush")) ||
+                           (name == "function" && changes_functions(words)) ||
+                           (name == "config" && is_word(words[1], "set"));
+  if (affects_all && !std::ranges::all_of(context_.database_names(), may_erase)) {
     return "NOPERM this command needs the role write for all databases";
   }
   return denial(*permits_, command, words);

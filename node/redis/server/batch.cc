@@ -178,7 +178,7 @@ void Batch::send(Lane& lane) {
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   const bool is_disk_full = !answer && answer.error().code == ErrorCode::read_only;
-  if (answer && !answer->published.empty()) context_.publish(answer->published);
+  if (answer && !answer->published.empty()) context_.publish(database_.bucket, answer->published);
   if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
     lane.most = 2 * answer->replies.size();
     // An MGET fails only if its answer is too large. Nothing has run after it if it is the last.

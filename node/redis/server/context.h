@@ -101,8 +101,9 @@ struct Context {
   std::function<const RingView&()> view;
   /// Sends unsolicited data, such as a published message, to a client. Never closes a connection.
   std::function<void(ConnectionId, BytesView)> push = {};
-  /// Delivers the messages that a command published (Answer::published) to their subscribers.
-  std::function<void(BytesView)> publish = [](BytesView) {};
+  /// Delivers what a command on this bucket has published (Answer::published) to the subscribers.
+  std::function<void(BucketId, BytesView)> publish = [](BucketId, BytesView) {};
+  Bytes event_setting = {};                ///< the value of notify-keyspace-events
   accounts::Accounts* accounts = nullptr;  ///< the user accounts; null if they are turned off
   std::shared_ptr<Mailbox> mailbox = {};   ///< lets other threads post tasks to this shard
   /// Returns this node's choice for a bucket whose Redis settings are not in the epoch yet.

@@ -1,7 +1,9 @@
 #include "node/redis/server/extension.h"
 
+#include "node/redis/keyless/catalog_copy.h"
 #include "node/redis/keyless/channels.h"
 #include "node/redis/keyless/facts.h"
+#include "node/redis/keyless/key_events.h"
 #include "node/redis/keyless/known_scripts.h"
 #include "node/redis/keyless/whole_database.h"
 #include "node/shard/shard.h"
@@ -15,8 +17,14 @@ MakeExtensions extensions_of_node() {
     broadcasts->join(mailbox);
     shard.set_broadcast_handler(std::bind_front(&Broadcasts::on_frame, broadcasts.get()));
     Extensions out;
-    out.push_back(std::make_unique<Channels>(context, broadcasts));
-    out.push_back(std::make_unique<KnownScripts>(broadcasts));
+    // Without a name, the requests of this client do not count as those of users.
+    const std::shared_ptr requests = shard.make_local_client("", context.random.next());
+    auto channels = std::make_unique<Channels>(context, broadcasts);
+    auto catalog = std::make_unique<CatalogCopy>(context, requests, broadcasts);
+    out.push_back(std::make_unique<KeyEvents>(context, requests, broadcasts, *channels));
+    out.push_back(std::make_unique<KnownScripts>(broadcasts, *catalog));
+    out.push_back(std::move(channels));
+    out.push_back(std::move(catalog));
     out.push_back(std::make_unique<WholeDatabase>(context));
     out.push_back(std::make_unique<Facts>(context));
     return out;

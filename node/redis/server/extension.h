@@ -26,7 +26,14 @@ class Extension {
   /// outlive the connection.
   virtual bool execute(const Command& command, Words words, Caller& caller, Done& done) = 0;
 
-  /// Lets the extension change a command whose name starts with "eval" before it is executed, for
+  /// Returns false if the extension must read something before this command, such as a script. The
+  /// command has not been checked yet, and may be any command.
+  virtual bool is_ready_for(Words /*words*/) { return true; }
+  /// Reads what is_ready_for() has missed, and calls `done` with an empty answer. The command is
+  /// then executed, whatever the result.
+  virtual void prepare(Words /*words*/, Done done) { done({}); }
+
+  /// Lets the extension change a command that runs a script before it is executed, for
   /// example to turn EVALSHA into EVAL. The new `words` must stay valid until the next call.
   virtual Refusable<void> rewrite(std::vector<BytesView>& /*words*/) { return {}; }
 

@@ -47,6 +47,7 @@ service::LocalClient::Call call_for(Context& context, const Database& database, 
   request.is_whole_database = database.is_atomic;
   request.may_spread = database.may_spread;
   if (database.permits != nullptr) request.permits = *database.permits;
+  request.wants_events = announces_any(context.event_setting);
   request.seed = context.random.next();
   return {.bucket = database.bucket,
           .partition_key = std::move(partition_key),

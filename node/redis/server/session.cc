@@ -21,7 +21,7 @@ const Command* accepted_command(Words words) {
 }
 
 bool may_be_rewritten(const Command& command) {
-  return command.name.starts_with("eval") || command.name == "copy";
+  return runs_script(command) || command.name == "copy";
 }
 
 bool goes_in_batch(const Command& command, Words words) {
@@ -78,7 +78,7 @@ Session::Step Session::begin_next() {
     }
     return has_input_ended_ ? Step::ended : Step::needs_input;
   }
-  if (waits_for_database(*words)) return Step::busy;
+  if (waits_for_database(*words) || waits_for_extension(*words)) return Step::busy;
   if (access_ != nullptr && !may_take_command()) return Step::ended;
   pop_command();
   dispatch(*words);
@@ -103,6 +103,16 @@ bool Session::waits_for_database(Words words) {
   if (now >= *loading_due_) return false;
   context.timers.start(loading_look, [done = await()]() mutable { done({}); });
   return true;
+}
+
+bool Session::waits_for_extension(Words words) {
+  while (prepared_ < parts_.extensions.size() && !must_log_in()) {
+    Extension& extension = *parts_.extensions[prepared_++];
+    if (extension.is_ready_for(words)) continue;
+    extension.prepare(words, await());
+    return true;
+  }
+  return false;
 }
 
 bool Session::may_go_on() {
@@ -135,6 +145,7 @@ void Session::refuse(BytesView error) {
 
 void Session::pop_command() {
   input_.pop();
+  prepared_ = 0;
   ++parts_.context.own_counters().commands;
 }
 
@@ -180,6 +191,8 @@ void Session::begin_batch(const Command& first, Words words) {
     const Command* command = next.empty() ? nullptr : accepted_command(next);
     if (command == nullptr || !goes_in_batch(*command, next)) return;
     if (access_ != nullptr && !access_->objection(*command, next).empty()) return;
+    const auto is_ready = [next](const auto& extension) { return extension->is_ready_for(next); };
+    if (runs_script(*command) && !std::ranges::all_of(parts_.extensions, is_ready)) return;
     pop_command();
     add_to_batch(*command, next);
   }

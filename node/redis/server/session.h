@@ -61,6 +61,8 @@ class Session : public std::enable_shared_from_this<Session> {
   [[nodiscard]] Step begin_next();
   /// Pauses the session for a moment if the command needs a database that is still loading.
   [[nodiscard]] bool waits_for_database(Words words);
+  /// Pauses the session while the extensions read what the command needs.
+  [[nodiscard]] bool waits_for_extension(Words words);
   void dispatch(Words words);
   /// Returns true if the client may send another command. Checks that its login is still valid
   /// (may_go_on()), and limits how many commands it may send before it logs in.
@@ -106,6 +108,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::optional<Instant> accounts_due_;
   // The time at which commands stop waiting for a database that is still loading.
   std::optional<Instant> loading_due_;
+  std::size_t prepared_ = 0;  // how many extensions are ready for the next command
   bool has_input_ended_ = false;
   bool is_stopping_ = false;
 };

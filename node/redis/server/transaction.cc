@@ -126,15 +126,16 @@ void Transaction::execute(const Database& database, Version version, Done done) 
   for (const Queued& each : queued_) {
     if (each.is_on_data) call.arguments += each.command;
   }
-  context_.requests.apply(std::move(call), [self = shared_from_this(), tell = std::move(done)](
-                                               const Result<wire::ApplyReply>& reply) mutable {
-    self->on_executed(answer_in(reply));
-    tell({});
-  });
+  context_.requests.apply(std::move(call),
+                          [self = shared_from_this(), bucket = database.bucket,
+                           tell = std::move(done)](const Result<wire::ApplyReply>& reply) mutable {
+                            self->on_executed(bucket, answer_in(reply));
+                            tell({});
+                          });
 }
 
-void Transaction::on_executed(const Result<Answer>& answer) {
-  if (answer && !answer->published.empty()) context_.publish(answer->published);
+void Transaction::on_executed(BucketId bucket, const Result<Answer>& answer) {
+  if (answer && !answer->published.empty()) context_.publish(bucket, answer->published);
   if (!answer) {
     failure_ = error_reply(answer.error());
   } else if (answer->is_aborted) {

@@ -50,7 +50,7 @@ class Transaction : public std::enable_shared_from_this<Transaction> {
   /// Returns false if the keys of `route` cannot be used together with the earlier keys.
   [[nodiscard]] bool join(const Database& database, const Route& route);
   [[nodiscard]] Bytes add(Queued queued);
-  void on_executed(const Result<Answer>& answer);
+  void on_executed(BucketId bucket, const Result<Answer>& answer);
 
   Context& context_;
   Phase phase_ = Phase::watching;

@@ -28,6 +28,9 @@ enum class Form : std::uint8_t {
   stream_8_8 = 27,
 };
 
+/// In a dump of functions, this byte stands before the code of each library.
+inline constexpr std::uint8_t library_mark = 245;
+
 inline constexpr std::uint16_t version_5_0 = 9;
 inline constexpr std::uint16_t version_7_0 = 10;
 

@@ -233,20 +233,44 @@ Dumped read_value(Source& source, Form form) {
   return {};
 }
 
-}  // namespace dump
+namespace {
 
-std::expected<Dumped, BytesView> read_dump(BytesView dump, std::size_t most_bytes) {
+/// Checks the checksum of a dump, and returns the dump without its footer.
+std::expected<BytesView, BytesView> body_of(BytesView dump) {
   // The version is not checked. Later versions add forms, but do not change the known ones.
   constexpr std::size_t footer_bytes = 10;
   const BytesView body = dump.substr(0, std::max(dump.size(), footer_bytes) - footer_bytes);
   Bytes sealed(body);
   seal_dump(sealed, ByteReader(dump.substr(body.size())).u16());
   if (sealed != dump) return std::unexpected("ERR DUMP payload version or checksum are wrong");
-  dump::Source source(body, most_bytes);
+  return body;
+}
+
+}  // namespace
+}  // namespace dump
+
+std::expected<Dumped, BytesView> read_dump(BytesView dump, std::size_t most_bytes) {
+  const auto body = dump::body_of(dump);
+  if (!body) return std::unexpected(body.error());
+  dump::Source source(*body, most_bytes);
   Dumped value = dump::read_value(source, dump::Form{source.bytes.u8()});
   source.require(source.bytes.left() == 0 && (value.type == Type::stream || !value.items.empty()));
   if (!source.ok()) return std::unexpected(source.error());
   return value;
+}
+
+std::expected<std::vector<Bytes>, BytesView> read_function_dump(BytesView dump,
+                                                                std::size_t most_bytes) {
+  const auto body = dump::body_of(dump);
+  if (!body) return std::unexpected(body.error());
+  dump::Source source(*body, most_bytes);
+  std::vector<Bytes> libraries;
+  while (source.ok() && source.bytes.left() > 0) {
+    source.require(source.bytes.u8() == dump::library_mark, "ERR given type is not a function");
+    libraries.push_back(source.text());
+  }
+  if (!source.ok()) return std::unexpected(source.error());
+  return libraries;
 }
 
 }  // namespace coterie::redis

@@ -144,6 +144,17 @@ Bytes write_dump(const Dumped& value) {
   return out;
 }
 
+Bytes write_function_dump(const std::vector<BytesView>& libraries) {
+  Bytes out;
+  ByteWriter writer(out);
+  for (const BytesView code : libraries) {
+    writer.u8(dump::library_mark);
+    dump::write_text(writer, code);
+  }
+  seal_dump(out, dump::version_7_0);
+  return out;
+}
+
 void seal_dump(Bytes& body, std::uint16_t version) {
   ByteWriter writer(body);
   writer.u16(version);

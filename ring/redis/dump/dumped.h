@@ -66,6 +66,10 @@ struct Dumped {
 [[nodiscard]] std::expected<Dumped, BytesView> read_dump(BytesView dump, std::size_t most_bytes);
 /// Returns a dump that Redis 5 and later can restore. A stream needs Redis 7.
 [[nodiscard]] Bytes write_dump(const Dumped& value);
+/// Reads the answer of FUNCTION DUMP, and returns the code of each library.
+[[nodiscard]] std::expected<std::vector<Bytes>, BytesView> read_function_dump(
+    BytesView dump, std::size_t most_bytes);
+[[nodiscard]] Bytes write_function_dump(const std::vector<BytesView>& libraries);
 /// Appends the version and the checksum, with which a dump ends.
 void seal_dump(Bytes& body, std::uint16_t version);
 

@@ -59,10 +59,25 @@ TEST_CASE_FIXTURE(RedisBench, "each command of a pipeline is checked, for its da
   CHECK(rig("SELECT 1\nGET r:1\nGET w:1\n").starts_with("+OK $-1 -NOPERM"));
 }
 
+TEST_CASE_FIXTURE(RedisBench, "only a writer of all databases changes what they share") {
+  log_in();
+  for (const char* line : {"FUNCTION LOAD x\n", "FUNCTION DELETE x\n", "FUNCTION FLUSH\n",
+                           "FUNCTION RESTORE x\n", "CONFIG SET notify-keyspace-events KEA\n"}) {
+    CHECK_MESSAGE(rig(line).contains("write for all databases"), line);
+  }
+  const Bytes function =
+      R"(FCALL "f\n#!lua name=a\nredis.register_function('f', function(keys, words) )"
+      "return redis.call(words[1], keys[1]) end)\" 1 r:1 ";
+  CHECK(rig(function + "exists\n") == ":0 ");
+  CHECK(rig(function + "del\n").starts_with("-NOPERM"));
+}
+
 TEST_CASE_FIXTURE(RedisBench, "a user without roles reaches no command on data") {
   grant({{Role::monitor}});
   log_in();
   CHECK(rig("SCRIPT LOAD return\n").starts_with("-NOPERM"));
+  CHECK(rig("FUNCTION DUMP\n").starts_with("-NOPERM"));
+  CHECK(rig("SSUBSCRIBE news\n").starts_with("-NOPERM"));
   for (const auto& group : redis::all_groups()) {
     for (const auto& command : group.commands) {
       if (command.run == nullptr || command.name == "time") continue;

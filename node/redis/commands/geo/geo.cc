@@ -23,12 +23,15 @@ void geoadd(Invocation& call) {
   auto set = SortedSet::open(call, call.words[1]);
   if (!set) return;
   std::size_t count = 0;
+  bool is_changed = false;
   for (const Scored& member : members) {
     const auto old = set->score(member.name);
     if ((old ? nx : xx) || old == member.score) continue;
     set->put(member);
+    is_changed = true;
     if (!old || ch) ++count;
   }
+  if (is_changed) call.notify(EventClass::sorted_set, "zadd", call.words[1]);
   call.reply.count(count);
 }
 

@@ -190,11 +190,13 @@ void search(Invocation& call, Form form) {
   if (query.first == End::back) std::ranges::stable_sort(places, std::greater(), &Found::distance);
   places.resize(std::min(places.size(), query.most));
   if (!query.destination) return answer_places(call.reply, query, places);
-  call.data.remove(*query.destination);
+  const bool existed = call.data.remove(*query.destination);
   SortedSet stored(call.data.open(*query.destination, Type::sorted_set));
   for (const auto& [member, distance] : places) {
     stored.put({.score = query.stores_distance ? distance : member.score, .name = member.name});
   }
+  const BytesView event = form == Form::search_and_store ? "geosearchstore" : "georadiusstore";
+  call.notify_result(EventClass::sorted_set, event, *query.destination, existed);
   call.reply.count(places.size());
 }
 

@@ -127,7 +127,8 @@ void xadd(Invocation& call) {
   if (state.added < INT64_MAX) ++state.added;
   stream->set_state(state);
   stream->put(id, rest.subspan(1));
-  trimming.apply(*stream);
+  call.notify(EventClass::stream, "xadd", call.words[1]);
+  if (trimming.apply(*stream) > 0) call.notify(EventClass::stream, "xtrim", call.words[1]);
   call.reply.bulk(to_text(id));
 }
 
@@ -135,7 +136,11 @@ void xtrim(Invocation& call) {
   Trimming trimming;
   trimming.read(call, false);
   trimming.check(call, false);
-  if (auto stream = Stream::open(call, call.words[1])) call.reply.count(trimming.apply(*stream));
+  auto stream = Stream::open(call, call.words[1]);
+  if (!stream) return;
+  const std::size_t removed = trimming.apply(*stream);
+  if (removed > 0) call.notify(EventClass::stream, "xtrim", call.words[1]);
+  call.reply.count(removed);
 }
 
 void xdel(Invocation& call) {
@@ -152,7 +157,10 @@ void xdel(Invocation& call) {
     state.last_deleted = std::max(state.last_deleted, id);
     ++removed;
   }
-  if (removed != 0) stream->set_state(state);
+  if (removed != 0) {
+    stream->set_state(state);
+    call.notify(EventClass::stream, "xdel", call.words[1]);
+  }
   call.reply.count(removed);
 }
 
@@ -203,6 +211,7 @@ void xsetid(Invocation& call) {
   stream->set_state({.last = id,
                      .last_deleted = deleted == StreamId{} ? state.last_deleted : deleted,
                      .added = added.value_or(state.added)});
+  call.notify(EventClass::stream, "xsetid", call.words[1]);
   call.reply.ok();
 }
 

@@ -48,6 +48,7 @@ void create_group(Invocation& call, Stream& stream, const GroupOptions& options)
   if (call.has_failed) return;
   if (!stream.exists()) stream.set_state({});
   stream.add_group(call.words[3], {.last = last, .read = options.read});
+  call.notify(EventClass::stream, "xgroup-create", call.words[2]);
   call.reply.ok();
 }
 
@@ -124,7 +125,7 @@ struct Claim {
     const auto before = group.pending(id);
     if (before ? idle_ms(call, before->delivered_ms) < least_idle_ms : !forces) return;
     const std::uint64_t count = (before ? before->deliveries : 1) + (only_ids ? 0 : 1);
-    if (claimed.empty()) group.put(ConsumerGroup::Consumer{call.words[3], call.data.now_ms()});
+    if (claimed.empty()) meet_consumer(call, call.words[1], group, call.words[3]);
     group.put({id, call.words[3], delivered_ms, deliveries.value_or(count)});
     claimed.push_back(id);
   }
@@ -158,20 +159,28 @@ void xgroup(Invocation& call) {
   if (*chosen == "create") return create_group(call, *stream, options);
   auto group = stream->group(call.words[3]);
   if (*chosen == "destroy") {
-    if (group) group->destroy();
-    return call.reply.integer(group ? 1 : 0);
+    if (!group) return call.reply.integer(0);
+    group->destroy();
+    call.notify(EventClass::stream, "xgroup-destroy", call.words[2]);
+    return call.reply.integer(1);
   }
   if (!group) return call.fail(no_such_group(call.words[2], call.words[3]));
   const BytesView word = call.words[4];
-  if (*chosen == "delconsumer") return call.reply.count(group->remove_consumer(word));
+  if (*chosen == "delconsumer") {
+    const bool existed = group->consumer(word).has_value();
+    call.reply.count(group->remove_consumer(word));
+    if (existed) call.notify(EventClass::stream, "xgroup-delconsumer", call.words[2]);
+    return;
+  }
   if (*chosen == "createconsumer") {
     const bool is_new = !group->consumer(word);
-    if (is_new) group->put(ConsumerGroup::Consumer{word, call.data.now_ms()});
+    if (is_new) meet_consumer(call, call.words[2], *group, word);
     return call.reply.integer(is_new ? 1 : 0);
   }
   const StreamId last = word == "$" ? stream->state().last : id_or_end(call, word);
   if (call.has_failed) return;
   group->set_progress({.last = last, .read = options.read});
+  call.notify(EventClass::stream, "xgroup-setid", call.words[2]);
   call.reply.ok();
 }
 

@@ -169,7 +169,7 @@ std::optional<std::vector<Stream::Entry>> read_stream(Invocation& call, const Re
                        : deliver_new(stream, *group, options, now_ms);
   // A read that finds nothing must not write, or it would wake the other waiting clients.
   if (!after && entries.empty()) return std::nullopt;
-  group->put(ConsumerGroup::Consumer{options.consumer, now_ms});
+  meet_consumer(call, key, *group, options.consumer);
   return entries;
 }
 

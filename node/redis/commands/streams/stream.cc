@@ -279,4 +279,10 @@ std::int64_t Stream::added_through(StreamId id) const {
   return added - kept + (id == first ? 1 : 0);
 }
 
+void meet_consumer(Invocation& call, BytesView key, ConsumerGroup& group, BytesView name) {
+  const bool is_new = call.effects->wants_events && !group.consumer(name);
+  group.put(ConsumerGroup::Consumer{name, call.data.now_ms()});
+  if (is_new) call.notify(EventClass::stream, "xgroup-createconsumer", key);
+}
+
 }  // namespace coterie::redis

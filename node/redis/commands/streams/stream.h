@@ -121,4 +121,7 @@ class Stream {
   Elements elements_;
 };
 
+/// Notes that a consumer of the stream at `key` is active now. Creates the consumer if it is new.
+void meet_consumer(Invocation& call, BytesView key, ConsumerGroup& group, BytesView name);
+
 }  // namespace coterie::redis

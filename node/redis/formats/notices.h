@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/codec.h"
+
+/// What commands publish at the owner: messages, and events on keys. The notices travel in
+/// Answer::published, so a run that is discarded publishes nothing.
+namespace coterie::redis {
+
+/// The classes of events. Each value is its letter in the setting notify-keyspace-events.
+enum class EventClass : char {
+  generic = 'g',
+  string = '$',
+  list = 'l',
+  set = 's',
+  hash = 'h',
+  sorted_set = 'z',
+  stream = 't',
+  expired = 'x',
+  flush = '!'  ///< all keys were deleted; no subscriber is told, as in Redis
+};
+
+struct Notice {
+  enum class Kind : std::uint8_t { message = 0, shard_message = 1, event = 2 };
+
+  Kind kind = Kind::message;
+  BytesView subject = {};  ///< the channel, or the key of an event
+  BytesView text = {};     ///< the message, or the name of an event
+  // Only events have the fields below.
+  EventClass event_class = EventClass::generic;
+  std::uint64_t at_ms = 0;       ///< the owner's wall-clock time
+  std::uint64_t expires_ms = 0;  ///< when the key now expires; 0 if it does not, or is gone
+
+  bool operator==(const Notice&) const = default;
+};
+
+void append_notice(Bytes& out, const Notice& notice);
+/// Returns nullopt at the end of the bytes, or if they are malformed.
+[[nodiscard]] std::optional<Notice> read_notice(ByteReader& reader);
+
+/// Checks a value of notify-keyspace-events, and returns it as CONFIG GET shows it.
+[[nodiscard]] std::optional<Bytes> normal_event_setting(BytesView letters);
+/// Returns true if this value of notify-keyspace-events turns the class on.
+[[nodiscard]] bool announces(BytesView setting, EventClass event_class);
+/// Returns true if this value of notify-keyspace-events turns any class on.
+[[nodiscard]] bool announces_any(BytesView setting);
+
+}  // namespace coterie::redis

@@ -1,0 +1,200 @@
+#include "node/redis/keyless/key_events.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/redis_limits.h"
+#include "node/redis/commands/server.h"
+#include "node/redis/formats/numbers.h"
+#include "node/redis/server/routing.h"
+
+namespace coterie::redis {
+namespace {
+
+/// A shard looks this much later than a key expires, so that events under way arrive first.
+constexpr std::uint64_t look_delay_ms = 20;
+constexpr std::uint64_t look_again_ms = 500;
+constexpr std::uint64_t doubt_ms = 2000;
+
+/// Estimates the memory for the expiry time of a key.
+std::size_t expiry_bytes(BytesView key) {
+  return 192 + 2 * key.size();
+}
+
+Bytes keyspace_channel(std::size_t database, BytesView key) {
+  return "__keyspace@" + std::to_string(database) + "__:" + Bytes(key);
+}
+
+Bytes keyevent_channel(std::size_t database, BytesView event) {
+  return "__keyevent@" + std::to_string(database) + "__:" + Bytes(event);
+}
+
+}  // namespace
+
+KeyEvents::KeyEvents(Context& context, std::shared_ptr<service::LocalClient> requests,
+                     std::shared_ptr<Broadcasts> broadcasts, Channels& channels)
+    : context_(context),
+      requests_(std::move(requests)),
+      broadcasts_(std::move(broadcasts)),
+      channels_(channels),
+      alarm_(context.clock, context.timers, [this] { look(); }) {
+  context_.publish = std::bind_front(&KeyEvents::send, this);
+  broadcasts_->listen(
+      [this](const Broadcasts::Message& message, Broadcasts::Counts&) { hear(message); });
+}
+
+bool KeyEvents::execute(const Command& command, Words words, Caller& caller, Done& /*done*/) {
+  if (!command.name.starts_with("flush") || !is_valid_flush(words) ||
+      !announces(context_.event_setting, EventClass::expired)) {
+    return false;
+  }
+  Bytes flush;
+  append_notice(flush, {.kind = Notice::Kind::event, .event_class = EventClass::flush});
+  const std::size_t databases = context_.database_names().size();
+  for (std::size_t number = 0; number < databases; ++number) {
+    if (command.name == "flushall" || number == caller.database) send_events(number, flush);
+  }
+  return false;
+}
+
+void KeyEvents::send(BucketId bucket, BytesView published) {
+  // To follow expiry times, the shards need all events.
+  const bool needs_all = announces(context_.event_setting, EventClass::expired);
+  Bytes events;
+  const auto send_gathered = [&] {
+    if (events.empty()) return;
+    const std::size_t databases = context_.database_names().size();
+    for (std::size_t number = 0; number < databases; ++number) {
+      const auto database = context_.database(number);
+      if (database && database->bucket == bucket)
+        return send_events(number, std::exchange(events, {}));
+    }
+  };
+  ByteReader reader(published);
+  while (const auto notice = read_notice(reader)) {
+    if (notice->kind != Notice::Kind::event) {
+      send_gathered();
+      const bool is_plain = notice->kind == Notice::Kind::message;
+      broadcasts_->send({is_plain ? Broadcasts::Topic::publish : Broadcasts::Topic::shard_publish,
+                         {Bytes(notice->subject), Bytes(notice->text)}});
+    } else if (needs_all || announces(context_.event_setting, notice->event_class)) {
+      append_notice(events, *notice);
+    }
+  }
+  send_gathered();
+}
+
+void KeyEvents::send_events(std::size_t database, Bytes events) {
+  broadcasts_->send({Broadcasts::Topic::key_events,
+                     {context_.event_setting, std::to_string(database), std::move(events)}});
+}
+
+void KeyEvents::hear(const Broadcasts::Message& message) {
+  const auto& words = message.words;
+  const bool has_events = message.topic == Broadcasts::Topic::key_events && words.size() == 3;
+  if (!has_events && (message.topic != Broadcasts::Topic::catalog_changed || words.empty())) return;
+  setting_ = words[0];
+  const bool follows = announces(setting_, EventClass::expired);
+  while (!follows && !expiries_.empty()) drop(Key(expiries_.begin()->first));
+  if (!has_events) return;
+  const auto database = static_cast<std::size_t>(read_integer(words[1]).value_or(0));
+  ByteReader reader(words[2]);
+  while (const auto event = read_notice(reader)) {
+    const Key key(database, event->subject);
+    if (follows) follow(key, *event);
+    if (announces(setting_, event->event_class)) deliver(key, event->text);
+  }
+}
+
+void KeyEvents::deliver(const Key& key, BytesView event) {
+  if (setting_.contains('K')) channels_.deliver(keyspace_channel(key.first, key.second), event);
+  if (setting_.contains('E')) channels_.deliver(keyevent_channel(key.first, event), key.second);
+}
+
+void KeyEvents::follow(const Key& key, const Notice& event) {
+  if (event.event_class == EventClass::flush) {
+    for (auto at = expiries_.lower_bound({key.first, ""});
+         at != expiries_.end() && at->first.first == key.first;) {
+      drop(Key(at++->first));
+    }
+    return;
+  }
+  if (const auto known = expiries_.find(key); known != expiries_.end()) {
+    if (known->second.expires_ms == event.expires_ms) return;
+    // The command has come after the expiry, and so it has made the key anew.
+    if (known->second.expires_ms <= event.at_ms) deliver(key, "expired");
+    drop(key);
+  }
+  if (event.expires_ms != 0) expect(key, {event.expires_ms, event.expires_ms + look_delay_ms});
+}
+
+void KeyEvents::expect(const Key& key, Expiry expiry) {
+  if (bytes_ + expiry_bytes(key.second) > limits::redis_expiry_bytes_a_shard) return;
+  bytes_ += expiry_bytes(key.second);
+  expiries_.emplace(key, expiry);
+  const auto added = due_.emplace(expiry.look_ms, key).first;
+  if (added == due_.begin()) alarm_.set(Instant());
+}
+
+void KeyEvents::drop(const Key& key) {
+  const auto found = expiries_.find(key);
+  due_.erase({found->second.look_ms, key});
+  bytes_ -= expiry_bytes(key.second);
+  expiries_.erase(found);
+}
+
+void KeyEvents::look() {
+  const std::uint64_t now = now_ms();
+  for (std::size_t turn = 0; !due_.empty() && looking_ < limits::redis_expiry_looks; ++turn) {
+    const std::uint64_t look_ms = due_.begin()->first;
+    if (look_ms > now || turn == limits::redis_batch_commands) {
+      // The wall clock may be set, so do not sleep for long.
+      const auto wait_ms = std::min(std::max(look_ms, now) - now, look_again_ms);
+      return alarm_.set(context_.clock.now() + std::chrono::milliseconds(wait_ms));
+    }
+    const Key key = std::move(due_.extract(due_.begin()).value().second);
+    const auto database = context_.database(key.first);
+    const bool is_heard = channels_.is_heard(keyspace_channel(key.first, key.second)) ||
+                          channels_.is_heard(keyevent_channel(key.first, "expired"));
+    if (!database || !is_heard) {
+      drop(key);
+      continue;
+    }
+    ++looking_;
+    requests_->apply(call_for(context_, *database, database->partition_key(key.second),
+                              {.only_reads = true, .commands = {{"pexpiretime", key.second}}}),
+                     [this, key, expires_ms = expiries_.at(key).expires_ms](
+                         const Result<wire::ApplyReply>& reply) {
+                       --looking_;
+                       alarm_.set(Instant());
+                       on_looked(key, expires_ms, answer_in(reply));
+                     });
+  }
+}
+
+void KeyEvents::on_looked(const Key& key, std::uint64_t expires_ms, const Result<Answer>& answer) {
+  const auto known = expiries_.find(key);
+  if (known == expiries_.end() || known->second.expires_ms != expires_ms) return;
+  const bool was_in_doubt = known->second.is_in_doubt;
+  drop(key);
+  if (!answer) return expect(key, {expires_ms, now_ms() + look_again_ms});
+  const std::int64_t found = integer_in(answer->reply);
+  if (found == -2) return deliver(key, "expired");
+  // An event that is still under way will show whether the key was prolonged or made anew.
+  if (!was_in_doubt && std::cmp_not_equal(found, expires_ms)) {
+    return expect(key, {expires_ms, now_ms() + doubt_ms, true});
+  }
+  if (found <= 0) return;
+  // The owner's clock is behind, or an event was lost.
+  const auto later_ms = static_cast<std::uint64_t>(found);
+  expect(key, {later_ms, std::max(later_ms + look_delay_ms, now_ms() + look_again_ms)});
+}
+
+std::uint64_t KeyEvents::now_ms() const {
+  const std::chrono::milliseconds now = context_.clock.wall_now().time_since_epoch();
+  return static_cast<std::uint64_t>(now.count());
+}
+
+}  // namespace coterie::redis

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "node/common/alarm.h"
+#include "node/redis/formats/notices.h"
+#include "node/redis/formats/request.h"
+#include "node/redis/keyless/channels.h"
+
+namespace coterie::redis {
+
+/// Sends what commands have published at their owners, and delivers keyspace notifications.
+///
+/// An owner removes an expired key only when its register is next used, and tells nobody. So each
+/// shard notes the expiry times in the events that it hears. When a time has come, the shard asks
+/// the owner whether the key is gone, and tells its own subscribers. That needs no special node,
+/// and no subscriber hears an event twice.
+class KeyEvents final : public Extension {
+ public:
+  KeyEvents(Context& context, std::shared_ptr<service::LocalClient> requests,
+            std::shared_ptr<Broadcasts> broadcasts, Channels& channels);
+
+  /// Serves no command, but takes note of FLUSHDB and FLUSHALL.
+  bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
+
+ private:
+  using Key = std::pair<std::size_t, Bytes>;  // the number of the database, and the Redis key
+  struct Expiry {
+    std::uint64_t expires_ms = 0;
+    std::uint64_t look_ms = 0;  // when to ask the owner
+    bool is_in_doubt = false;   // whether the owner has named another time
+  };
+
+  void send(BucketId bucket, BytesView published);
+  void send_events(std::size_t database, Bytes events);
+  void hear(const Broadcasts::Message& message);
+  void deliver(const Key& key, BytesView event);
+  void follow(const Key& key, const Notice& event);
+  void expect(const Key& key, Expiry expiry);
+  void drop(const Key& key);
+  void look();
+  void on_looked(const Key& key, std::uint64_t expires_ms, const Result<Answer>& answer);
+  [[nodiscard]] std::uint64_t now_ms() const;
+
+  Context& context_;
+  std::shared_ptr<service::LocalClient> requests_;
+  std::shared_ptr<Broadcasts> broadcasts_;
+  Channels& channels_;
+  Bytes setting_;  // notify-keyspace-events, according to the latest broadcast
+  std::map<Key, Expiry> expiries_;
+  std::set<std::pair<std::uint64_t, Key>> due_;  // by `look_ms`; without the running looks
+  std::size_t bytes_ = 0;
+  std::size_t looking_ = 0;
+  Alarm alarm_;
+};
+
+}  // namespace coterie::redis
