@@ -12,6 +12,8 @@ import sys
 import tempfile
 import unittest
 
+import redis
+
 from cluster import ADMIN, BUILD, COTERIE, run
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
@@ -44,6 +46,9 @@ class Local(unittest.TestCase):
         nodes = self.local("start --nodes 5 --free-ports")
         self.assertEqual(running(nodes), [1, 2, 3, 4, 5])
         self.ask(nodes[4], "put", "greeting", "hello")
+        for number in (0, 1, 15):
+            with redis.from_url(f"redis://{nodes[0]['addresses']['redis']}/{number}") as database:
+                self.assertEqual(database.incr("visits"), 1)
         self.assertEqual(self.local("start"), nodes)
         self.assertIn("has 5 nodes", self.local("start --nodes 3", 1))
         self.assertIn("no node 6", self.local("kill 6", 2))

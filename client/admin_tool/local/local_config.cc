@@ -31,6 +31,10 @@ constexpr std::size_t ports_between_nodes = 10;
 constexpr std::size_t free_port_least = 10'000;
 constexpr std::size_t free_port_most = 32'767;
 constexpr int free_port_tries = 1000;
+// Programs expect the 16 databases of a Redis server. FLUSHALL reads each partition for each
+// database, so a local cluster has fewer partitions than the default.
+constexpr int local_databases = 16;
+constexpr int local_partitions = 128;
 
 constexpr std::array local_doors{
     std::pair{"client", &LocalConfig::client}, std::pair{"peer", &LocalConfig::peer},
@@ -150,12 +154,20 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
     file << name << " = " << toml::value((config.*door).text()) << "\n";
   }
   if (config.redis) file << "\n[redis]\nlisten = " << toml::value(config.redis->text()) << "\n";
+  // A node that is added later learns the buckets and their numbers from the cluster.
+  const bool is_initial = !config.initial_members.empty();
+  toml::array databases{"redis"};
+  for (int i = 1; i < local_databases; ++i) databases.push_back("redis-" + std::to_string(i));
+  if (config.redis && is_initial) file << "databases = " << databases << "\n";
   file << "\n[cluster]\nname = " << toml::value(config.cluster) << "\n";
-  if (!config.initial_members.empty()) {
+  if (is_initial) {
     toml::array members;
     for (const auto& member : config.initial_members) members.push_back(member);
-    file << "initial_members = " << members << "\n\n[[bucket]]\nname = 'default'\n\n"
-         << "[[bucket]]\nname = 'redis'\nkind = 'linearizable'\n";
+    file << "initial_members = " << members << "\npartitions = " << local_partitions << "\n"
+         << "\n[[bucket]]\nname = 'default'\n";
+    for (const toml::node& name : databases) {
+      file << "\n[[bucket]]\nname = " << *name.as_string() << "\nkind = 'linearizable'\n";
+    }
   }
   if (!file.flush()) return fail(ErrorCode::io, "cannot write " + path.string());
   return {};
