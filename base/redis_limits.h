@@ -137,4 +137,28 @@ inline constexpr std::size_t redis_walks = 32;
 /// The maximum number of command names in one COMMAND INFO or COMMAND DOCS.
 inline constexpr std::size_t redis_described_commands = 1000;
 
+// Limits for the commands that watch a node.
+
+/// The number of commands that a node keeps for SLOWLOG.
+inline constexpr std::size_t redis_slow_commands = 128;
+/// SLOWLOG shows this many words of a command, and this many bytes of a word.
+inline constexpr std::size_t redis_slow_words = 32;
+inline constexpr std::size_t redis_slow_word_bytes = 128;
+/// MONITOR shows this many words of a command, and this many bytes of a word.
+inline constexpr std::size_t redis_monitor_words = 256;
+inline constexpr std::size_t redis_monitor_word_bytes = 1024;
+/// If more bytes of MONITOR lines than this wait for a shard, it disconnects its monitors.
+inline constexpr std::size_t redis_monitor_bytes = 16U << 20;
+/// How long INFO, CLIENT LIST and CLIENT KILL wait for the other shards of their node.
+inline constexpr auto redis_shards_patience = std::chrono::seconds(10);
+/// INFO reads two pages of this many records in a partition, and estimates the keys of the rest.
+inline constexpr std::size_t redis_census_records = 256;
+/// How long INFO waits for a new count of keys if it names the section, and if it does not.
+inline constexpr auto redis_census_patience = std::chrono::seconds(5);
+inline constexpr auto redis_census_short_patience = std::chrono::milliseconds(100);
+/// After a count, the node rests for this many times as long. An INFO that names the section ends
+/// the rest if the count took less than redis_census_quick.
+inline constexpr unsigned redis_census_rest = 10;
+inline constexpr auto redis_census_quick = std::chrono::seconds(1);
+
 }  // namespace coterie::limits

@@ -55,6 +55,8 @@ struct Config {
     // The Redis buckets in which all keys share one partition key.
     std::vector<std::string> atomic;
     bool ordered_pipelines = true;
+    // If true, cluster clients see every node as a master. If false, they see only one master.
+    bool route_to_owners = false;
   } redis;
   struct Admin {
     // Additional host names that a request to the admin door may use, such as "node1.example.org"

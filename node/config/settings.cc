@@ -181,6 +181,14 @@ void add_redis(std::vector<Setting>& out) {
        set_with(
            truth, [](Config & c) -> auto& { return c.redis.ordered_pipelines; }),
        [](const Config& c) { return c.redis.ordered_pipelines ? "true" : "false"; }});
+  out.push_back(
+      {"redis", "route_to_owners", "",
+       "Whether clients of Redis Cluster see every node as a master, and send each key to one of "
+       "its owners. This saves a step between nodes, but their scans return each key once for "
+       "each node. Write the same value on every node.",
+       set_with(
+           truth, [](Config & c) -> auto& { return c.redis.route_to_owners; }),
+       [](const Config& c) { return std::string(c.redis.route_to_owners ? "true" : "false"); }});
 }
 
 void add_admin(std::vector<Setting>& out) {

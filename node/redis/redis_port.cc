@@ -19,6 +19,7 @@ struct PortState {
   Config config;
   accounts::Accounts* accounts = nullptr;
   MakeExtensions make_extensions = extensions_of_node();
+  std::shared_ptr<Observers> observers = std::make_shared<Observers>();
   InterimChoices interim;
   Adoption::Propose propose;
 };
@@ -59,6 +60,7 @@ std::unique_ptr<PortServer> make_server(PortState& state, const Port::Parts& par
                   .accounts = state.accounts,
                   .mailbox = parts.mailbox};
   context.interim_choice = [&state](BucketId bucket) { return state.interim.of(bucket); };
+  context.observers = state.observers;
   auto server = std::make_unique<Server>(
       std::move(context), std::move(requests), parts.streams,
       [&](Context& kept) { return state.make_extensions(kept, shard, parts.mailbox); });

@@ -43,6 +43,7 @@ foreach name, suites : {
     'redis_port': ['process'],
     'redis_layout': ['process'],
     'moving': ['process'],
+    'redis_tools': ['process', 'tsan'],
     'growth': ['process'],
     'daily': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],

@@ -8,7 +8,7 @@ import unittest
 import redis
 
 from cluster import COTERIE, PATIENCE, run, wait_until
-from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, SETTINGS, RedisCluster
 
 
 def library(body):
@@ -18,7 +18,8 @@ def library(body):
 class Served(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(RedisCluster(shards=2))
+        settings = SETTINGS + "route_to_owners = true\n"
+        cls.cluster = cls.enterClassContext(RedisCluster(shards=2, settings=settings))
         cls.cluster.start()
         for port in cls.cluster.redis_ports:
             with redis.Redis("127.0.0.1", port) as client:

@@ -76,7 +76,7 @@ ARROWS = {
     "node/redis/commands/geo": (*RING, "node/redis/commands", "node/redis/formats"),
     "node/redis/commands/streams": (*RING, "node/redis/commands", "node/redis/formats"),
     "node/redis/formats": (*RING, "storage/records", "node/registers"),
-    "node/redis/keyless": REDIS,
+    "node/redis/keyless": (*REDIS, "base/env/posix", "node/service/activity"),
     "node/redis/lua": (*BASE, "ring/redis", "ring/redis/dump", "node/redis/commands",
                        "node/redis/formats"),
     "node/redis/server": REDIS,

@@ -139,7 +139,9 @@ void check_cpu_balance(const Examination& cluster, const std::vector<Burden>& bu
   } else if (asked > owned * uneven_factor) {
     finding.code = "uneven_clients";
     finding.text += "; the busy node gets " + percent_of(asked) + " of all requests";
-    finding.remedy = "Spread the clients over all nodes. Redis clients do so in cluster mode.";
+    finding.remedy =
+        "Spread the clients over all nodes. Redis clients do so in cluster mode, if the nodes have "
+        "the setting redis.route_to_owners.";
     finding.commands.clear();
   }
   out.findings.push_back(std::move(finding));

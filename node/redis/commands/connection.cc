@@ -35,7 +35,7 @@ Group connection_commands() {
               .arity = -2,
               .flags = fast | noscript,
               .keys = {},
-              .help = "Names or describes this connection."},
+              .help = "Names this connection; lists or closes those of this node."},
       Command{.name = "reset",
               .arity = 1,
               .flags = fast | noscript,

@@ -41,7 +41,9 @@ KeyPage page_of_keys(Keyspace& data, const KeySearch& search) {
     if (size == size_before) ++at;
     if (!value) continue;
     bytes += key.size() + value->text.size();
-    if (search.wants(key, value->type)) page.found.push_back(std::move(key));
+    const bool is_wanted =
+        search.type == expiring_type ? value->expires_ms != 0 : search.wants(key, value->type);
+    if (is_wanted) page.found.push_back(std::move(key));
   }
   return page;
 }
@@ -156,6 +158,9 @@ Group server_commands() {
       row("flushall", -1, write | noscript, "Deletes all keys of all databases."),
       row("time", 1, fast, "Returns the time in seconds and microseconds.", tell_time),
       row("info", -1, noscript, "Returns facts about this node."),
+      row("role", 1, fast | noscript, "Answers master, because every node takes writes."),
+      row("slowlog", -2, admin | noscript, "Shows this node's slow commands: GET, LEN, RESET."),
+      row("monitor", 1, admin | noscript, "Shows each command that this node receives."),
       row("config", -2, admin | noscript,
           "GET returns the settings that clients of Redis ask for."),
       row("acl", -2, admin | noscript,

@@ -17,6 +17,9 @@ inline constexpr unsigned register_cursor_bits = 21;
 
 inline constexpr BytesView too_many_keys = "ERR there are too many keys for one answer; use SCAN";
 
+/// With this TYPE, the SCAN of a register returns the keys that expire. INFO uses it.
+inline constexpr BytesView expiring_type = "with expiry";
+
 /// The arguments of SCAN.
 struct KeySearch {
   std::uint64_t cursor = 0;

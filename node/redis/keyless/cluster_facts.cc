@@ -1,9 +1,12 @@
 // The CLUSTER command, which describes the ring in the terms that Redis Cluster clients understand.
-// Every node appears as a master without replicas, because these clients allow only one role per
-// node.
+//
+// These clients send SCAN, KEYS and DBSIZE to every master, and a node cannot tell them from the
+// clients that ask only one node. So the node that is asked appears as the only master, and the
+// others as its replicas. With redis.route_to_owners, every node is a master without replicas.
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "node/redis/commands/subcommands.h"
@@ -24,7 +27,18 @@ struct SlotRange {
 struct SlotMap {
   std::map<NodeId, Address> nodes;  // the live members that serve Redis
   std::vector<SlotRange> ranges;
+  std::optional<NodeId> only_master;
 
+  [[nodiscard]] bool is_master(NodeId node) const { return only_master.value_or(node) == node; }
+  [[nodiscard]] std::size_t masters() const { return only_master ? 1 : nodes.size(); }
+  /// Returns `master`, followed by its replicas.
+  [[nodiscard]] std::vector<NodeId> group_of(NodeId master) const {
+    std::vector out{master};
+    for (const auto& [node, address] : nodes) {
+      if (!is_master(node)) out.push_back(node);
+    }
+    return out;
+  }
   [[nodiscard]] std::vector<SlotRange> ranges_of(NodeId node) const {
     auto out = ranges;
     std::erase_if(out, [node](const SlotRange& range) { return range.master != node; });
@@ -37,9 +51,9 @@ Bytes cluster_name_of(NodeId node) {
   return to_hex(node) + "00000000";
 }
 
-/// Assigns a master to each Redis Cluster hash slot. The master is the slot's first live owner,
-/// because that node coordinates its writes. If no owner accepts Redis clients, another node is
-/// chosen and forwards the commands.
+/// Assigns a master to each Redis Cluster hash slot. With redis.route_to_owners, it is the slot's
+/// first live owner, because that node coordinates its writes. If no owner accepts Redis clients,
+/// another node is chosen and forwards the commands.
 SlotMap map_slots(const Context& context, const Caller& caller) {
   const Epoch& epoch = *context.view().epoch;
   SlotMap out;
@@ -47,6 +61,11 @@ SlotMap map_slots(const Context& context, const Caller& caller) {
   for (const PeerView& peer : context.view().peers) {
     if (peer.liveness != wire::Liveness::alive || peer.meta.redis.port == 0) continue;
     if (epoch.member(peer.node) != nullptr) out.nodes[peer.node] = peer.meta.redis;
+  }
+  if (!context.config.redis.route_to_owners) {
+    out.only_master = context.self;
+    out.ranges.push_back({.first = 0, .last = cluster_slots - 1, .master = context.self});
+    return out;
   }
   const std::uint32_t width = cluster_slots / epoch.partitions();
   for (std::uint32_t partition = 0; partition < epoch.partitions(); ++partition) {
@@ -65,14 +84,17 @@ SlotMap map_slots(const Context& context, const Caller& caller) {
 void write_slots(const SlotMap& slots, Reply& reply) {
   reply.array(slots.ranges.size());
   for (const SlotRange& range : slots.ranges) {
-    reply.array(3);
+    const std::vector<NodeId> group = slots.group_of(range.master);
+    reply.array(2 + group.size());
     reply.integer(range.first);
     reply.integer(range.last);
-    reply.array(4);
-    reply.bulk(slots.nodes.at(range.master).host);
-    reply.integer(slots.nodes.at(range.master).port);
-    reply.bulk(cluster_name_of(range.master));
-    reply.map(0);
+    for (const NodeId node : group) {
+      reply.array(4);
+      reply.bulk(slots.nodes.at(node).host);
+      reply.integer(slots.nodes.at(node).port);
+      reply.bulk(cluster_name_of(node));
+      reply.map(0);
+    }
   }
 }
 
@@ -81,24 +103,29 @@ void write_shards(const SlotMap& slots, Reply& reply) {
     reply.bulk(name);
     return reply;
   };
-  reply.array(slots.nodes.size());
-  for (const auto& [node, address] : slots.nodes) {
-    const auto ranges = slots.ranges_of(node);
+  reply.array(slots.masters());
+  for (const auto& [master, unused] : slots.nodes) {
+    if (!slots.is_master(master)) continue;
+    const auto ranges = slots.ranges_of(master);
     reply.map(2);
     field("slots").array(2 * ranges.size());
     for (const SlotRange& range : ranges) {
       reply.integer(range.first);
       reply.integer(range.last);
     }
-    field("nodes").array(1);
-    reply.map(7);
-    field("id").bulk(cluster_name_of(node));
-    field("port").integer(address.port);
-    field("ip").bulk(address.host);
-    field("endpoint").bulk(address.host);
-    field("role").bulk("master");
-    field("replication-offset").integer(0);
-    field("health").bulk("online");
+    const std::vector<NodeId> group = slots.group_of(master);
+    field("nodes").array(group.size());
+    for (const NodeId node : group) {
+      const Address& address = slots.nodes.at(node);
+      reply.map(7);
+      field("id").bulk(cluster_name_of(node));
+      field("port").integer(address.port);
+      field("ip").bulk(address.host);
+      field("endpoint").bulk(address.host);
+      field("role").bulk(node == master ? "master" : "replica");
+      field("replication-offset").integer(0);
+      field("health").bulk("online");
+    }
   }
 }
 
@@ -106,8 +133,9 @@ Bytes nodes_text(const SlotMap& slots, NodeId self, const Bytes& epoch) {
   Bytes text;
   for (const auto& [node, address] : slots.nodes) {
     text += cluster_name_of(node) + " " + address.host + ":" + std::to_string(address.port);
-    text += node == self ? "@0 myself,master" : "@0 master";
-    text += " - 0 0 " + epoch + " connected";
+    text += node == self ? "@0 myself," : "@0 ";
+    text += slots.is_master(node) ? "master -" : "slave " + cluster_name_of(self);
+    text += " 0 0 " + epoch + " connected";
     for (const SlotRange& range : slots.ranges_of(node)) {
       text += " " + std::to_string(range.first) + "-" + std::to_string(range.last);
     }
@@ -138,7 +166,7 @@ void describe_cluster(const Command& command, Words words, const Context& contex
   // they need are available.
   reply.bulk(line("state", "ok") + line("slots_assigned", std::to_string(cluster_slots)) +
              line("known_nodes", std::to_string(context.view().epoch->members().size())) +
-             line("size", std::to_string(slots.nodes.size())) + line("current_epoch", epoch) +
+             line("size", std::to_string(slots.masters())) + line("current_epoch", epoch) +
              line("my_epoch", epoch));
 }
 

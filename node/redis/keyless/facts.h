@@ -8,17 +8,15 @@ namespace coterie::redis {
 /// All of them reply synchronously.
 class Facts final : public Extension {
  public:
-  explicit Facts(Context& context) : context_(context), started_(context.clock.now()) {}
+  explicit Facts(Context& context) : context_(context) {}
 
   bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
 
  private:
-  void info(Words sections, const Caller& caller, Reply& reply) const;
   void config(const Command& command, Words words, Reply& reply) const;
   void wait(Words words, const Caller& caller, Reply& reply) const;
 
   Context& context_;
-  Instant started_;
 };
 
 /// Implements the Redis command COMMAND. Defined in command_facts.cc.

@@ -38,6 +38,9 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     Purpose purpose{};
     Database database = {};
     KeySearch search = {};
+    /// Only for Purpose::count: reads two pages of `search.count` records, estimates the rest of
+    /// the partition, and also counts the keys that expire.
+    bool is_sample = false;
   };
   struct Outcome {
     std::vector<Bytes> keys;
@@ -45,8 +48,9 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     /// The number of keys visited, whether or not they match the search. For SCAN (Purpose::page),
     /// it is only an estimate of the work done.
     std::size_t seen = 0;
-    std::uint64_t next = 0;  ///< the cursor at which SCAN continues; 0 at the partition's end
-    Bytes failure;           ///< the error that ended the walk, in RESP; empty on success
+    std::size_t expiring = 0;  ///< only for a sample: how many of the keys expire
+    std::uint64_t next = 0;    ///< the cursor at which SCAN continues; 0 at the partition's end
+    Bytes failure;             ///< the error that ended the walk, in RESP; empty on success
 
     [[nodiscard]] bool is_too_large() const;
   };
@@ -71,15 +75,26 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
     Bytes key = {};
     Type type = Type::string;
     Bytes context = {};
+    bool expires = false;
+  };
+  struct Sample {
+    unsigned pages = 0;
+    std::optional<std::uint64_t> stretch;  // where the last page ended
+    double share = 1;                      // the part of the partition that was read
+    // The keys of large registers. Such registers are too rare to say anything about the rest.
+    std::size_t large_keys = 0;
+    std::size_t large_expiring = 0;
   };
 
   void go_on();
   [[nodiscard]] bool stops_before(std::uint64_t stretch) const;
   void read_page();
   void on_page(const wire::ScanReply& page);
+  void plan_sample(Token reached);
   void visit();
   void list_register(std::uint64_t cursor);
-  void call_register(std::vector<BytesView> words);
+  void call_register(std::vector<std::vector<BytesView>> commands);
+  void add_to_sample(std::size_t keys, BytesView expiring_page);
   void on_register(const wire::ApplyReply& applied);
   void on_erased(const wire::PutReply& /*reply*/) { go_on(); }
   void keep(BytesView key);
@@ -96,6 +111,7 @@ class PartitionWalk : public std::enable_shared_from_this<PartitionWalk> {
   std::size_t page_records_ = 0;
   std::deque<Sight> ahead_;
   Sight current_;
+  Sample sample_;
   Outcome outcome_;
 };
 

@@ -40,6 +40,7 @@ Access::Access(Context& context, Caller& caller)
 
 void Access::on_user_changed() {
   caller_.user = visitor_.is_logged_in() ? visitor_.user()->name : "default";
+  caller_.account = visitor_.user();
   permits_database_.reset();
 }
 
@@ -77,6 +78,13 @@ BytesView Access::objection(const Command& command, Words words) {
   const accounts::User* user = visitor_.user();
   if (user == nullptr) return "NOAUTH Authentication required.";
   if (permits() == nullptr) return {};
+  if (name == "monitor" || (name == "client" && is_word(words[1], "kill")) ||
+      (name == "slowlog" && is_word(words[1], "reset"))) {
+    return "NOPERM this command needs the role admin for the cluster";
+  }
+  if (name == "slowlog" && !user->may({.role = accounts::Role::monitor})) {
+    return "NOPERM this command needs the role monitor";
+  }
   const auto may_erase = [user](const std::string& bucket) {
     return bucket.empty() || user->may({accounts::Role::write, accounts::Scope::bucket, bucket});
   };

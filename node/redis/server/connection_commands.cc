@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <string>
 #include <utility>
 
@@ -132,21 +131,6 @@ void client_setinfo(Call& call) {
   if (set_label(call, label, call.words[3], Bytes(option))) call.reply.ok();
 }
 
-void client_info(Call& call) {
-  const Caller& caller = call.caller;
-  const auto age =
-      std::chrono::floor<std::chrono::seconds>(call.context.clock.now() - caller.since);
-  // Some fields are always 0. They are included because clients expect them.
-  call.reply.bulk("id=" + std::to_string(caller.id) + " addr=" + caller.from.text() +
-                  " laddr=" + caller.to.text() + " fd=0 name=" + caller.name +
-                  " age=" + std::to_string(age.count()) + " idle=0 flags=N db=" +
-                  std::to_string(caller.database) + " sub=" + std::to_string(caller.subscriptions) +
-                  " psub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 tot-mem=0 "
-                  "cmd=client user=" +
-                  caller.user + " resp=" + std::to_string(std::to_underlying(caller.version)) +
-                  " lib-name=" + caller.library + " lib-ver=" + caller.library_version + "\n");
-}
-
 /// Handles CLIENT NO-EVICT and CLIENT NO-TOUCH. They have no effect, because keys are never
 /// evicted.
 void client_switch(Call& call) {
@@ -158,7 +142,7 @@ void client_help(Call& call);
 
 struct Row {
   BytesView name;
-  void (*run)(Call&);
+  void (*run)(Call&);  // null if run_for_operators() executes the command
   std::size_t words = 0;
   BytesView help = {};
 };
@@ -168,8 +152,9 @@ constexpr std::array client_rows = {
     Row{"getname", client_getname, 2, "GETNAME: returns the name of this connection."},
     Row{"setname", client_setname, 3, "SETNAME <name>: names this connection."},
     Row{"setinfo", client_setinfo, 4, "SETINFO LIB-NAME|LIB-VER <text>: names the library."},
-    Row{"info", client_info, 2, "INFO: describes this connection."},
-    Row{"list", client_info, 2, "LIST: describes this connection, and no others."},
+    Row{"info", nullptr, 0, "INFO: describes this connection."},
+    Row{"list", nullptr, 0, "LIST [TYPE <type> | ID <id> ...]: describes this node's connections."},
+    Row{"kill", nullptr, 0, "KILL ID|ADDR|LADDR|USER|TYPE|SKIPME <value> ...: closes connections."},
     Row{"no-evict", client_switch, 3, "NO-EVICT ON|OFF: has no effect."},
     Row{"no-touch", client_switch, 3, "NO-TOUCH ON|OFF: has no effect."},
     Row{"help", client_help, 2, "HELP: returns this text."},
@@ -198,6 +183,11 @@ constexpr std::array rows = {Row{"ping", ping}, Row{"echo", echo},   Row{"select
 
 std::optional<Bytes> run_on_connection(const Context& context, Caller& caller,
                                        const Command& command, Words words) {
+  const auto is_for_operators = [words](const auto& row) {
+    return row.run == nullptr && is_word(words[1], row.name);
+  };
+  if (command.name == "client" && std::ranges::any_of(on_connection::client_rows, is_for_operators))
+    return std::nullopt;
   for (const auto& row : on_connection::rows) {
     if (row.name != command.name) continue;
     on_connection::Call call{context, caller, words, Reply(caller.version)};

@@ -26,9 +26,13 @@ class Mailbox;
 }
 namespace coterie::accounts {
 class Accounts;
-}
+struct User;
+}  // namespace coterie::accounts
 
 namespace coterie::redis {
+
+class Observer;
+struct Observers;
 
 /// A callback that receives a command's reply, encoded in RESP.
 using Done = std::move_only_function<void(Bytes answer)>;
@@ -54,6 +58,12 @@ struct Caller {
   Bytes library_version = {};
   Bytes certificate_user = {};
   Bytes user = "default";
+  /// The user's account. Null if accounts are off, or before the login. Do not keep the pointer.
+  const accounts::User* account = nullptr;
+  const Command* last_command = nullptr;
+  Instant last_used = {};
+  std::size_t queued = 0;  ///< the number of commands since MULTI
+  bool is_monitor = false;
 };
 
 /// The bucket that a Redis database number maps to.
@@ -83,6 +93,9 @@ struct alignas(64) Counters {
   /// on the time to finish sending a command.
   std::atomic<std::uint64_t> cut_off = 0;
   std::atomic<std::uint64_t> commands = 0;
+  std::atomic<std::uint64_t> errors = 0;
+  std::atomic<std::uint64_t> hits = 0;
+  std::atomic<std::uint64_t> misses = 0;
   std::atomic<std::uint64_t> bytes_in = 0;
   std::atomic<std::uint64_t> bytes_out = 0;
 };
@@ -110,6 +123,8 @@ struct Context {
   std::function<std::optional<Choice>(BucketId)> interim_choice = [](BucketId) {
     return std::optional<Choice>();
   };
+  std::shared_ptr<Observers> observers = {};  ///< may be null if the node has only one shard
+  Observer* observer = nullptr;               ///< this shard's observer; the Server sets it
 
   [[nodiscard]] Counters& own_counters() const { return counters[shard.value]; }
   /// Looks up a Redis database by number. If its bucket is missing or unsuitable, the error message

@@ -3,6 +3,7 @@
 #include "node/redis/keyless/catalog_copy.h"
 #include "node/redis/keyless/channels.h"
 #include "node/redis/keyless/facts.h"
+#include "node/redis/keyless/info.h"
 #include "node/redis/keyless/key_events.h"
 #include "node/redis/keyless/known_scripts.h"
 #include "node/redis/keyless/whole_database.h"
@@ -11,8 +12,9 @@
 namespace coterie::redis {
 
 MakeExtensions extensions_of_node() {
-  return [shards = std::make_shared<Broadcasts::Shards>()](
-             Context& context, Shard& shard, const std::shared_ptr<Mailbox>& mailbox) {
+  return [shards = std::make_shared<Broadcasts::Shards>(),
+          counts = std::make_shared<Census::Shared>()](Context& context, Shard& shard,
+                                                       const std::shared_ptr<Mailbox>& mailbox) {
     const auto broadcasts = std::make_shared<Broadcasts>(context, shard.calls(), shards);
     broadcasts->join(mailbox);
     shard.set_broadcast_handler(std::bind_front(&Broadcasts::on_frame, broadcasts.get()));
@@ -27,6 +29,7 @@ MakeExtensions extensions_of_node() {
     out.push_back(std::move(catalog));
     out.push_back(std::make_unique<WholeDatabase>(context));
     out.push_back(std::make_unique<Facts>(context));
+    out.push_back(std::make_unique<Info>(context, counts));
     return out;
   };
 }

@@ -22,6 +22,7 @@ Server::Server(Context context, std::unique_ptr<service::LocalClient> requests,
       requests_(std::move(requests)),
       streams_(streams),
       waits_(*requests_),
+      observer_(std::make_shared<Observer>(context_, observed_clients())),
       session_parts_{.context = context_,
                      .waits = waits_,
                      .extensions = extensions_,
@@ -37,8 +38,24 @@ Server::Server(Context context, std::unique_ptr<service::LocalClient> requests,
       silence_alarm_(context_.clock, context_.timers, [this] { close_silent(); }),
       review_alarm_(context_.clock, context_.timers, [this] { review_users(); }) {
   context_.push = [this](ConnectionId id, BytesView bytes) { push(id, bytes); };
+  context_.observer = observer_.get();
+  observer_->join();
   extensions_ = make_extensions(context_);
   if (context_.accounts != nullptr) review_users();
+}
+
+Observer::Clients Server::observed_clients() {
+  const auto list = [this] {
+    std::vector<ClientState> out;
+    for (const auto& [id, connection] : connections_) {
+      if (connection.session == nullptr) continue;
+      out.push_back(connection.session->state(streams_.queued_bytes(id)));
+    }
+    return out;
+  };
+  return {.list = list,
+          .close = [this](ConnectionId id) { dismiss(id, *find(id)); },
+          .stop = [this](ConnectionId id) { find(id)->session->stop(); }};
 }
 
 Server::Connection* Server::find(ConnectionId id) {
@@ -214,11 +231,14 @@ void Server::close_silent() {
 void Server::review_users() {
   review_alarm_.set(context_.clock.now() + limits::accounts_look);
   for (auto& [id, connection] : connections_) {
-    if (connection.session == nullptr || connection.session->may_go_on()) continue;
-    flush(id, *connection.session);
-    close_connection(id, connection);
-    count_memory(id, connection);
+    if (connection.session != nullptr && !connection.session->may_go_on()) dismiss(id, connection);
   }
+}
+
+void Server::dismiss(ConnectionId id, Connection& connection) {
+  flush(id, *connection.session);
+  close_connection(id, connection);
+  count_memory(id, connection);
 }
 
 void Server::drain() {

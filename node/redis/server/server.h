@@ -68,11 +68,15 @@ class Server final : public PortServer {
   /// limit.
   [[nodiscard]] bool count_early_bytes(ConnectionId id, Session& session, std::size_t bytes);
   void close_connection(ConnectionId id, Connection& connection);
+  /// Sends the replies that are ready and closes the connection. Its session must not be running.
+  void dismiss(ConnectionId id, Connection& connection);
+  [[nodiscard]] Observer::Clients observed_clients();
 
   Context context_;
   std::unique_ptr<service::LocalClient> requests_;
   ByteStreams& streams_;
   Waits waits_;
+  std::shared_ptr<Observer> observer_;
   Extensions extensions_;
   std::unique_ptr<service::LocalClient> adoption_requests_;
   std::optional<Adoption> adoption_;

@@ -10,6 +10,7 @@
 #include "node/redis/commands/arguments.h"
 #include "node/redis/server/acl_command.h"
 #include "node/redis/server/connection_commands.h"
+#include "node/redis/server/operator_commands.h"
 
 namespace coterie::redis {
 namespace {
@@ -40,20 +41,34 @@ bool uses_database(const Command& command) {
 
 }  // namespace
 
-Session::Session(const Parts& parts, Caller caller) : parts_(parts), caller_(std::move(caller)) {
+Session::Session(const Parts& parts, Caller caller)
+    : parts_(parts), caller_(std::move(caller)), stopwatch_(parts.context, caller_) {
   if (parts.context.accounts != nullptr) access_ = std::make_shared<Access>(parts.context, caller_);
 }
 
 std::size_t Session::held_bytes() const {
   const auto of = [](const auto& part) { return part == nullptr ? 0 : part->held_bytes(); };
-  return input_.held_bytes() + output_.size() + of(batch_) + of(blocked_) + of(transaction_);
+  return input_.held_bytes() + output_.size() + of(batch_) + of(blocked_) + of(transaction_) +
+         stopwatch_.held_bytes();
+}
+
+ClientState Session::state(std::size_t unsent_bytes) const {
+  return {.caller = caller_,
+          .is_blocked = is_awaiting_ && blocked_ != nullptr,
+          .is_in_multi = is_in(Transaction::Phase::queueing),
+          .input_bytes = input_.waiting_bytes(),
+          .output_bytes = output_.size() + unsent_bytes,
+          .held_bytes = held_bytes() + unsent_bytes};
 }
 
 Session::Step Session::step() {
   if (is_awaiting_) return blocked_ != nullptr ? Step::blocked : Step::busy;
   blocked_.reset();
   if (batch_ != nullptr) {
-    if (!batch_->advance(output_)) return Step::busy;
+    const std::size_t before = output_.size();
+    const bool has_ended = batch_->advance(output_);
+    stopwatch_.end(BytesView(output_).substr(before));
+    if (!has_ended) return Step::busy;
     batch_.reset();
     return Step::advanced;
   }
@@ -121,10 +136,10 @@ bool Session::may_go_on() {
   if (accounts_due_ && parts_.context.clock.now() >= *accounts_due_) return false;
   // Let an ACL command finish, so that an administrator who changes their own account gets the
   // answer before being disconnected.
-  if (is_in_acl_ && caller_.subscriptions == 0) return true;
+  if (is_in_acl_ && caller_.subscriptions == 0 && !caller_.is_monitor) return true;
   const Access::Loss loss = access_->refresh();
-  const bool is_idle =
-      !is_awaiting_ && batch_ == nullptr && transaction_ == nullptr && caller_.subscriptions == 0;
+  const bool is_idle = !is_awaiting_ && batch_ == nullptr && transaction_ == nullptr &&
+                       caller_.subscriptions == 0 && !caller_.is_monitor;
   return !access_->visitor().is_overdue() &&
          (loss == Access::Loss::nothing || (loss == Access::Loss::some_rights && is_idle));
 }
@@ -143,6 +158,11 @@ void Session::refuse(BytesView error) {
   answer(is_in(Transaction::Phase::queueing) ? transaction_->refuse(error) : error_reply(error));
 }
 
+void Session::reject(const Command* command, BytesView error) {
+  if (command != nullptr) ++parts_.context.observer->tallies()[command].rejected;
+  refuse(error);
+}
+
 void Session::pop_command() {
   input_.pop();
   prepared_ = 0;
@@ -155,11 +175,12 @@ void Session::dispatch(Words words) {
     // Disconnect HTTP clients. Otherwise a web page could make a browser send Redis commands in the
     // body of an HTTP request.
     if (is_word(words[0], "post") || is_word(words[0], "host:")) return stop();
-    return refuse(*refusal(words));
+    return reject(find_command(words[0]), *refusal(words));
   }
   const BytesView name = command->name;
-  if (name == "reset") return reset();
-  if (name == "quit") {
+  if (name == "reset" || name == "quit") {
+    stopwatch_.begin(*command, words);
+    if (name == "reset") return reset();
     answer(Bytes(ok_reply));
     return stop();
   }
@@ -171,8 +192,12 @@ void Session::dispatch(Words words) {
   }
   if (access_ != nullptr) {
     if (const BytesView error = access_->objection(*command, words); !error.empty())
-      return refuse(error);
+      return reject(command, error);
   }
+  if (name == "monitor" && is_in(Transaction::Phase::queueing)) {
+    return reject(command, "ERR Command not allowed inside a transaction");
+  }
+  stopwatch_.begin(*command, words);
   if (run_in_transaction(*command, words)) return;
   if (goes_in_batch(*command, words)) return begin_batch(*command, words);
   if ((command->flags & blocking) != 0 && takes_keys(*command)) return block(*command, words);
@@ -194,6 +219,7 @@ void Session::begin_batch(const Command& first, Words words) {
     const auto is_ready = [next](const auto& extension) { return extension->is_ready_for(next); };
     if (runs_script(*command) && !std::ranges::all_of(parts_.extensions, is_ready)) return;
     pop_command();
+    stopwatch_.begin(*command, next);
     add_to_batch(*command, next);
   }
 }
@@ -225,6 +251,7 @@ void Session::block(const Command& command, Words words) {
   if (has_input_ended_) return stop();
   const auto database = selected_database();
   if (!database) return answer(error_reply(database.error()));
+  stopwatch_.ignore_time();
   blocked_ = std::make_shared<Blocked>(parts_.context, parts_.waits, *database, caller_);
   blocked_->start(command, words, await());
 }
@@ -252,6 +279,7 @@ bool Session::run_without_keys(const Command& command, Words words) {
     return true;
   }
   Done done = await();
+  if (run_for_operators(parts_.context, caller_, command, words, done)) return true;
   for (const auto& extension : parts_.extensions) {
     if (extension->execute(command, words, caller_, done)) return true;
   }
@@ -281,6 +309,7 @@ bool Session::run_in_transaction(const Command& command, Words words) {
 
 void Session::extend_transaction(const Command& command, Words words) {
   const BytesView name = command.name;
+  caller_.queued = name == "multi" ? 0 : caller_.queued + 1;
   if (name == "multi") {
     transaction_->begin();
     return answer(Bytes(ok_reply));
@@ -310,6 +339,7 @@ void Session::continue_exec() {
 
 void Session::reset() {
   for (const auto& extension : parts_.extensions) extension->forget(caller_);
+  parts_.context.observer->set_monitor(caller_, false);
   transaction_.reset();
   caller_.version = Version::resp2;
   caller_.database = 0;
@@ -333,6 +363,7 @@ Done Session::await() {
 
 void Session::answer(Bytes bytes) {
   if (is_in(Transaction::Phase::executing)) return transaction_->add_answer(std::move(bytes));
+  stopwatch_.end(bytes);
   output_ += bytes;
 }
 
@@ -350,6 +381,7 @@ void Session::stop() {
 
 void Session::close() {
   end_input();
+  parts_.context.observer->set_monitor(caller_, false);
   for (const auto& extension : parts_.extensions) extension->forget(caller_);
 }
 

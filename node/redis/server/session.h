@@ -10,6 +10,7 @@
 #include "node/redis/server/blocked.h"
 #include "node/redis/server/extension.h"
 #include "node/redis/server/reader.h"
+#include "node/redis/server/stopwatch.h"
 #include "node/redis/server/transaction.h"
 
 namespace coterie::redis {
@@ -37,6 +38,8 @@ class Session : public std::enable_shared_from_this<Session> {
   /// message can be appended at any time.
   [[nodiscard]] Bytes& output() { return output_; }
   [[nodiscard]] std::size_t held_bytes() const;
+  /// Describes the connection. `unsent_bytes` is the size of the replies that its socket queues.
+  [[nodiscard]] ClientState state(std::size_t unsent_bytes) const;
 
   /// Does the next piece of work, or returns the reason why the session cannot make progress.
   [[nodiscard]] Step step();
@@ -69,6 +72,8 @@ class Session : public std::enable_shared_from_this<Session> {
   [[nodiscard]] bool may_take_command();
   /// Answers with an error. If the client is between MULTI and EXEC, its EXEC will fail too.
   void refuse(BytesView error);
+  /// Calls refuse() for a command that has not begun. `command` is null if it is unknown.
+  void reject(const Command* command, BytesView error);
   /// Handles an ACL or login command. Returns false for any other command.
   [[nodiscard]] bool run_on_accounts(const Command& command, Words words);
   [[nodiscard]] Refusable<Database> selected_database();
@@ -97,6 +102,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Caller caller_;
   // The connection's login and permissions. Null if accounts are off.
   std::shared_ptr<Access> access_;
+  Stopwatch stopwatch_;
   Reader input_;
   Bytes output_;
   std::shared_ptr<Batch> batch_;

@@ -48,7 +48,7 @@ const jobs = {
   async cluster() {
     const client = new Redis.Cluster([nodes[0]]);
     await shop(client, new Redis(nodes[1]));
-    assert.equal(client.nodes('master').length, 3);
+    assert.deepEqual([client.nodes('master').length, client.nodes('slave').length], [1, 2]);
   },
 
   async failover() {

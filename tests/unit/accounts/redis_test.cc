@@ -72,6 +72,32 @@ TEST_CASE_FIXTURE(RedisBench, "only a writer of all databases changes what they 
   CHECK(rig(function + "del\n").starts_with("-NOPERM"));
 }
 
+TEST_CASE_FIXTURE(RedisBench, "only administrators see the commands of others, or close them") {
+  rig.write("", 2);
+  rig.write("AUTH app " + Bytes(right_password) + "\n");
+  finish_log_in();
+  rig.read();
+  rig.write("GET r:private\n");
+  rig.timers.advance(std::chrono::seconds(1));
+  rig.read();
+  CHECK(rig("SLOWLOG GET\n").starts_with("-NOPERM"));
+  CHECK_FALSE(rig("CLIENT LIST\n").contains("id=2 "));
+
+  grant({{Role::monitor}, {Role::read}});
+  CHECK(rig("CLIENT LIST\n").contains("id=2 "));
+  CHECK(rig("SLOWLOG GET\n").contains("GET $10 (redacted) "));
+  for (const char* line : {"MONITOR\n", "SLOWLOG RESET\n", "CLIENT KILL ID 2\n"}) {
+    CHECK_MESSAGE(rig(line).starts_with("-NOPERM"), line);
+  }
+
+  grant({{Role::admin}});
+  CHECK(rig("SLOWLOG GET\n").contains("r:private"));
+  CHECK(rig("CLIENT KILL ID 2\nMONITOR\n") == ":1 +OK ");
+  CHECK_FALSE(is_closed());
+  grant({{Role::monitor}});
+  CHECK(is_closed());
+}
+
 TEST_CASE_FIXTURE(RedisBench, "a user without roles reaches no command on data") {
   grant({{Role::monitor}});
   log_in();

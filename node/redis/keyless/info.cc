@@ -1,0 +1,283 @@
+#include "node/redis/keyless/info.h"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <string>
+#include <utility>
+
+#include "base/env/posix/system.h"
+#include "node/accounts/user.h"
+#include "node/redis/server/observer.h"
+#include "node/service/activity/process_use.h"
+
+namespace coterie::redis {
+namespace info_text {
+namespace {
+
+constexpr auto census_look = std::chrono::milliseconds(5);
+
+enum Section : std::uint8_t {
+  server,
+  clients,
+  memory,
+  persistence,
+  stats,
+  replication,
+  cpu,
+  cluster,
+  keyspace,
+  commandstats
+};
+constexpr auto titles =
+    std::to_array<BytesView>({"Server", "Clients", "Memory", "Persistence", "Stats", "Replication",
+                              "CPU", "Cluster", "Keyspace", "Commandstats"});
+constexpr auto names =
+    std::to_array<BytesView>({"server", "clients", "memory", "persistence", "stats", "replication",
+                              "cpu", "cluster", "keyspace", "commandstats"});
+constexpr unsigned all_sections = (1U << names.size()) - 1;
+constexpr unsigned default_sections = all_sections & ~(1U << commandstats);
+
+unsigned sections_named(BytesView word) {
+  if (is_word(word, "all") || is_word(word, "everything")) return all_sections;
+  if (is_word(word, "default")) return default_sections;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (is_word(word, names[i])) return 1U << i;
+  }
+  return 0;
+}
+
+Bytes field(BytesView name, BytesView value) {
+  return Bytes(name).append(":").append(value).append("\r\n");
+}
+
+Bytes field(BytesView name, std::uint64_t value) {
+  return field(name, std::to_string(value));
+}
+
+Bytes with_decimals(double value, int decimals) {
+  std::array<char, 48> text{};
+  std::snprintf(text.data(), text.size(), "%.*f", decimals, value);
+  return text.data();
+}
+
+/// Returns a field in bytes, and its twin for people, such as used_memory_human:1.50M.
+Bytes size_fields(const Bytes& name, std::uint64_t bytes) {
+  constexpr BytesView units = "BKMGTP";
+  auto value = static_cast<double>(bytes);
+  std::size_t unit = 0;
+  for (; value >= 1024 && unit + 1 < units.size(); ++unit) value /= 1024;
+  return field(name, bytes) +
+         field(name + "_human", with_decimals(value, unit == 0 ? 0 : 2) + units[unit]);
+}
+
+std::uint64_t total(const Context& context, std::atomic<std::uint64_t> Counters::*counter) {
+  std::uint64_t sum = 0;
+  for (const Counters& each : context.counters) sum += (each.*counter).load();
+  return sum;
+}
+
+rusage own_usage() {
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+  return usage;
+}
+
+Bytes memory_fields() {
+  const activity::ProcessUse use = activity::measure_process();
+  const std::uint64_t resident = resident_bytes();
+  const auto peak = static_cast<std::uint64_t>(own_usage().ru_maxrss) * 1024;
+  return size_fields("used_memory", use.anonymous_bytes) +
+         size_fields("used_memory_rss", resident) +
+         size_fields("used_memory_peak", std::max(peak, resident)) +
+         size_fields("total_system_memory", use.memory_limit_bytes) + size_fields("maxmemory", 0) +
+         field("maxmemory_policy", "noeviction");
+}
+
+Bytes cpu_fields() {
+  const rusage usage = own_usage();
+  const auto seconds = [](timeval time) {
+    return with_decimals(static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6,
+                         6);
+  };
+  return field("used_cpu_sys", seconds(usage.ru_stime)) +
+         field("used_cpu_user", seconds(usage.ru_utime));
+}
+
+Bytes command_fields(const std::map<BytesView, Tally>& tallies) {
+  Bytes text;
+  for (const auto& [name, tally] : tallies) {
+    const std::int64_t micros = tally.time / std::chrono::microseconds(1);
+    const double each =
+        static_cast<double>(micros) / static_cast<double>(std::max<std::uint64_t>(tally.calls, 1));
+    text += field("cmdstat_" + Bytes(name),
+                  "calls=" + std::to_string(tally.calls) + ",usec=" + std::to_string(micros) +
+                      ",usec_per_call=" + with_decimals(each, 2) +
+                      ",rejected_calls=" + std::to_string(tally.rejected) +
+                      ",failed_calls=" + std::to_string(tally.failed));
+  }
+  return text;
+}
+
+void add_section(Bytes& text, Section section, BytesView fields) {
+  text.append(text.empty() ? "# " : "\r\n# ").append(titles[section]).append("\r\n").append(fields);
+}
+
+Bytes encoded(Version version, BytesView text) {
+  Reply reply(version);
+  reply.verbatim("txt", text);
+  return reply.take();
+}
+
+/// Adds the command statistics of all shards to `text`, and answers with it.
+void answer_with_commands(Observer& own, Version version, Bytes text, Done done) {
+  const auto sums = std::make_shared<std::map<BytesView, Tally>>();
+  own.visit_shards(
+      [sums](Observer& shard) {
+        for (const auto& [command, tally] : shard.tallies()) {
+          Tally& sum = (*sums)[command->name];
+          sum.calls += tally.calls;
+          sum.time += tally.time;
+          sum.rejected += tally.rejected;
+          sum.failed += tally.failed;
+        }
+      },
+      [sums, version, whole = std::move(text)]() mutable {
+        add_section(whole, commandstats, command_fields(*sums));
+        return encoded(version, whole);
+      },
+      std::move(done));
+}
+
+}  // namespace
+}  // namespace info_text
+
+Info::Info(Context& context, std::shared_ptr<Census::Shared> counts)
+    : context_(context),
+      started_(context.clock.now()),
+      census_(context, std::move(counts)),
+      alarm_(context.clock, context.timers, [this] { answer_due(); }) {}
+
+bool Info::execute(const Command& command, Words words, Caller& caller, Done& done) {
+  if (command.name != "info") return false;
+  Question question{.caller = &caller, .done = std::move(done)};
+  for (const BytesView word : words.subspan(1)) {
+    question.sections |= info_text::sections_named(word);
+  }
+  // Many clients send a bare INFO on each new connection, so that form must be quick.
+  const bool is_bare = words.size() == 1;
+  if (is_bare) question.sections = info_text::default_sections;
+  const bool has_keys = (question.sections >> info_text::keyspace & 1) != 0;
+  const Duration patience = has_keys ? census_.refresh(!is_bare) : Duration();
+  if (patience == Duration()) {
+    answer(std::move(question));
+    return true;
+  }
+  question.due = context_.clock.now() + patience;
+  waiting_[caller.connection] = std::move(question);
+  alarm_.set(context_.clock.now() + info_text::census_look);
+  return true;
+}
+
+/// Polls the count, because it may run on another shard.
+void Info::answer_due() {
+  const Instant now = context_.clock.now();
+  const bool is_running = census_.state().is_running;
+  for (auto at = waiting_.begin(); at != waiting_.end();) {
+    const auto each = at++;
+    if (!is_running || each->second.due <= now) answer(std::move(waiting_.extract(each).mapped()));
+  }
+  if (!waiting_.empty()) alarm_.set(now + info_text::census_look);
+}
+
+void Info::answer(Question question) {
+  using enum info_text::Section;
+  using info_text::field;
+  const Caller& caller = *question.caller;
+  const auto wants = [&question](unsigned section) {
+    return (question.sections >> section & 1) != 0;
+  };
+  Bytes text;
+  if (wants(server)) add_section(text, server, server_fields(caller));
+  if (wants(clients)) {
+    add_section(text, clients,
+                field("connected_clients", info_text::total(context_, &Counters::connected)) +
+                    field("blocked_clients", info_text::total(context_, &Counters::blocked)));
+  }
+  if (wants(memory)) add_section(text, memory, info_text::memory_fields());
+  if (wants(persistence)) {
+    add_section(text, persistence,
+                field("loading", "0") + field("rdb_bgsave_in_progress", "0") +
+                    field("aof_enabled", "1") + field("aof_rewrite_in_progress", "0"));
+  }
+  if (wants(stats)) add_section(text, stats, stats_fields());
+  if (wants(replication)) {
+    add_section(text, replication, field("role", "master") + field("connected_slaves", "0"));
+  }
+  if (wants(cpu)) add_section(text, cpu, info_text::cpu_fields());
+  // INFO reports both cluster_enabled:1, which cluster clients require, and redis_mode:standalone,
+  // which other clients check. So both kinds of client can connect.
+  if (wants(cluster)) add_section(text, cluster, field("cluster_enabled", "1"));
+  if (wants(keyspace)) add_section(text, keyspace, keyspace_fields(caller));
+  if (!wants(commandstats)) return question.done(info_text::encoded(caller.version, text));
+  info_text::answer_with_commands(*context_.observer, caller.version, std::move(text),
+                                  std::move(question.done));
+}
+
+Bytes Info::server_fields(const Caller& caller) const {
+  using info_text::field;
+  const PeerView* own = context_.view().peer(context_.self);
+  const MemberMeta meta = own != nullptr ? own->meta : MemberMeta();
+  const Duration uptime = context_.clock.now() - started_;
+  return field("redis_version", "7.0.0") + field("coterie_version", meta.build) +
+         field("redis_mode", "standalone") + field("arch_bits", "64") +
+         field("process_id", std::to_string(getpid())) +
+         field("run_id", to_hex(context_.self).substr(0, 24) + to_hex(meta.run.value)) +
+         field("tcp_port", caller.to.port) +
+         field("uptime_in_seconds", std::to_string(uptime / std::chrono::seconds(1))) +
+         field("uptime_in_days", std::to_string(uptime / std::chrono::days(1)));
+}
+
+Bytes Info::stats_fields() const {
+  using info_text::field;
+  const auto sum = [this](BytesView name, std::atomic<std::uint64_t> Counters::*counter) {
+    return field(name, info_text::total(context_, counter));
+  };
+  const auto counted_at = census_.state().counted_at;
+  const std::int64_t age =
+      counted_at ? (context_.clock.now() - *counted_at) / std::chrono::seconds(1) : -1;
+  return sum("total_connections_received", &Counters::accepted) +
+         sum("total_commands_processed", &Counters::commands) +
+         sum("total_net_input_bytes", &Counters::bytes_in) +
+         sum("total_net_output_bytes", &Counters::bytes_out) +
+         sum("evicted_clients", &Counters::cut_off) + field("evicted_keys", "0") +
+         sum("keyspace_hits", &Counters::hits) + sum("keyspace_misses", &Counters::misses) +
+         sum("total_error_replies", &Counters::errors) +
+         field("coterie_keyspace_age_seconds", std::to_string(age));
+}
+
+Bytes Info::keyspace_fields(const Caller& caller) const {
+  const std::map<BucketId, Census::Count> counts = census_.state().counts;
+  const std::vector<std::string> buckets = context_.database_names();
+  const accounts::User* user = caller.account;
+  Bytes text;
+  for (std::size_t number = 0; number < buckets.size(); ++number) {
+    const auto database = context_.database(number);
+    const auto found = database ? counts.find(database->bucket) : counts.end();
+    if (found == counts.end() || found->second.keys == 0) continue;
+    if (user != nullptr && !user->may({.role = accounts::Role::monitor}) &&
+        !user->may({accounts::Role::read, accounts::Scope::bucket, buckets[number]})) {
+      continue;
+    }
+    text += info_text::field("db" + std::to_string(number),
+                             "keys=" + std::to_string(found->second.keys) + ",expires=" +
+                                 std::to_string(found->second.expiring) + ",avg_ttl=0");
+  }
+  return text;
+}
+
+}  // namespace coterie::redis

@@ -1,0 +1,98 @@
+"""What tools for Redis ask a node: INFO, CLIENT, MONITOR and the map of the cluster."""
+
+import unittest
+
+import redis
+
+from cluster import PATIENCE, wait_until
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, wait_for_databases
+
+
+class Tools(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(RedisCluster(shards=2, partitions=16))
+        cls.cluster.start()
+        wait_for_databases(cls.cluster.peers)
+
+    def setUp(self):
+        self.client().flushall()
+
+    def client(self, db=PLAIN, node=0, **options):
+        """Connects at once. A node gives new connections to its shards in turn."""
+        client = redis.Redis("127.0.0.1", self.cluster.redis_ports[node], db, **options,
+                             decode_responses=True, socket_timeout=PATIENCE)
+        self.addCleanup(client.connection_pool.disconnect)
+        client.ping()
+        return client
+
+    def counted(self, node):
+        """Each test asks another node, because a node rests after a count that was slow."""
+        client = self.client(node=node)
+        client.info("keyspace")
+        wait_until(lambda: client.info("stats")["coterie_keyspace_age_seconds"] >= 0, "a count")
+        return {name: (row["keys"], row["expires"]) for name, row in client.info().items()
+                if name.startswith("db")}
+
+    def test_info_counts_the_keys_of_each_database(self):
+        for db in (PLAIN, ATOMIC, EVENTUAL):
+            pipeline = self.client(db).pipeline(transaction=False)
+            for i in range(40 + db):
+                pipeline.set(f"{{{i % 2 * i}}}{i}", "x" * 2000, ex=600 if i < 10 else None)
+            pipeline.execute()
+        self.assertEqual(self.counted(1), {"db0": (40, 10), "db1": (41, 10), "db2": (42, 10)})
+
+    def test_info_estimates_many_keys(self):
+        pipeline = self.client().pipeline(transaction=False)
+        for tag in range(800):
+            pipeline.mset({f"{{{tag}}}{i}": 1 for i in range(25)})
+        pipeline.execute()
+        self.assertAlmostEqual(self.counted(2)["db0"][0], 20_000, delta=4000)
+
+    def test_info_sums_the_commands_of_all_shards(self):
+        clients = [self.client(), self.client()]
+        before = clients[0].info("stats")
+        for client in clients:
+            pipeline = client.pipeline(transaction=False).hset("h", "a", 1).hgetall("h")
+            pipeline.set("s", "").mget("s", "{s}no", "{s}no").hlen("s").execute_command("HLEN")
+            pipeline.execute(raise_on_error=False)
+        after = clients[0].info("all")
+        self.assertEqual([after[name] - before[name] for name in
+                          ("keyspace_hits", "keyspace_misses", "total_error_replies")], [4, 4, 4])
+        self.assertEqual([after["cmdstat_hlen"][name] for name in
+                          ("calls", "failed_calls", "rejected_calls")], [2, 2, 2])
+        self.assertGreater(after["cmdstat_hset"]["usec"], 0)
+        self.assertLess(1 << 20, after["used_memory"])
+        self.assertLess(after["used_memory"], after["used_memory_peak"])
+        self.assertEqual(after["used_memory_human"], f"{after['used_memory'] / 2 ** 20:.2f}M")
+        self.assertEqual(clients[0].execute_command("ROLE"), ["master", 0, []])
+
+    def test_connections_of_all_shards_are_monitored_listed_and_closed(self):
+        own = self.client()
+        with self.client().monitor() as monitor:
+            others = [self.client(client_name="other") for _ in range(2)]
+            for client in others:
+                client.get("watched")
+            seen = [monitor.next_command()["command"] for _ in range(6)]
+            self.assertEqual(seen.count("GET watched"), 2)
+        ids = [row["id"] for row in own.client_list() if row["name"] == "other"]
+        self.assertEqual({int(each) % 2 for each in ids}, {0, 1})
+        self.assertEqual([own.client_kill_filter(_id=each) for each in ids], [1, 1])
+        self.assertNotIn("other", [row["name"] for row in own.client_list()])
+
+    def test_a_cluster_client_gets_each_key_once(self):
+        names = [f"key{i}" for i in range(20)]
+        client = self.client()
+        wait_until(lambda: len(client.execute_command("CLUSTER NODES")) == 3, "all nodes")
+        with redis.RedisCluster("127.0.0.1", self.cluster.redis_ports[0],
+                                decode_responses=True) as spread:
+            spread.mset_nonatomic(dict.fromkeys(names, 1))
+            self.assertCountEqual(spread.scan_iter(), names)
+            self.assertCountEqual([node.port for node in spread.get_replicas()],
+                                  self.cluster.redis_ports[1:])
+        flags = [row["flags"] for row in client.execute_command("CLUSTER NODES").values()]
+        self.assertCountEqual(flags, ["myself,master", "slave", "slave"])
+
+
+if __name__ == "__main__":
+    unittest.main()
