@@ -172,6 +172,7 @@ TransactionMarks& Draft::change_marks() {
 void Draft::expire(const RegisterEntry& entry) {
   erase(entry.sort_key, Bytes(entry.sort_key) + '\0');
   if (!entry.owns.empty()) remove_range(entry.owns, after_prefix(entry.owns));
+  if (!is_stuck()) ++expired_;
 }
 
 std::uint64_t Draft::now_ms() const {

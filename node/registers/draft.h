@@ -104,6 +104,8 @@ class Draft {
   /// Returns true if a record was written or removed, or if the register must remember a new answer
   /// so that a retried change is not executed twice.
   [[nodiscard]] bool is_changed() const;
+  /// Returns how many expired records the draft has removed.
+  [[nodiscard]] std::uint32_t expired() const { return expired_; }
   /// Returns true if the current change has written anything.
   [[nodiscard]] bool has_written() const { return has_written_; }
   /// Checks whether the current change can be completed with finish(). `reply_bytes` is the size of
@@ -155,6 +157,7 @@ class Draft {
   Outcomes outcomes_;
   std::uint64_t reads_ = 0;
   std::uint64_t writes_ = 0;
+  std::uint32_t expired_ = 0;
   bool is_changed_ = false;
   bool has_written_ = false;  // whether the current change has written anything
 };

@@ -87,6 +87,7 @@ Orders Proposer::on_accepted(std::size_t place) {
   auto answers = finish().answers;
   Orders orders = storing_ ? store() : Orders{};
   orders.answers = std::move(answers);
+  orders.expired = expired_;
   return orders;
 }
 
@@ -140,6 +141,7 @@ Orders Proposer::decide(Basis basis) {
   }
   if (!must_propose) return may_be_old && next == Calls::Next::confirm ? read(true) : finish();
   if (basis == Basis::guessed || basis == Basis::read) return prepare();
+  expired_ = draft.expired();
   const std::uint64_t now_ms = draft.now_ms();
   return propose(draft.close(ballot_), now_ms);
 }

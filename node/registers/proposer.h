@@ -56,6 +56,7 @@ struct Orders {
   Bytes record;
   std::vector<PageOrder> pages;
   std::vector<Answer> answers;
+  std::uint32_t expired = 0;  ///< the expired records that a chosen change has removed
 };
 
 /// Runs the consensus protocol for one register on behalf of one coordinator. It does no I/O: each
@@ -182,6 +183,7 @@ class Proposer {
   // proposes another change, even if no client call modifies anything.
   bool is_tidying_ = false;
   Ballot chosen_;
+  std::uint32_t expired_ = 0;  // the expired records that the proposal removes
 };
 
 }  // namespace coterie::registers

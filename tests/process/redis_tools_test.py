@@ -67,6 +67,14 @@ class Tools(unittest.TestCase):
         self.assertEqual(after["used_memory_human"], f"{after['used_memory'] / 2 ** 20:.2f}M")
         self.assertEqual(clients[0].execute_command("ROLE"), ["master", 0, []])
 
+    def test_info_counts_expired_keys(self):
+        clients = [self.client(node=node) for node in range(3)]
+        for name in "abc":
+            clients[0].set(name, 1, px=1)
+            wait_until(lambda: clients[0].set(name, 1, nx=True), "the key to expire")
+        wait_until(lambda: sum(each.info("stats")["expired_keys"] for each in clients) == 3,
+                   "three expired keys")
+
     def test_connections_of_all_shards_are_monitored_listed_and_closed(self):
         own = self.client()
         with self.client().monitor() as monitor:

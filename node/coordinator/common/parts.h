@@ -54,6 +54,7 @@ struct Counters {
   /// The number of Paxos rounds on registers that failed because another coordinator had a higher
   /// ballot or too few owners answered.
   std::uint64_t rounds_lost = 0;
+  std::uint64_t expired_records = 0;  ///< expired records that were removed from registers
 };
 
 /// A predicate that tells whether a lost connection carried the requests for a given partition.

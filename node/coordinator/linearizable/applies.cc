@@ -231,6 +231,7 @@ void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   Active& active = *actives_.find(id);
   while (true) {
     send_errands(id, active);
+    parts_.counters.expired_records += orders.expired;
     for (auto& each : orders.answers) answer(active, std::move(each), now);
     if (orders.ask == Ask::nothing) orders = pass_over_silent(active);
     if (orders.ask == Ask::rest) return rest(id, active, now);

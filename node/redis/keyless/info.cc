@@ -20,6 +20,7 @@ namespace info_text {
 namespace {
 
 constexpr auto census_look = std::chrono::milliseconds(5);
+constexpr auto expired_look = std::chrono::seconds(1);
 
 enum Section : std::uint8_t {
   server,
@@ -156,11 +157,21 @@ void answer_with_commands(Observer& own, Version version, Bytes text, Done done)
 }  // namespace
 }  // namespace info_text
 
-Info::Info(Context& context, std::shared_ptr<Census::Shared> counts)
+Info::Info(Context& context, std::shared_ptr<Census::Shared> counts, const std::uint64_t& expired)
     : context_(context),
       started_(context.clock.now()),
       census_(context, std::move(counts)),
-      alarm_(context.clock, context.timers, [this] { answer_due(); }) {}
+      alarm_(context.clock, context.timers, [this] { answer_due(); }),
+      expired_(expired),
+      expired_alarm_(context.clock, context.timers, [this] { share_expired(); }) {
+  share_expired();
+}
+
+/// Copies the counter to where the other shards can read it.
+void Info::share_expired() {
+  context_.own_counters().expired = expired_;
+  expired_alarm_.set(context_.clock.now() + info_text::expired_look);
+}
 
 bool Info::execute(const Command& command, Words words, Caller& caller, Done& done) {
   if (command.name != "info") return false;
@@ -255,8 +266,8 @@ Bytes Info::stats_fields() const {
          sum("total_net_input_bytes", &Counters::bytes_in) +
          sum("total_net_output_bytes", &Counters::bytes_out) +
          sum("evicted_clients", &Counters::cut_off) + field("evicted_keys", "0") +
-         sum("keyspace_hits", &Counters::hits) + sum("keyspace_misses", &Counters::misses) +
-         sum("total_error_replies", &Counters::errors) +
+         sum("expired_keys", &Counters::expired) + sum("keyspace_hits", &Counters::hits) +
+         sum("keyspace_misses", &Counters::misses) + sum("total_error_replies", &Counters::errors) +
          field("coterie_keyspace_age_seconds", std::to_string(age));
 }
 

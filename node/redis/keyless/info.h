@@ -13,7 +13,8 @@ namespace coterie::redis {
 /// Implements INFO.
 class Info final : public Extension {
  public:
-  Info(Context& context, std::shared_ptr<Census::Shared> counts);
+  /// `expired` is the shard's counter of expired records. It must outlive this object.
+  Info(Context& context, std::shared_ptr<Census::Shared> counts, const std::uint64_t& expired);
 
   bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
   void forget(Caller& caller) override { waiting_.erase(caller.connection); }
@@ -27,6 +28,7 @@ class Info final : public Extension {
     Done done = {};
   };
 
+  void share_expired();
   void answer_due();
   void answer(Question question);
   [[nodiscard]] Bytes server_fields(const Caller& caller) const;
@@ -38,6 +40,8 @@ class Info final : public Extension {
   Census census_;
   std::map<ConnectionId, Question> waiting_;
   Alarm alarm_;
+  const std::uint64_t& expired_;
+  Alarm expired_alarm_;
 };
 
 }  // namespace coterie::redis

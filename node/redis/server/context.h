@@ -96,6 +96,7 @@ struct alignas(64) Counters {
   std::atomic<std::uint64_t> errors = 0;
   std::atomic<std::uint64_t> hits = 0;
   std::atomic<std::uint64_t> misses = 0;
+  std::atomic<std::uint64_t> expired = 0;
   std::atomic<std::uint64_t> bytes_in = 0;
   std::atomic<std::uint64_t> bytes_out = 0;
 };

@@ -29,7 +29,7 @@ MakeExtensions extensions_of_node() {
     out.push_back(std::move(catalog));
     out.push_back(std::make_unique<WholeDatabase>(context));
     out.push_back(std::make_unique<Facts>(context));
-    out.push_back(std::make_unique<Info>(context, counts));
+    out.push_back(std::make_unique<Info>(context, counts, shard.counters().expired_records));
     return out;
   };
 }
