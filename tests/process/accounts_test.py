@@ -316,12 +316,12 @@ class OneNode(Checks):
                             "SCAN 0", "SCAN 0 MATCH app:* MATCH *", "RANDOMKEY", "DBSIZE",
                             "FLUSHDB", "FLUSHALL", "SCRIPT FLUSH", "PUBLISH app:c m",
                             "SUBSCRIBE app:c", "PSUBSCRIBE *", "PUBSUB CHANNELS", "ACL LIST",
-                            "ACL SETUSER app allkeys"):
+                            "ACL SETUSER app allkeys", "CLIENT KILL USER root", "MONITOR"):
                 self.assertEqual(app(command), NOPERM, command)
-            for command in ("SORT app:{t}l BY their:*", "SORT app:{t}l GET their:*",
-                            "CLIENT KILL USER root"):
+            for command in ("SORT app:{t}l BY their:*", "SORT app:{t}l GET their:*"):
                 self.assertEqual(app(command), "ResponseError", command)
             self.assertEqual(app("KEYS app:*"), [b"app:{t}"])
+            self.assertEqual(app("INFO keyspace"), b"# Keyspace\r\n")
             self.assertEqual([app("MULTI"), app("DEL their:{t}"), app("EXEC")],
                              [b"OK", NOPERM, "ExecAbortError"])
             if db != EVENTUAL:
