@@ -112,7 +112,7 @@ def common_options(description: str, duration: float) -> argparse.ArgumentParser
     parser.add_argument("--shards", type=count, default=1, help="shards of each peer")
     parser.add_argument("--records", type=count, default=10_000, help="keys for reads and writes")
     parser.add_argument("--duration", type=float, default=duration, help="seconds of a measurement")
-    parser.add_argument("--rounds", type=count, default=3, help="runs of coterie-bench for a cell")
+    parser.add_argument("--rounds", type=count, default=3, help="measurements for a cell")
     return parser
 
 
@@ -123,7 +123,7 @@ def count(text: str) -> int:
 
 
 def run_script(parser: argparse.ArgumentParser, packages: dict[str, str],
-               main: Callable[[argparse.Namespace], None]) -> None:
+               main: Callable[[argparse.Namespace], None], needs_only_node: bool = False) -> None:
     """`packages` names the Debian package of each program that the script needs."""
     options = parser.parse_args()
     options.node, options.bench, options.tool = ours = [
@@ -131,7 +131,8 @@ def run_script(parser: argparse.ArgumentParser, packages: dict[str, str],
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the servers are stopped
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    remedies = {program: f"ninja -C {options.build}" for program in ours}
+    remedies = {program: f"ninja -C {options.build}"
+                for program in ([options.node] if needs_only_node else ours)}
     remedies |= {program: f"apt-get install {package}" for program, package in packages.items()}
     try:
         for program, remedy in remedies.items():
