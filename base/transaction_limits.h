@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-/// The limits of transactions over several partition keys (docs/reference/limits.md).
+/// The limits of transactions over several partition keys (docs/internals/transactions.md).
 namespace coterie::limits {
 
 /// The maximum number of partition keys in one transaction.
@@ -21,8 +21,10 @@ inline constexpr std::size_t transaction_window = 256;
 inline constexpr std::size_t transaction_guesses = 256;
 /// A transaction that only reads takes locks after this many failed tries without them.
 inline constexpr unsigned transaction_looks = 2;
-/// A transaction that has not made progress for this long loses its locks to those who need them.
+/// A call that has waited this long for a lock asks the lock's home about it.
 inline constexpr std::uint64_t transaction_patience_ms = 150;
+/// A live coordinator gives up its locks for such a call if it has made no progress for this long.
+inline constexpr std::uint64_t transaction_stall_ms = 1000;
 /// A coordinator looks this often at the calls that wait for a lock.
 inline constexpr auto transaction_look_pause = std::chrono::milliseconds(50);
 /// A coordinator that serves no client leaves a cleanup to others after this many lost rounds.

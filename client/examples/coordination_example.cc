@@ -39,6 +39,30 @@ Result<void> append_line(Client& client, const std::string& key, const std::stri
   }
 }
 
+Result<bool> transfer(Client& client, const std::string& from, const std::string& to, int amount) {
+  for (;;) {
+    const auto read = client.transact({.bucket = "locks", .steps = {{from, Change::read("")}}});
+    if (!read) return std::unexpected(read.error());
+    const Found& balance = read->records[0];
+    if (!balance.is_present || std::stoll(balance.value) < amount) return false;
+    const auto unchanged = Condition::revision(balance.revision);
+    const auto done = client.transact({.bucket = "locks",
+                                       .steps = {{from, Change::add("", -amount).when(unchanged)},
+                                                 {to, Change::add("", amount)}}});
+    if (!done) return std::unexpected(done.error());
+    if (done->is_applied) return true;
+  }
+}
+
+Result<void> show_balances(Client& client, const std::string& one, const std::string& other) {
+  const auto read = client.transact(
+      {.bucket = "locks", .steps = {{one, Change::read("")}, {other, Change::read("")}}});
+  if (!read) return std::unexpected(read.error());
+  std::printf("the balances are %s and %s\n", read->records[0].value.c_str(),
+              read->records[1].value.c_str());
+  return {};
+}
+
 Result<void> write_report(Client& client, const Options& options) {
   auto lock = Lock::acquire({.client = options,
                              .bucket = "locks",
@@ -81,6 +105,14 @@ int main(int argc, char** argv) {
     if (!visits) return std::unexpected(visits.error());
     std::printf("%s visits\n", visits->c_str());
     if (auto done = append_line(*client, "log", "hello"); !done) return done;
+    const auto opened = client->apply(
+        {.bucket = "locks", .partition_key = "checking", .steps = {Change::put("", "100")}});
+    if (!opened) return std::unexpected(opened.error());
+    for (int i = 0; i < 2; ++i) {
+      const auto is_paid = transfer(*client, "checking", "savings", 70);
+      if (!is_paid) return std::unexpected(is_paid.error());
+    }
+    if (auto done = show_balances(*client, "checking", "savings"); !done) return done;
     if (auto done = write_report(*client, options); !done) return done;
     return lead(*client, options);
   };

@@ -61,7 +61,8 @@ struct Queued {
   std::optional<Answer> answer = {};  ///< the result of the last run
   Needs needs = {};                   ///< the other registers that the first run has missed
   unsigned failed_looks = 0;          ///< how many loans without locks were in vain
-  bool is_alone = false;              ///< true if the call must not share a loan
+  bool has_lost_loan = false;
+  bool is_alone = false;  ///< true if the call must not share a loan
   /// If set, the call ends with this error, unless an earlier attempt was executed.
   std::optional<Error> refusal = {};
 };

@@ -74,6 +74,8 @@ class Draft {
   /// Says that the function will use other() with this key, so that all such registers are borrowed
   /// at once. Returns false if the function had better end now, because it must run again.
   [[nodiscard]] bool announce(BytesView partition_key);
+  /// Returns true if the current change is a transaction that had to begin again because of others.
+  [[nodiscard]] bool was_contested() const { return was_contested_; }
   /// Returns the number of record lookups so far, also in other().
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   /// Returns a counter that grows with every write. Record indexes stay valid until it changes.
@@ -119,6 +121,7 @@ class Draft {
 
   /// Makes other() and announce() use this object, which must outlive their calls.
   void set_others(OtherDrafts* others) { others_ = others; }
+  void set_contested(bool was) { was_contested_ = was; }
   /// Returns the writes of a borrowed draft, in the form that replay() takes.
   [[nodiscard]] const Bytes& journal() const { return journal_; }
   /// Makes the changes of a journal, the first of them with `revision`. They are exempt from all
@@ -158,6 +161,7 @@ class Draft {
   std::uint64_t reads_ = 0;
   std::uint64_t writes_ = 0;
   std::uint32_t expired_ = 0;
+  bool was_contested_ = false;
   bool is_changed_ = false;
   bool has_written_ = false;  // whether the current change has written anything
 };

@@ -106,7 +106,7 @@ struct RegisterClient {
   bool operator==(const RegisterClient&) const = default;
 };
 
-/// Reserves a register for a transaction (docs/architecture.md, Transactions).
+/// Reserves a register for a transaction (docs/internals/transactions.md).
 struct RegisterLock {
   Bytes home;                ///< the partition key of the register that decides the transaction
   std::uint64_t holder = 0;  ///< a random number that names one attempt of the transaction

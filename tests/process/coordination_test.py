@@ -222,7 +222,8 @@ class Coordination(unittest.TestCase):
                                *self.env["COTERIE_SEEDS"].split(",")], text=True,
                               capture_output=True, check=False, timeout=60)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
-        self.assertEqual(done.stdout, "user 1 has the name\n1 visits\nthe report is written\n"
+        self.assertEqual(done.stdout, "user 1 has the name\n1 visits\n"
+                         "the balances are 30 and 70\nthe report is written\n"
                                       "the leader is 10.0.0.7:80\n")
 
 

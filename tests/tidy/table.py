@@ -60,7 +60,7 @@ ARROWS = {
     "node/control/orders": CONTROL,
     "node/control/recovery": CONTROL,
     "node/coordinator": (*RING, "storage/records", "node/coordinator/*"),
-    "node/coordinator/common": (*RING, "storage/records", "node/registers"),
+    "node/coordinator/common": (*RING, "storage/records", "node/registers/*"),
     "node/coordinator/linearizable": (*RING, "storage/records", "node/coordinator/common",
                                       "node/registers", "node/replica"),
     "node/coordinator/reads": (*RING, "storage/records", "node/coordinator/common",
@@ -80,7 +80,8 @@ ARROWS = {
     "node/redis/lua": (*BASE, "ring/redis", "ring/redis/dump", "node/redis/commands",
                        "node/redis/formats"),
     "node/redis/server": REDIS,
-    "node/registers": (*RING, "storage/records"),
+    "node/registers": (*RING, "storage/records", "node/registers/transactions"),
+    "node/registers/transactions": (*RING, "storage/records", "node/registers"),
     "node/replica": (*RING, "storage/records"),
     "node/service": (*SHARD, "node/service/activity", "node/transfer/hinted_handoff"),
     "node/service/activity": (*MACHINE, "ring/*", *STORE, "node/coordinator/common"),
@@ -131,7 +132,8 @@ ARROWS = {
 # (folder, other folder) -> the only headers of the other folder that the folder may include.
 ONLY_HEADERS = {
     **{(folder, "storage/records"): ("record.h", "register.h")
-       for folder in ("node/registers", "node/redis/commands", "node/redis/formats")},
+       for folder in ("node/registers", "node/registers/transactions", "node/redis/commands",
+                      "node/redis/formats")},
     ("node/shard/copies", "storage/engine"): ("shard_trees.h",),
     ("node/native", "node/control/orders"): ("deletion_support.h",),
     ("node/config", "node/transfer/anti_entropy"): ("anti_entropy_status.h",),
@@ -142,7 +144,7 @@ TESTS = "tests"
 
 # Decisions only: no clock, socket, thread, file or random device, and no unordered iteration.
 PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "node/coordinator/*", "node/replica",
-                "node/registers", "node/redis/commands/*", "node/redis/formats", "node/redis/lua")
+                "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/transfer/purge/purge_round",)
 

@@ -49,6 +49,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
   Reply reply(request->version);
   Random random(request->seed);
   Answer answer;
+  answer.was_contested = draft.was_contested();
   answer.is_aborted = !std::ranges::all_of(
       request->watched, [&data](const Request::Watched& each) { return is_unchanged(data, each); });
   if (answer.is_aborted) {

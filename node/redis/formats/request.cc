@@ -25,6 +25,7 @@ constexpr std::uint8_t spread_bit = 128;
 constexpr std::uint8_t must_wait_bit = 1;
 constexpr std::uint8_t aborted_bit = 2;
 constexpr std::uint8_t next_try_bit = 4;  // only for commands that older nodes never send
+constexpr std::uint8_t contested_bit = 128;
 
 }  // namespace
 
@@ -103,9 +104,9 @@ Result<Request> decode_request(BytesView bytes) {
 Bytes encode(const Answer& answer) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u8(static_cast<std::uint8_t>((answer.must_wait ? must_wait_bit : 0) |
-                                      (answer.is_aborted ? aborted_bit : 0) |
-                                      (answer.next_try.empty() ? 0 : next_try_bit)));
+  writer.u8(static_cast<std::uint8_t>(
+      (answer.must_wait ? must_wait_bit : 0) | (answer.is_aborted ? aborted_bit : 0) |
+      (answer.was_contested ? contested_bit : 0) | (answer.next_try.empty() ? 0 : next_try_bit)));
   writer.varint(answer.replies.size());
   for (const BytesView reply : answer.replies) writer.varint(reply.size());
   writer.sized(answer.reply);
@@ -123,6 +124,7 @@ Result<Answer> decode_answer(BytesView bytes) {
   }
   Answer out;
   out.must_wait = (bits & must_wait_bit) != 0;
+  out.was_contested = (bits & contested_bit) != 0;
   out.is_aborted = (bits & aborted_bit) != 0;
   out.reply = reader.sized();
   out.published = reader.sized();

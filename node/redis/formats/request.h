@@ -72,7 +72,8 @@ struct Answer {
   /// True if a transaction was not executed, because a key that the client watched (WATCH) has
   /// changed.
   bool is_aborted = false;
-  BytesView reply;  ///< the answer for the client, encoded in RESP
+  bool was_contested = false;  ///< see Draft::was_contested()
+  BytesView reply;             ///< the answer for the client, encoded in RESP
   /// The reply to each command that was executed. These are consecutive slices at the end of
   /// `reply`.
   SmallVector<BytesView, 1> replies;

@@ -158,13 +158,19 @@ void Batch::send(Lane& lane) {
   std::size_t end = lane.first;
   const std::size_t most = std::min(lane.most, limits::redis_batch_commands);
   Reach reach;
-  for (lane.sent = 0;
-       end != none && lane.sent < most && reach.size() < limits::redis_batch_commands;
-       end = parts_[end].next, ++lane.sent) {
+  bool is_simple = is_ordered_;
+  for (lane.sent = 0; end != none && lane.sent < most; end = parts_[end].next, ++lane.sent) {
     const Part& part = parts_[end];
+    const auto keys = std::span(keys_).subspan(part.key_at, part.key_count);
+    const bool is_narrowed = is_simple && keys.size() == 1;
+    const std::size_t widest =
+        is_narrowed ? context_.pipeline_width.tags() : limits::redis_batch_commands;
+    if (reach.size() >= widest && !(keys.size() == 1 && reach.has(keys[0]))) break;
+    is_simple = is_narrowed;
     only_reads = only_reads && part.only_reads;
-    for (const Bytes& key : std::span(keys_).subspan(part.key_at, part.key_count)) reach.add(key);
+    for (const Bytes& key : keys) reach.add(key);
   }
+  lane.width = is_simple ? reach.size() : 0;
   auto call = reach.call(context_, database_, {.version = version_, .only_reads = only_reads});
   for (std::size_t part = lane.first; part != end; part = parts_[part].next) {
     call.arguments += text_of(part);
@@ -178,6 +184,7 @@ void Batch::send(Lane& lane) {
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   const bool is_disk_full = !answer && answer.error().code == ErrorCode::read_only;
+  if (answer && lane.width > 0) context_.pipeline_width.note(lane.width, answer->was_contested);
   if (answer && !answer->published.empty()) context_.publish(database_.bucket, answer->published);
   if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
     lane.most = 2 * answer->replies.size();

@@ -54,7 +54,9 @@ class Batch : public std::enable_shared_from_this<Batch> {
   struct Lane {
     std::size_t first = none;  // the index of this Lane's first unanswered Part
     std::size_t last = none;
-    std::size_t sent = 0;     // the number of this Lane's Parts in the request in flight
+    std::size_t sent = 0;  // the number of this Lane's Parts in the request in flight
+    // The number of tags in that request, if each of its commands has only one. Otherwise 0.
+    std::size_t width = 0;
     std::size_t most = none;  // how many commands one request may carry at most
   };
 

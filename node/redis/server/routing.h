@@ -33,6 +33,9 @@ class Reach {
  public:
   void add(BytesView partition_key);
   void add(const Database& database, const Command& command, Words words);
+  [[nodiscard]] bool has(const Bytes& partition_key) const {
+    return home_ == partition_key || others_.contains(partition_key);
+  }
   [[nodiscard]] std::size_t size() const { return others_.size() + (home_ ? 1 : 0); }
   /// Builds the call that runs `request` at the best home among the registers; see call_for().
   [[nodiscard]] service::LocalClient::Call call(Context& context, const Database& database,

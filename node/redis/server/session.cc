@@ -26,7 +26,7 @@ bool may_be_rewritten(const Command& command) {
 }
 
 bool goes_in_batch(const Command& command, Words words) {
-  if (command.name.starts_with("eval")) return true;
+  if (runs_script(command)) return true;
   return command.run != nullptr && takes_keys(command) && !wait_seconds(command, words) &&
          command.name != "watch";
 }

@@ -127,6 +127,7 @@ void Borrower::end_loan(std::span<Queued> calls, bool has_succeeded) {
   for (Queued& each : calls) {
     if (!is_member(each)) continue;
     if (!has_succeeded) each.answer.reset();
+    if (!has_succeeded) each.has_lost_loan = true;
     if (!has_succeeded && !needs_locks(each) && !error) ++each.failed_looks;
     if (error && !is_paused_) {
       each.is_alone = true;

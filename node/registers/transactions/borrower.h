@@ -12,10 +12,10 @@ namespace coterie::registers {
 
 class OtherDrafts;
 
-/// Coordinates the transactions that have one register as their home (docs/architecture.md,
-/// Transactions). It has at most one loan at a time. The calls that wait for other registers share
-/// that loan, and commit together. Calls drives this class through the steps of each round. A loan
-/// begins and ends only between rounds.
+/// Coordinates the transactions that have one register as their home
+/// (docs/internals/transactions.md). It has at most one loan at a time. The calls that wait for
+/// other registers share that loan, and commit together. Calls drives this class through the steps
+/// of each round. A loan begins and ends only between rounds.
 class Borrower {
  public:
   Borrower() = default;

@@ -88,7 +88,7 @@ bool Loan::covers(const Needs& needs) const {
 
 bool Loan::is_lively(std::uint64_t now_ms) const {
   // If the wall clock was set back, the difference wraps around and is large.
-  return phase_ != Phase::failed && now_ms - progress_ms_ < limits::transaction_patience_ms;
+  return phase_ != Phase::failed && now_ms - progress_ms_ < limits::transaction_stall_ms;
 }
 
 void Loan::describe(ByteWriter& writer) const {

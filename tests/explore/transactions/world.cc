@@ -188,7 +188,7 @@ void World::fail_over(std::size_t key) {
 }
 
 void World::pause() {
-  now_ms_ += limits::transaction_patience_ms;
+  now_ms_ += limits::transaction_stall_ms;
   for (Calls& each : coordinators_) each.look_again();
 }
 
