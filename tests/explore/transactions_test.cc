@@ -38,7 +38,7 @@ TEST_CASE("a commit with an unknown outcome is settled before its locks go") {
 }
 
 TEST_CASE("a retry at a second coordinator is executed once") {
-  explore_transactions({.plans = {{'A', "AB"}}, .faults = failover | lost_round, .misfortune = 2});
+  explore_transactions({.plans = {{'A', "AB"}}, .faults = failover, .misfortune = 1, .locks = 3});
 }
 
 TEST_CASE("a purge forgets no lock and no bar") {

@@ -29,6 +29,7 @@ fuzz_targets = [
   ['redis_dump', [redis_dump]],
   ['redis_rdb', [redis_dump]],
   ['redis_values', [redis_commands, lua, values_counted]],
+  ['register', [registers]],
   ['tls', [tls_files]],
   ['wire_header', [wire]],
   ['wire_message', [wire_reencode]],

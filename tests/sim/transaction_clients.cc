@@ -23,7 +23,7 @@ Bytes scratch_name(std::size_t number) {
 
 }  // namespace
 
-TransactionClients::TransactionClients(World& world, std::vector<client::ClientCore*> cores,
+TransactionClients::TransactionClients(SimWorld& world, std::vector<client::ClientCore*> cores,
                                        Random random)
     : world_(world),
       cores_(std::move(cores)),

@@ -19,7 +19,7 @@ namespace coterie::sim {
 class TransactionClients {
  public:
   /// The cores must end their open calls before this object is destroyed.
-  TransactionClients(World& world, std::vector<client::ClientCore*> cores, Random random);
+  TransactionClients(SimWorld& world, std::vector<client::ClientCore*> cores, Random random);
 
   void start();
   void stop() { is_stopped_ = true; }
@@ -45,7 +45,7 @@ class TransactionClients {
   void send(std::size_t session, ListTransaction uses, Duration deadline, bool goes_on);
   void take(std::size_t number, const Result<client::Applied>& result);
 
-  World& world_;
+  SimWorld& world_;
   std::vector<client::ClientCore*> cores_;
   Random random_;
   std::size_t accounts_;

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/hash.h"
 #include "base/transaction_limits.h"
 #include "node/registers/transactions/other_drafts.h"
 
@@ -190,7 +191,11 @@ void Borrower::begin_loan(std::span<Queued> calls) {
     if (++members == limits::transaction_group || each.is_alone) break;
   }
   if (members == 0) return;
-  last_ticket_ = std::max({last_ticket_, seen_.bar, seen_floor_}) + 1;
+  // If a home has two coordinators, settling one's locks also ends the other's loan unless its
+  // ticket is higher. With equal steps, they could end each other's loans for ever.
+  constexpr std::uint64_t longest_step = 8;
+  last_ticket_ = std::max({last_ticket_, seen_.bar, seen_floor_}) + 1 +
+                 hash64(home_, next_holder_) % longest_step;
   loan_.emplace(RegisterLock{home_, next_holder_++, last_ticket_, priority}, takes_locks, seen_ms_);
   loan_->want(needs);
 }

@@ -100,7 +100,17 @@ TEST_CASE_FIXTURE(NativeBench, "native requests keep to their bucket and prefix"
   CHECK(batch("x:1", {.condition = wire::Condition::present}) == "forbidden");
   CHECK(batch("r:1", {.action = wire::Action::expire}) == "forbidden");
   CHECK(batch("w:1", {.action = wire::Action::clear}) == "served");
-  for (const char* function : {"redis", "backup"}) {
+  const auto transact = [this](BytesView home, BytesView read, BytesView written) {
+    const Bytes steps =
+        wire::encode(wire::Transact{{read, written}, {{{}, {.action = wire::Action::put}}}});
+    return outcome(wire::Apply{
+        .id = {1, 2}, .key = {locks, home, {}}, .function = "transact", .arguments = steps});
+  };
+  CHECK(transact("r:1", "r:1", "w:1") != "forbidden");
+  CHECK(transact("w:1", "x:1", "w:1") == "forbidden");
+  CHECK(transact("w:1", "w:1", "r:1") == "forbidden");
+  CHECK(transact("r:2", "r:1", "w:1") == "forbidden");
+  for (const char* function : {"redis", "backup", "transaction.lock", "transaction.unlock"}) {
     CHECK(outcome(wire::Apply{.key = {locks, "w:1", {}}, .function = function}) == "forbidden");
   }
   CHECK(outcome(wire::Broadcast{}) == "forbidden");

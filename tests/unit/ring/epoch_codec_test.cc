@@ -127,6 +127,8 @@ TEST_CASE("golden bytes of a bucket without and with Redis settings") {
   CHECK(has_bytes("0500", "070200"));
   contents.buckets[0].redis_database = 3;
   CHECK(has_bytes("0500", "070204"));
+  contents.has_transactions = true;
+  CHECK(has_bytes("0600", "070204"));
 }
 
 TEST_CASE("an epoch comes back from its bytes") {

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <array>
 #include <map>
 #include <set>
 #include <sstream>
@@ -7,6 +8,7 @@
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/run.h"
 #include "node/redis/formats/request.h"
+#include "tests/unit/registers/bucket.h"
 
 namespace coterie::redis::paged_test {
 namespace {
@@ -65,27 +67,44 @@ Bytes answer_to(registers::Draft& draft, BytesView line) {
   return result ? Bytes(decode_answer(*result)->reply) : "-";
 }
 
+/// Returns the commands that make a key of each type.
+std::vector<Bytes> filling(int elements) {
+  Bytes singles, pairs, ties;
+  for (int i = 0; i < elements; ++i) {
+    const Bytes word = ' ' + std::to_string(i);
+    singles += word;
+    ties += " 0" + word;
+    pairs.append(word).append(word);
+  }
+  std::vector<Bytes> lines = {
+      "rpush l" + singles, "sadd s" + singles, "hset h" + pairs,
+      "zadd z" + pairs,    "zadd n" + ties,    "set t 12",
+      "sadd few 5 a",      "pfadd p b",        "xgroup create x g 0 mkstream"};
+  for (int i = 0; i < elements; ++i) lines.push_back("xadd x " + std::to_string(i + 1) + " a 1");
+  lines.push_back("xreadgroup group g c count " + std::to_string(elements - 3) + " streams x >");
+  return lines;
+}
+
+/// Runs commands as one transaction. With `may_spread`, no key is in the home.
+Bytes transact(registers::TestBucket& bucket, const std::vector<Bytes>& lines, bool may_spread) {
+  static constexpr registers::Function function{
+      "redis", [](registers::Draft& draft, BytesView words) { return run(draft, words); },
+      only_reads};
+  Bytes arguments = encode(
+      Request{.is_transaction = true, .is_whole_database = !may_spread, .may_spread = may_spread});
+  for (const Bytes& line : lines) {
+    const auto words = parts_of(line, ' ');
+    append_command(arguments, std::vector<BytesView>(words.begin(), words.end()));
+  }
+  return Bytes(decode_answer(bucket.apply("home", function, arguments).value())->reply);
+}
+
 /// A register with a key of each type. Its pages are stored apart.
 class Filled {
  public:
   Filled(int elements, std::size_t page_bytes) : page_bytes_(page_bytes) {
     registers::Draft draft({}, {.page_bytes = page_bytes, .key = "key"});
-    Bytes singles, pairs, ties;
-    for (int i = 0; i < elements; ++i) {
-      const Bytes word = ' ' + std::to_string(i);
-      singles += word;
-      ties += " 0" + word;
-      pairs.append(word).append(word);
-    }
-    for (const Bytes& line :
-         {"rpush l" + singles, "sadd s" + singles, "hset h" + pairs, "zadd z" + pairs,
-          "zadd n" + ties, Bytes("set t 12"), Bytes("sadd few 5 a")}) {
-      answer_to(draft, line);
-    }
-    answer_to(draft, "pfadd p b");
-    answer_to(draft, "xgroup create x g 0 mkstream");
-    for (int i = 0; i < elements; ++i) answer_to(draft, "xadd x " + std::to_string(i + 1) + " a 1");
-    answer_to(draft, "xreadgroup group g c count " + std::to_string(elements - 3) + " streams x >");
+    for (const Bytes& line : filling(elements)) answer_to(draft, line);
     draft.finish();
     Register contents = draft.close({.counter = 1});
     for (const HeldPage& held : contents.held) pages[held.page.number] = held.record;
@@ -119,6 +138,37 @@ TEST_CASE("a command reads only the pages that it needs") {
   REQUIRE(filled.pages.size() > 500);
   for (const Bytes& line : parts_of(cheap, ',')) CHECK_MESSAGE(filled.is_enough(line, 30), line);
   for (const Bytes& line : parts_of(costly, ',')) CHECK_MESSAGE(!filled.is_enough(line, 30), line);
+}
+
+TEST_CASE("every command does the same to borrowed registers as to its own") {
+  std::array<registers::TestBucket, 2> filled;
+  for (const bool may_spread : {false, true})
+    transact(filled[may_spread ? 1 : 0], filling(20), may_spread);
+  std::vector<Bytes> dumps;
+  for (const Bytes& key : parts_of("l s h z n t few p x new", ' ')) {
+    dumps.insert(dumps.end(), {"dump " + key, "pttl " + key});
+  }
+  for (const Bytes& line :
+       parts_of(Bytes(cheap) + ",sort l by h->* get # get t*," + Bytes(costly), ',')) {
+    if (line.starts_with("memory")) continue;  // the sizes of sort keys differ
+    CAPTURE(line);
+    auto [own, borrowed] = filled;
+    CHECK(transact(borrowed, {line}, true) == transact(own, {line}, false));
+    CHECK(transact(borrowed, dumps, true) == transact(own, dumps, false));
+  }
+}
+
+TEST_CASE("a transaction fetches many pages in few round trips") {
+  registers::TestBucket bucket;
+  transact(bucket, {filling(2000)[2]}, true);
+  std::vector<Bytes> lookups;
+  for (int i = 0; i < 2000; i += 7) lookups.push_back("hget h " + std::to_string(i));
+  for (const auto& lines : {lookups, {"hgetall h"}}) {
+    bucket.errands.clear();
+    CHECK(transact(bucket, lines, true).contains("1995"));
+    CHECK(bucket.errands[registers::Errand::Kind::pages] < 60);
+  }
+  CHECK(bucket.stored["h"].pages.size() > 1000);
 }
 
 TEST_CASE("every command on data ends, whichever page is missing") {

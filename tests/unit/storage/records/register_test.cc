@@ -65,6 +65,19 @@ TEST_CASE("the bytes of a register with pages are golden, and are read back") {
   CHECK_FALSE(decode_register(key, encode_register(key, {.height = 1})));
 }
 
+TEST_CASE("the bytes of a transaction's marks are golden, and are read back") {
+  Register marked;
+  marked.marks = {
+      .bar = 5, .lock = RegisterLock{"h", 1, 2, 3, 4, 6}, .decisions = {{"k", 7, 8, "w"}}};
+  const Bytes bytes = encode_register(key, marked);
+  CHECK(bytes.substr(12, bytes.size() - 20) == BytesView("\x05\x01"  // the bar, and there is a lock
+                                                         "\x01h\x01\0\0\0\0\0\0\0\x02\x03\x04\x06"
+                                                         "\x01"  // number of decisions
+                                                         "\x01k\x07\0\0\0\0\0\0\0\x08\x01w",
+                                                         30));
+  CHECK(decode_register(key, bytes) == marked);
+}
+
 TEST_CASE("damaged registers and other records are refused") {
   const Bytes good = encode_register(key, example());
   for (std::size_t i = 0; i < good.size(); ++i) {

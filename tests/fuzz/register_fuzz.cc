@@ -1,0 +1,43 @@
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+#include "base/check.h"
+#include "node/registers/calls.h"
+#include "storage/records/record.h"
+
+using namespace coterie;
+
+// The input is read as a register that gets the right checksum, as the answer to an errand, and as
+// the arguments of each function, which runs on a locked register and on a free one.
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const BytesView input(reinterpret_cast<const char*>(data), size);
+  Bytes sealed(input);
+  ByteWriter(sealed).u64(record_checksum("key", input));
+  if (const auto decoded = decode_register("key", sealed)) {
+    const Bytes again = encode_register("key", *decoded);
+    check(decode_register("key", again) == *decoded, "a register comes back from its bytes");
+  }
+  if (auto sight = registers::read_sight(input)) (void)registers::read_pages(input, *sight);
+
+  const auto run = [input](const registers::Function& function, bool is_locked) {
+    Register base;
+    if (is_locked) base.marks.lock = {.home = "home", .revision = 1};
+    registers::Draft draft(base, {.page_bytes = 50, .key = "key"});
+    registers::Calls calls("key", 1);
+    calls.add({.function = &function,
+               .arguments = Bytes(input),
+               .id = {.high = 1, .low = 1},
+               .only_reads = function.only_reads(input)});
+    calls.begin_round();
+    if (calls.run(draft) != registers::Calls::Next::propose || draft.is_stuck()) return;
+    const Bytes stored = encode_register("key", draft.close({.counter = 1}));
+    check(decode_register("key", stored).has_value(), "a function leaves a readable register");
+  };
+  for (const char* name : {"batch", "transact", "range"})
+    run(*registers::find_function(name), false);
+  for (const auto& function : registers::errand_functions()) {
+    for (const bool is_locked : {false, true}) run(function, is_locked);
+  }
+  return 0;
+}

@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "node/registers/calls.h"
+#include "tests/unit/registers/stored.h"
+
+namespace coterie::registers {
+
+/// Registers with one coordinator each, whose rounds and errands never fail.
+class TestBucket {
+ public:
+  /// Runs a call, and all that follows from it.
+  Result<Bytes> apply(const Bytes& home, const Function& function, Bytes arguments) {
+    const bool only_reads = function.only_reads(arguments);
+    add(home, {.request = client_request,
+               .function = &function,
+               .arguments = std::move(arguments),
+               .id = {.high = 1, .low = ++changes_},
+               .answered_through = changes_ - 1,
+               .only_reads = only_reads});
+    while (!due_.empty()) {
+      const Bytes key = std::move(due_.front());
+      due_.pop_front();
+      if (calls_.at(key).has_work()) run_round(key);
+    }
+    return std::exchange(answer_, std::nullopt).value();
+  }
+
+  std::map<Bytes, Stored> stored;
+  std::map<Errand::Kind, std::size_t> errands;  // how many were sent
+  WallTime now;
+
+ private:
+  static constexpr RequestNumber client_request = 1;
+
+  void add(const Bytes& key, Call call) {
+    calls_.try_emplace(key, key, 1'000'000 * calls_.size()).first->second.add(std::move(call));
+    due_.push_back(key);
+  }
+
+  void run_round(const Bytes& key) {
+    Calls& calls = calls_.at(key);
+    stored[key].now = now;
+    calls.begin_round();
+    for (auto next = Calls::Next::again; next == Calls::Next::again;) {
+      stored[key].round([&](Draft& draft) {
+        next = calls.run(draft);
+        if (next == Calls::Next::again) draft.pages().refuse({});  // this drops the draft
+      });
+    }
+    for (Answer& answer : calls.end_round()) {
+      if (answer.request == client_request) answer_ = std::move(answer.result);
+      const auto sent = sent_.extract(answer.request);
+      if (sent.empty()) continue;
+      const auto& [home, errand] = sent.mapped();
+      calls_.at(home).on_errand(errand, answer.result.value(), 0);
+      send_errands(home);
+    }
+    send_errands(key);
+  }
+
+  void send_errands(const Bytes& home) {
+    due_.push_back(home);
+    for (const Errand& errand : calls_.at(home).take_errands()) {
+      ++errands[errand.kind];
+      sent_[++requests_] = {home, errand};
+      add(errand.partition_key, {.request = requests_,
+                                 .function = &function_of(errand.kind),
+                                 .arguments = errand.arguments,
+                                 .only_reads = true});
+    }
+  }
+
+  std::map<Bytes, Calls> calls_;
+  std::deque<Bytes> due_;
+  std::map<RequestNumber, std::pair<Bytes, Errand>> sent_;
+  std::optional<Result<Bytes>> answer_;
+  RequestNumber requests_ = client_request;
+  std::uint64_t changes_ = 0;
+};
+
+}  // namespace coterie::registers
