@@ -11,7 +11,9 @@ namespace coterie::limits {
 inline constexpr std::size_t local_arrived_bytes = 64U << 20;
 /// The timeout for the first attempt of a request.
 inline constexpr auto local_try_time = std::chrono::seconds(2);
-/// Each attempt of a transaction gets this much more time for each further partition key.
+/// Each attempt of a transaction gets this much more time, and the next constant for each key. An
+/// attempt that ends loses its locks and its place in the queue.
+inline constexpr auto local_transaction_time = std::chrono::seconds(3);
 inline constexpr auto local_key_time = std::chrono::milliseconds(1);
 /// A local client stops retrying a failed request this long after the first attempt.
 inline constexpr auto local_retry_time = std::chrono::seconds(10);

@@ -132,6 +132,8 @@ inline constexpr auto redis_broadcast_patience = std::chrono::seconds(2);
 /// The maximum size of a reply to KEYS, in keys and in bytes.
 inline constexpr std::size_t redis_keys = 100'000;
 inline constexpr std::size_t redis_keys_bytes = 8U << 20;
+/// The maximum number of patterns for which the scripts of one request may list keys.
+inline constexpr std::size_t redis_listings = 16;
 /// A database-wide command reads at most this many partitions concurrently.
 inline constexpr std::size_t redis_walks = 32;
 /// The maximum number of command names in one COMMAND INFO or COMMAND DOCS.

@@ -379,8 +379,13 @@ ApplyCall transaction_call(Transaction transaction, const ApplyOptions& options,
                  .options = options,
                  .done = std::move(done)};
   Bytes& home = call.batch.partition_key;
+  // The home remembers the answer, so the user must be allowed to write there.
+  bool writes_home = false;
   for (auto& [key, change] : transaction.steps) {
-    if (call.batch.steps.empty() || wire::is_better_home(key, home)) home = key;
+    const bool writes = change.action != wire::Action::read;
+    const bool is_better = writes == writes_home ? wire::is_better_home(key, home) : writes;
+    if (call.batch.steps.empty() || is_better) home = key;
+    writes_home = writes_home || writes;
     call.partition_keys.push_back(std::move(key));
     call.batch.steps.push_back(std::move(change));
   }

@@ -50,9 +50,6 @@ RecordUse use_of(const wire::Apply& apply) {
       const bool writes = transact->batch.steps[i].action != wire::Action::read;
       use.steps.emplace_back(transact->partition_keys[i], writes);
     }
-    // The home is among the steps, which say what the user does there.
-    if (std::ranges::count(use.steps, use.partition_key, &RecordUse::Step::first) > 0)
-      use.role = accounts::Role::read;
     return use;
   }
   if (apply.function != "batch") return {};

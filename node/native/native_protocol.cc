@@ -74,6 +74,13 @@ BucketId bucket_asked(const auto& request) {
   return request.key.bucket;
 }
 
+bool is_errand(const wire::Apply& apply) {
+  return apply.function.starts_with("transaction.");
+}
+bool is_errand(const auto& /*request*/) {
+  return false;
+}
+
 /// Encodes the epoch without its linearizable buckets. Returns no bytes if the epoch has no such
 /// buckets.
 Bytes encode_eventual(const Epoch& epoch) {
@@ -127,6 +134,10 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
         parts_.connections.peer(connection) == nullptr) {
       return parts_.service.refuse(
           call, {.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"});
+    }
+    if (is_errand(*request) && parts_.connections.peer(connection) == nullptr) {
+      return parts_.service.refuse(
+          call, {.code = ErrorCode::invalid_argument, .message = "only nodes call this function"});
     }
     parts_.service.serve(call, *request);
   };

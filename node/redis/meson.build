@@ -40,7 +40,7 @@ redis_lib = static_library('coterie_redis',
   'server/access.cc', 'server/acl_command.cc', 'server/acl_rules.cc', 'server/adoption.cc',
   'server/batch.cc',
   'server/blocked.cc', 'server/connection_commands.cc', 'server/context.cc', 'server/eventual.cc',
-  'server/extension.cc', 'server/reader.cc', 'server/routing.cc', 'server/server.cc',
+  'server/extension.cc', 'server/reader.cc', 'server/listings.cc', 'server/routing.cc', 'server/server.cc',
   'server/session.cc', 'server/transaction.cc', 'server/waits.cc',
   cpp_args: fuzz_args, include_directories: root, implicit_include_directories: false,
   dependencies: [node, accounts, redis_commands])

@@ -61,6 +61,8 @@ struct Queued {
   std::optional<Answer> answer = {};  ///< the result of the last run
   Needs needs = {};                   ///< the other registers that the first run has missed
   unsigned failed_looks = 0;          ///< how many loans without locks were in vain
+  /// When the call last held up a loan. It then lets the others go first for a while.
+  std::optional<std::uint64_t> stalled_ms = {};
   bool has_lost_loan = false;
   bool is_alone = false;  ///< true if the call must not share a loan
   /// If set, the call ends with this error, unless an earlier attempt was executed.

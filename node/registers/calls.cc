@@ -65,7 +65,7 @@ Error lack_of_room(const Call& call) {
 }
 
 /// Executes a call. For a retry of a change that was already executed, returns the saved result.
-/// Returns nullopt if the call needs its function, and that may not run or has missed something.
+/// Returns nullopt if the function is needed but `may_run` is false, or if it has missed something.
 std::optional<Answer> run_once(Draft& draft, OtherDrafts& others, const Queued& each,
                                bool may_run) {
   const Call& call = each.call;
@@ -96,7 +96,7 @@ std::optional<Answer> run_once(Draft& draft, OtherDrafts& others, const Queued& 
   return answer;
 }
 
-/// Returns what orders transactions: the lower one is older, and wins.
+/// Returns the rank of a transaction. A lower rank is older, and wins.
 std::pair<std::uint64_t, std::uint64_t> age_of(const RegisterLock& lock) {
   return {lock.priority, lock.holder};
 }
@@ -214,7 +214,9 @@ bool Calls::run_members(Run& run) {
       each.answer.reset();
       continue;
     }
+    run.draft.set_shown_ms(borrower_.shown_ms(run.draft));
     run.execute(each, others, true);
+    run.draft.set_shown_ms(run.draft.now_ms());
     if (run.draft.is_stuck()) return true;
     has_run = true;
   }
@@ -343,6 +345,7 @@ void Calls::describe(ByteWriter& writer) const {
     writer.u8(static_cast<std::uint8_t>(
         (each.call.is_retry ? 1 : 0) | (each.is_in_round && is_in_round_ ? 2 : 0) |
         std::to_underlying(each.state) << 2 | each.failed_looks << 4));
+    writer.varint(each.stalled_ms.value_or(0));
   }
   writer.u8(has_work() ? 1 : 0);
   writer.u8(doubts_lock_ ? 1 : 0);

@@ -52,6 +52,7 @@ class Calls {
   /// Returns the calls to make on other registers. Each must get one on_errand(), in a later event.
   [[nodiscard]] Errands take_errands();
   void on_errand(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms);
+  [[nodiscard]] std::size_t borrowed_bytes() const { return borrower_.borrowed_bytes(); }
   /// Makes another round due. Call this now and then while calls wait between rounds.
   void look_again();
   void describe(ByteWriter& writer) const;

@@ -32,6 +32,7 @@ Bytes after_prefix(BytesView prefix) {
 
 Draft::Draft(Register base, const Options& options)
     : now_(options.now),
+      shown_ms_(now_ms()),
       floor_(options.floor),
       default_time_to_live_ms_(options.default_time_to_live_ms),
       no_room_(options.no_room),
@@ -64,9 +65,8 @@ bool Draft::announce(BytesView partition_key) {
   return others_->announce(partition_key);
 }
 
-void Draft::note_lookup(BytesView sort_key) {
+void Draft::note_lookup() {
   ++(home_ == nullptr ? reads_ : home_->reads_);
-  if (home_ != nullptr && is_stuck()) tree_.probe(sort_key);
 }
 
 void Draft::note_write() {
@@ -75,20 +75,21 @@ void Draft::note_write() {
 }
 
 std::optional<RegisterEntry> Draft::get(BytesView sort_key) {
-  note_lookup(sort_key);
-  const auto entry = tree_.find(sort_key);
+  note_lookup();
+  const auto entry = home_ == nullptr ? tree_.find(sort_key) : tree_.probe(sort_key);
   if (!entry || entry->expires_ms == 0 || entry->expires_ms > now_ms()) return entry;
   expire(*entry);
   return std::nullopt;
 }
 
 RegisterEntry Draft::at(std::size_t index) {
-  ++(home_ == nullptr ? reads_ : home_->reads_);
+  note_lookup();
   return tree_.at(index);
 }
 
 std::size_t Draft::position(BytesView sort_key) {
-  note_lookup(sort_key);
+  note_lookup();
+  if (home_ != nullptr && is_stuck()) tree_.probe(sort_key);
   return tree_.position(sort_key);
 }
 

@@ -83,11 +83,14 @@ class Draft {
 
   /// Returns true if the current change cannot continue, because a B-tree page is missing or a
   /// limit has been reached. Reads then return nothing, writes are ignored, and the result of the
-  /// running `Function` is discarded.
+  /// running `Function` is discarded. Only get() of a borrowed draft goes on, to find more pages.
   [[nodiscard]] bool is_stuck() const { return pages_.is_stuck(); }
 
   [[nodiscard]] WallTime now() const { return now_; }
   [[nodiscard]] std::uint64_t now_ms() const;
+  /// Returns the time that a function should show or store. It stands still while a transaction
+  /// runs again and again, because the names of its keys may depend on it.
+  [[nodiscard]] std::uint64_t shown_ms() const { return shown_ms_; }
   [[nodiscard]] std::uint64_t default_time_to_live_ms() const { return default_time_to_live_ms_; }
   /// The revision that will be assigned to the writes of the current change.
   [[nodiscard]] std::uint64_t next_revision() const;
@@ -121,6 +124,9 @@ class Draft {
 
   /// Makes other() and announce() use this object, which must outlive their calls.
   void set_others(OtherDrafts* others) { others_ = others; }
+  void set_shown_ms(std::uint64_t time_ms) { shown_ms_ = time_ms; }
+  /// Adds up to `most` pages that the draft lacks to Pages::missing().
+  void want_pages(std::size_t most) { tree_.probe_all(pages_.missing().size() + most); }
   void set_contested(bool was) { was_contested_ = was; }
   /// Returns the writes of a borrowed draft, in the form that replay() takes.
   [[nodiscard]] const Bytes& journal() const { return journal_; }
@@ -142,10 +148,11 @@ class Draft {
  private:
   void erase(BytesView from, BytesView to);
   void expire(const RegisterEntry& entry);
-  void note_lookup(BytesView sort_key);
+  void note_lookup();
   void note_write();
 
   WallTime now_;
+  std::uint64_t shown_ms_;
   std::uint64_t floor_;
   std::uint64_t revision_base_ = 0;
   std::uint64_t default_time_to_live_ms_;

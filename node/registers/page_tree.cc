@@ -26,6 +26,12 @@ std::size_t entries_before(const Page& page, BytesView sort_key) {
   return static_cast<std::size_t>(at - page.entries.begin());
 }
 
+std::optional<RegisterEntry> entry_in(const Page& leaf, BytesView sort_key) {
+  const std::size_t index = entries_before(leaf, sort_key);
+  const bool is_there = index < leaf.entries.size() && leaf.entries[index].sort_key == sort_key;
+  return is_there ? std::optional(leaf.entries[index]) : std::nullopt;
+}
+
 std::uint8_t height_below(const Page& page) {
   return static_cast<std::uint8_t>(page.height - 1);
 }
@@ -61,10 +67,7 @@ const Page* PageTree::below(const Page& page, std::size_t link) {
 std::optional<RegisterEntry> PageTree::find(BytesView sort_key) {
   const Page* page = top();
   while (page != nullptr && page->height > 0) page = below(*page, link_for(*page, sort_key));
-  if (page == nullptr) return std::nullopt;
-  const std::size_t index = entries_before(*page, sort_key);
-  const bool is_there = index < page->entries.size() && page->entries[index].sort_key == sort_key;
-  return is_there ? std::optional(page->entries[index]) : std::nullopt;
+  return page == nullptr ? std::nullopt : entry_in(*page, sort_key);
 }
 
 RegisterEntry PageTree::at(std::size_t index) {
@@ -96,23 +99,24 @@ RegisterEntry PageTree::at(std::size_t index) {
   return page->entries[rest];
 }
 
-void PageTree::probe(const Page& page, std::size_t first, std::size_t end) {
+void PageTree::probe(const Page& page, std::size_t first, std::size_t end, std::size_t most) {
   std::size_t before = 0;
   for (const PageLink& link : page.links) {
-    if (before >= end || pages_.error()) return;
+    if (before >= end || pages_.error() || pages_.missing().size() >= most) return;
     const bool is_wanted = before + link.records > first;
     if (const Page* child = is_wanted ? pages_.read(link.page, height_below(page)) : nullptr) {
-      probe(*child, first - std::min(first, before), end - before);
+      probe(*child, first - std::min(first, before), end - before, most);
     }
     before += link.records;
   }
 }
 
-void PageTree::probe(BytesView sort_key) {
+std::optional<RegisterEntry> PageTree::probe(BytesView sort_key) {
   const Page* page = &pages_.root();
   while (page != nullptr && !page->links.empty() && !pages_.error()) {
     page = pages_.read(page->links[link_for(*page, sort_key)].page, height_below(*page));
   }
+  return page == nullptr ? std::nullopt : entry_in(*page, sort_key);
 }
 
 std::size_t PageTree::position(BytesView sort_key) {

@@ -24,9 +24,11 @@ class PageTree {
   [[nodiscard]] std::size_t position(BytesView sort_key);
   /// Returns any one record that has expired by `now_ms`, or nullopt if no record has expired.
   [[nodiscard]] std::optional<RegisterEntry> expired(std::uint64_t now_ms);
-  /// Notes the first missing page on the way to this sort key, although the tree is stuck already.
-  /// One fetch then brings the pages for many records.
-  void probe(BytesView sort_key);
+  /// Like find(), but also works if the tree is stuck, and notes further missing pages. One fetch
+  /// then brings the pages for many records.
+  std::optional<RegisterEntry> probe(BytesView sort_key);
+  /// Notes the first missing pages of the tree, until about `most` are noted.
+  void probe_all(std::size_t most) { probe(pages_.root(), 0, SIZE_MAX, most); }
 
   /// Inserts a record, or replaces the record with the same sort key. The bytes that `entry` points
   /// to must outlive this tree's Pages object.
@@ -42,7 +44,7 @@ class PageTree {
   [[nodiscard]] const Page* top() const { return pages_.is_stuck() ? nullptr : &pages_.root(); }
   [[nodiscard]] const Page* below(const Page& page, std::size_t link);
   /// Notes the missing pages below `page` that hold the records with indexes in [first, end).
-  void probe(const Page& page, std::size_t first, std::size_t end);
+  void probe(const Page& page, std::size_t first, std::size_t end, std::size_t most = SIZE_MAX);
   void put(Page& page, const RegisterEntry& entry);
   /// The sort key at one end of a range to remove. nullopt means that the range reaches the edge of
   /// the page.

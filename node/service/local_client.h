@@ -32,8 +32,8 @@ class LocalClient {
     /// If not 0, a call that only reads waits until the register has this revision, or for
     /// limits::local_watch_time.
     std::uint64_t until_revision = 0;
-    /// How many partition keys the call names. A large transaction gets more time.
-    std::size_t keys = 1;
+    /// If the call may be a transaction: how many partition keys it names. It then gets more time.
+    std::size_t transaction_keys = 0;
   };
 
   virtual ~LocalClient() = default;

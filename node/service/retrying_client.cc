@@ -17,6 +17,12 @@ std::uint32_t whole_ms(Duration duration) {
   return static_cast<std::uint32_t>(std::chrono::ceil<std::chrono::milliseconds>(duration).count());
 }
 
+Duration extra_time_of(const LocalClient::Call& call) {
+  if (call.transaction_keys == 0) return {};
+  return limits::local_transaction_time +
+         static_cast<std::int64_t>(call.transaction_keys) * limits::local_key_time;
+}
+
 bool may_pass_soon(ErrorCode code) {
   if (code == ErrorCode::read_only || code == ErrorCode::hints_full) return false;
   return retryable(code) || code == ErrorCode::expired;
@@ -125,14 +131,13 @@ void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
                                std::min<Duration>(age, limits::local_retry_time - age));
   // Each request gets its own connection id, so that the service's limits for one connection do not
   // apply. The callers have their own limits.
-  const Service::Call from{
-      .protocol = protocol_,
-      .connection = ConnectionId{id},
-      .request_id = id,
-      .deadline_ms = whole_ms(patience + (call.keys - 1) * limits::local_key_time),
-      .bytes =
-          wire::header_bytes + (pending.plain ? pending.plain->bytes() : call.arguments.size()),
-      .arrived = {.earliest = parts_.turns.waits_since(), .latest = now}};
+  const Service::Call from{.protocol = protocol_,
+                           .connection = ConnectionId{id},
+                           .request_id = id,
+                           .deadline_ms = whole_ms(patience + extra_time_of(call)),
+                           .bytes = wire::header_bytes + (pending.plain ? pending.plain->bytes()
+                                                                        : call.arguments.size()),
+                           .arrived = {.earliest = parts_.turns.waits_since(), .latest = now}};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
                         .function = call.function,

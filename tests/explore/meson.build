@@ -115,8 +115,8 @@ explore_transactions = executable('explore_transactions', 'transactions_test.cc'
 test('unit explore transactions', explore_transactions, timeout: 900)
 whole = '*whole or absent*'
 foreach plant : [
-  ['any ticket', '../../node/registers/transactions/borrower.cc', whole],
-  ['settled by reading', '../../node/registers/transactions/errands.cc', whole],
+  ['any ticket', '../../node/registers/transactions/borrower.cc', '*was settled*'],
+  ['settled by reading', '../../node/registers/transactions/errands.cc', '*was settled*'],
   ['reads pass locks', '../../node/registers/calls.cc', whole],
   ['purged bar', '../../node/replica/register_votes.cc', 'a purge*'],
   ['floor is no bar', '../../node/registers/transactions/borrower.cc', 'a purge*'],

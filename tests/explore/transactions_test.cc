@@ -25,9 +25,19 @@ TEST_CASE("a transaction is whole or absent beside a plain write and a plain rea
   explore_transactions({.plans = {{'A', "AB"}, {'B', "B"}, {'B', "b", 0}}});
 }
 
+TEST_CASE("a lock that was settled at a second coordinator ends the first one's loan") {
+  explore_transactions({.plans = {{'A', "AB"}, {'B', "b"}},
+                        .faults = failover,
+                        .misfortune = 1,
+                        .locks = 1,
+                        .retries = false});
+}
+
 TEST_CASE("late and repeated errands apply no write twice, and lose none") {
-  explore_transactions(
-      {.plans = {{'A', "AB"}, {'B', "b"}}, .faults = late_errand | duplicate, .misfortune = 2});
+  explore_transactions({.plans = {{'A', "AB"}, {'B', "B"}},
+                        .faults = late_errand | duplicate,
+                        .misfortune = 2,
+                        .pauses = 0});
 }
 
 TEST_CASE("a commit with an unknown outcome is settled before its locks go") {
@@ -38,15 +48,19 @@ TEST_CASE("a commit with an unknown outcome is settled before its locks go") {
 }
 
 TEST_CASE("a retry at a second coordinator is executed once") {
-  explore_transactions({.plans = {{'A', "AB"}}, .faults = failover, .misfortune = 1, .locks = 3});
+  explore_transactions({.plans = {{'A', "AB"}}, .faults = failover, .misfortune = 1, .locks = 2});
 }
 
 TEST_CASE("a purge forgets no lock and no bar") {
-  explore_transactions({.plans = {{'A', "BC"}, {'B', "b"}}, .faults = purge, .misfortune = 2});
+  explore_transactions({.plans = {{'A', "B"}, {'B', "b"}},
+                        .faults = purge | failover,
+                        .misfortune = 3,
+                        .locks = 1,
+                        .retries = false});
 }
 
 TEST_CASE("two crossing transactions do not both miss the other's write") {
-  explore_transactions({.plans = {{'A', "Ab"}, {'B', "Ba"}}});
+  explore_transactions({.plans = {{'A', "Ab"}, {'B', "Ba"}}, .locks = 3});
 }
 
 TEST_CASE("a transaction that only reads sees one moment") {

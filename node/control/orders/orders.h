@@ -95,8 +95,8 @@ class Orders {
   EpochQueue queue_;
   StageOrders stage_orders_;
   ForcedLineage forced_lineage_;
-  std::size_t under_way_ = 0;
-  bool is_allowing_transactions_ = false;  // the number of orders in progress
+  std::size_t under_way_ = 0;  // the number of orders in progress
+  bool is_allowing_transactions_ = false;
 };
 
 }  // namespace coterie

@@ -259,6 +259,8 @@ void Applies::go_on(std::uint64_t id, Active& active, const Now& now) {
 }
 
 void Applies::send_errands(std::uint64_t id, Active& active) {
+  borrowed_bytes_ -= std::exchange(active.borrowed_bytes, active.proposer.calls().borrowed_bytes());
+  borrowed_bytes_ += active.borrowed_bytes;
   for (registers::Errand& errand : active.proposer.calls().take_errands()) {
     parts_.outbox.send_errand(id, decode_key(active.key).value_or(KeyParts{}).bucket,
                               std::move(errand));
@@ -270,7 +272,14 @@ void Applies::on_errand(std::uint64_t id, const registers::Errand& errand,
   Active* active = actives_.find(id);
   if (active == nullptr) return;
   if (!answer) active->last_error = answer.error().message;
-  active->proposer.calls().on_errand(errand, answer, milliseconds_of(now.wall));
+  using Errand = registers::Errand::Kind;
+  const bool has_no_room = errand.kind != Errand::unlock && errand.kind != Errand::settle &&
+                           borrowed_bytes_ > limits::transaction_bytes_a_shard &&
+                           active->borrowed_bytes > limits::register_round_bytes;
+  active->proposer.calls().on_errand(
+      errand,
+      has_no_room ? fail(ErrorCode::overloaded, "transactions hold too much memory") : answer,
+      milliseconds_of(now.wall));
   go_on(id, *active, now);
 }
 
@@ -626,6 +635,7 @@ void Applies::refuse(ClientHandle client, const Error& error) {
 
 void Applies::release(std::uint64_t id, Active& active) {
   forget_orders(active);
+  borrowed_bytes_ -= active.borrowed_bytes;
   by_key_.erase(active.key);
   actives_.release(id);
 }

@@ -87,6 +87,7 @@ class Applies {
     Bytes key;
     PartitionId partition;
     bool has_look_timer = false;
+    std::size_t borrowed_bytes = 0;  // this register's part of borrowed_bytes_
     registers::Proposer proposer{{}, {}};
     std::vector<Waiting> calls;
     Owners owners;
@@ -167,6 +168,7 @@ class Applies {
   registers::RequestNumber next_request_ = 1;
   std::size_t calls_ = 0;
   std::size_t repairs_ = 0;
+  std::size_t borrowed_bytes_ = 0;  // what transactions hold of other registers
 };
 
 }  // namespace coterie::coordinator

@@ -31,6 +31,9 @@ struct Effects {
   Bytes next_try;                  ///< see Answer::next_try
   /// If a command sets this, the whole request fails with this error message and changes nothing.
   std::string_view abort_reason;
+  /// The lists of keys that the request has brought, as commands that begin with `listing_word`.
+  std::span<const std::vector<BytesView>> listings;
+  std::optional<Bytes> lacked_listing;  ///< the pattern of a list that a script has missed
 };
 
 // Error messages shared by many commands.

@@ -15,6 +15,15 @@ bool is_unchanged(const Keyspace& data, const Request::Watched& watched) {
   return (present ? present->revision : 0) == watched.revision;
 }
 
+std::vector<std::vector<BytesView>> take_listings(Request& request) {
+  std::vector<std::vector<BytesView>> out;
+  auto& commands = request.commands;
+  for (; !commands.empty() && commands.back()[0] == listing_word; commands.pop_back()) {
+    if (commands.back().size() == 3) out.push_back(std::move(commands.back()));
+  }
+  return out;
+}
+
 /// Tells the draft of all keys that the request names. Returns false if some are not borrowed yet.
 bool announce_keys(registers::Draft& draft, const Request& request) {
   bool has_all = true;
@@ -42,8 +51,9 @@ void execute(const Request& request, Invocation& call) {
 }  // namespace
 
 Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clock) {
-  const auto request = decode_request(arguments);
+  auto request = decode_request(arguments);
   if (!request) return std::unexpected(request.error());
+  const auto listings = take_listings(*request);
   if (request->is_spread && !announce_keys(draft, *request)) return Bytes();
   Keyspace data(draft, request->may_spread);
   Reply reply(request->version);
@@ -60,6 +70,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
   if (request->is_transaction) reply.array(request->commands.size());
   Effects effects;
   effects.cpu_clock = cpu_clock;
+  effects.listings = listings;
   effects.wants_events = request->wants_events;
   SmallVector<std::size_t, 16> sizes;
   for (const auto& words : request->commands) {
@@ -73,6 +84,12 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
                     .effects = &effects,
                     .permits = request->permits};
     execute(*request, call);
+    if (effects.lacked_listing) {
+      // In a pipeline, the list must show the earlier commands. So they are sent alone first.
+      const bool is_first = sizes.empty() || request->is_transaction;
+      return fail(ErrorCode::too_large,
+                  is_first ? Bytes(lacks_listing) + *effects.lacked_listing : "");
+    }
     if (!effects.abort_reason.empty()) {
       return fail(ErrorCode::too_large, std::string(effects.abort_reason));
     }

@@ -96,6 +96,28 @@ void if_whole_database(Invocation& call) {
       "(a new bucket with --redis-layout atomic, or in redis.atomic)");
 }
 
+/// Runs KEYS or SCAN. In a script on several registers, both answer with all keys of a list that
+/// the request has brought.
+template <void (*Run)(Invocation&)>
+void with_listing(Invocation& call) {
+  if (!call.is_in_script || !call.data.may_spread()) return if_whole_database<Run>(call);
+  const bool is_scan = call.is(0, "scan");
+  const auto search =
+      is_scan ? KeySearch::read(call.words) : KeySearch{.pattern = Bytes(call.words[1])};
+  if (!search) return call.reply.error(search.error());
+  if (search->type) return if_whole_database<Run>(call);
+  for (const auto& listing : call.effects->listings) {
+    if (listing[1] != search->pattern) continue;
+    if (is_scan && !listing[2].starts_with('-')) {
+      call.reply.array(2);
+      call.reply.bulk("0");
+    }
+    return call.reply.append(listing[2]);
+  }
+  call.effects->lacked_listing = search->pattern;
+  call.reply.null();
+}
+
 void tell_time(Invocation& call) {
   write_time(call.reply, call.data.now_ms());
 }
@@ -147,9 +169,9 @@ Group server_commands() {
   };
   static constexpr std::array commands = {
       row("scan", -2, readonly, "Returns some keys, and a cursor for the next ones.",
-          if_whole_database<scan_register>),
+          with_listing<scan_register>),
       row("keys", 2, readonly, "Returns all keys that match a pattern.",
-          if_whole_database<list_register>),
+          with_listing<list_register>),
       row("dbsize", 1, readonly, "Counts the keys of the database.",
           if_whole_database<count_register>),
       row("randomkey", 1, readonly, "Returns some key.", if_whole_database<draw_from_register>),

@@ -29,7 +29,7 @@ struct SortOptions {
   std::vector<BytesView> gets;
 };
 
-/// An element with what it is sorted by.
+/// An element and its weight.
 struct Weighed {
   double score = 0;
   std::optional<BytesView> text;
@@ -43,11 +43,11 @@ struct Weighed {
 /// Refuses a BY or GET that may read keys which the request cannot reach, or the user may not see.
 void check_pattern(Invocation& call, std::string_view option) {
   const Bytes start = "ERR " + Bytes(option) + " option of SORT denied ";
-  if (!call.is_whole_database && !call.data.may_spread()) call.fail(start + "in Cluster mode.");
   const auto every_key = std::to_array<BytesView>({"get", ""});
   if (call.permits && !denial(*call.permits, *find_command("get"), every_key).empty()) {
     call.fail(start + "due to insufficient ACL permissions.");
   }
+  if (!call.is_whole_database && !call.data.may_spread()) call.fail(start + "in Cluster mode.");
 }
 
 /// Returns the string or hash field that `pattern` names for an element, as in "weight_*" or

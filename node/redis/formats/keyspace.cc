@@ -205,7 +205,7 @@ void Keyspace::copy(BytesView from, BytesView to) {
 }
 
 std::uint64_t Keyspace::now_ms() const {
-  return draft_.now_ms();
+  return draft_.shown_ms();
 }
 
 }  // namespace coterie::redis

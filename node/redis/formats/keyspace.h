@@ -116,11 +116,11 @@ class Keyspace {
   /// exist and must differ from `to`.
   void copy(BytesView from, BytesView to);
 
-  /// Returns the current wall-clock time in milliseconds since 1970.
+  /// Returns the wall-clock time in milliseconds since 1970; see Draft::shown_ms().
   [[nodiscard]] std::uint64_t now_ms() const;
 
-  /// Returns true if the command cannot continue, because a page of the register is missing or a
-  /// limit was reached. Reads then return nothing, writes are ignored, and the command's result is
+  /// Returns true if the command cannot continue, because its own register lacks a page or has
+  /// reached a limit. Reads then return nothing, writes are ignored, and the command's result is
   /// discarded.
   [[nodiscard]] bool is_stuck() const { return draft_.is_stuck(); }
   /// Returns the number of record lookups so far.

@@ -16,6 +16,12 @@ namespace coterie::redis {
 /// The name of the register function that executes Redis commands.
 inline constexpr BytesView function_name = "redis";
 
+/// A script can list keys only if its request brings the list. Otherwise the request fails with
+/// too_large, and with this text and the pattern as the message. The sender then appends a command
+/// of three words: `listing_word`, the pattern, and the answer of KEYS.
+inline constexpr BytesView lacks_listing = "the script needs the keys that match ";
+inline constexpr BytesView listing_word = "keys listed";
+
 /// The input of that function: Redis commands to execute as one change.
 struct Request {
   struct Watched {

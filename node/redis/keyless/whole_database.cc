@@ -21,12 +21,22 @@ bool WholeDatabase::execute(const Command& command, Words words, Caller& caller,
     return true;
   }
   Tour& tour = tours_[caller.connection];
-  tour = {.caller = &caller,
+  tour = {.connection = caller.connection,
+          .version = caller.version,
           .draws_key = command.name == "randomkey",
           .done = std::move(done),
           .tasks = *std::move(tasks)};
   begin_task(tour);
   return true;
+}
+
+void WholeDatabase::list(const Database& database, BytesView pattern, Done done) {
+  Tour& tour = tours_[ConnectionId{}];
+  tour.done = std::move(done);
+  tour.tasks.push_back({.purpose = Purpose::list,
+                        .database = database,
+                        .search = {.count = limits::scan_page_records, .pattern = Bytes(pattern)}});
+  begin_task(tour);
 }
 
 Refusable<std::vector<PartitionWalk::Task>> WholeDatabase::plan(std::string_view name, Words words,
@@ -128,7 +138,7 @@ void WholeDatabase::end_task(Tour& tour) {
     if (tour.sum.next == 0) tour.tasks.pop_back();
     if (!tour.tasks.empty()) return begin_task(tour);
   }
-  Reply reply(tour.caller->version);
+  Reply reply(tour.version);
   if (purpose == Purpose::erase) {
     reply.ok();
   } else if (purpose == Purpose::count) {
@@ -148,7 +158,8 @@ void WholeDatabase::end_task(Tour& tour) {
 
 void WholeDatabase::finish(Tour& tour, Bytes reply) {
   Done done = std::move(tour.done);
-  tours_.erase(tour.caller->connection);
+  const ConnectionId connection = tour.connection;
+  tours_.erase(connection);
   done(std::move(reply));
 }
 

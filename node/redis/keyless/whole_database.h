@@ -17,13 +17,16 @@ class WholeDatabase final : public Extension {
 
   bool execute(const Command& command, Words words, Caller& caller, Done& done) override;
   void forget(Caller& caller) override { tours_.erase(caller.connection); }
+  /// Answers like KEYS, without a connection. Only one such list may be in progress.
+  void list(const Database& database, BytesView pattern, Done done);
 
  private:
   using Task = PartitionWalk::Task;
   using Purpose = PartitionWalk::Purpose;
   /// One command in progress.
   struct Tour {
-    const Caller* caller = nullptr;
+    ConnectionId connection;
+    Version version = Version::resp2;
     bool draws_key = false;  // true if the command is RANDOMKEY, which returns one random key
     Done done = {};
     std::vector<Task> tasks = {};  // the command's remaining scans; tasks.back() is running

@@ -100,9 +100,11 @@ void execute_stack(lua_State* state, Running& running, Reply& reply) {
                    .random = outer.random,
                    .is_in_script = true,
                    .is_whole_database = outer.is_whole_database,
-                   .effects = outer.effects};
+                   .effects = outer.effects,
+                   .permits = outer.permits};
   find_command(words[0])->run(inner);
   Sandbox::of(state).expect_delay();
+  if (outer.effects->lacked_listing) Sandbox::of(state).stop("the script needs a list of keys");
   if (outer.data.is_stuck()) Sandbox::of(state).stop("the script uses too much data");
   if (!outer.effects->abort_reason.empty()) Sandbox::of(state).stop(outer.effects->abort_reason);
 }

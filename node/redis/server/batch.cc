@@ -15,7 +15,9 @@ void Batch::add(const Command& command, Words words) {
     return add_refused(needs_linearizable(command.name));
   }
   const Route route = route_of(database_, command, words);
-  Part part{.key_at = keys_.size(), .only_reads = !may_write(command)};
+  Part part{.key_at = keys_.size(),
+            .only_reads = !may_write(command),
+            .may_find_keys = may_find_keys(command)};
   if (!route.is_spread) {
     keys_.push_back(database_.partition_key(route.key.value_or("")));
   } else if (database_.may_spread) {
@@ -76,7 +78,9 @@ bool Batch::split_first(Lane& lane) {
   ByteReader reader(text);
   const auto words = read_command(reader);
   const Command& command = *find_command(words[0]);
-  if (command.split == Split::never) return false;
+  // If one value is too large by itself, splitting would only let the other keys change.
+  const auto is_too_large = [](BytesView word) { return word.size() > limits::redis_string_bytes; };
+  if (command.split == Split::never || std::ranges::any_of(words, is_too_large)) return false;
   const auto pieces = split(command, words);
   const auto place = parts_.erase(parts_.begin() + static_cast<std::ptrdiff_t>(lane.first));
   parts_.insert(place, pieces.begin(), pieces.end());
@@ -169,17 +173,18 @@ void Batch::send(Lane& lane) {
     is_simple = is_narrowed;
     only_reads = only_reads && part.only_reads;
     for (const Bytes& key : keys) reach.add(key);
+    if (part.may_find_keys) reach.add_open_end();
   }
   lane.width = is_simple ? reach.size() : 0;
   auto call = reach.call(context_, database_, {.version = version_, .only_reads = only_reads});
   for (std::size_t part = lane.first; part != end; part = parts_[part].next) {
     call.arguments += text_of(part);
   }
-  context_.requests.apply(
-      std::move(call), [self = shared_from_this(), &lane](const Result<wire::ApplyReply>& reply) {
-        self->on_answer(lane, answer_in(reply));
-        self->end_request(lane);
-      });
+  reach.send(context_, database_, std::move(call),
+             [self = shared_from_this(), &lane](const Result<wire::ApplyReply>& reply) {
+               self->on_answer(lane, answer_in(reply));
+               self->end_request(lane);
+             });
 }
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
@@ -188,7 +193,7 @@ void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   if (answer && !answer->published.empty()) context_.publish(database_.bucket, answer->published);
   if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
     lane.most = 2 * answer->replies.size();
-    // An MGET fails only if its answer is too large. Nothing has run after it if it is the last.
+    // An MGET fails only if its answer is too large. It can be split if no command ran after it.
     const bool has_failed = answer->replies.back().starts_with('-');
     for (std::size_t i = 0; i < answer->replies.size(); ++i) {
       const bool is_last = i + 1 == answer->replies.size();

@@ -49,6 +49,7 @@ class Batch : public std::enable_shared_from_this<Batch> {
     std::size_t shares = 1;   // how many parts the command was split into
     Split split = Split::never;
     bool only_reads = true;
+    bool may_find_keys = false;
     Bytes reply = {};  // the reply in RESP; empty until it has arrived
   };
   struct Lane {

@@ -48,6 +48,10 @@ Refusable<void> Blocked::plan(Words words) {
     single.insert(single.end(), kept.begin(), kept.end());
   }
   if (counted_at != 0) single[counted_at] = "1";
+  if (is_pop && refusal(single)) {
+    add_attempt(Attempt::Kind::run, keys.front(), words);  // it ends with a syntax error
+    return {};
+  }
   for (const BytesView key : keys) {
     if (attempts_.size() == limits::redis_blocking_keys || bytes_ > limits::redis_command_bytes) {
       return std::unexpected("ERR a command may wait for " +

@@ -34,7 +34,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
 
  private:
   /// One request of a try. If the keys have several tags, the registers are asked one by one, so
-  /// that a client that waits takes no locks.
+  /// that a pop takes no locks while it waits.
   struct Attempt {
     enum class Kind : std::uint8_t {
       run,    ///< the command, or its part for one key
@@ -76,7 +76,7 @@ class Blocked : public std::enable_shared_from_this<Blocked> {
   End end_ = End::none;
   bool is_waiting_ = false;
   bool has_waited_ = false;
-  bool has_hit_ = false;  // true if a peek of this try has found its key
+  bool has_hit_ = false;  // true if this try must run the whole command
 };
 
 }  // namespace coterie::redis

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/wire/feature_bits.h"
 #include "ring/bucket_kinds.h"
 #include "ring/redis/partition_key.h"
 
@@ -88,7 +89,14 @@ Refusable<Database> Context::database(std::size_t number) const {
 
 bool Context::is_loading(std::size_t number) const {
   const auto found = database(number);
-  return !found && found.error() == still_loading;
+  if (!found) return found.error() == still_loading;
+  if (found->may_spread || found->is_atomic || !found->is_linearizable) return false;
+  // The epoch that allows transactions is on its way if all members know them.
+  const RingView& ring = view();
+  return std::ranges::all_of(ring.epoch->members(), [&ring](const Member& member) {
+    const PeerView* peer = ring.peer(member.id);
+    return peer != nullptr && (peer->meta.features & wire::transactions_feature) != 0;
+  });
 }
 
 std::vector<std::string> Context::database_names() const {

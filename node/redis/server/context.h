@@ -133,8 +133,8 @@ struct Context {
   /// Looks up a Redis database by number. If its bucket is missing or unsuitable, the error message
   /// says how to fix that.
   [[nodiscard]] Refusable<Database> database(std::size_t number) const;
-  /// Returns true if database() fails only because this node is still looking for the bucket's
-  /// keys, or for the settings of another node.
+  /// Returns true if commands should wait, because this node is still looking for the bucket's
+  /// keys, for the settings of another node, or for the epoch that allows transactions.
   [[nodiscard]] bool is_loading(std::size_t number) const;
   /// Returns the bucket's name for each database number. An unused number has an empty name.
   [[nodiscard]] std::vector<std::string> database_names() const;

@@ -6,6 +6,7 @@
 #include "base/transaction_limits.h"
 #include "base/wire/batch.h"
 #include "node/redis/formats/numbers.h"
+#include "node/redis/server/listings.h"
 
 namespace coterie::redis {
 
@@ -28,6 +29,7 @@ void Reach::add(BytesView partition_key) {
 }
 
 void Reach::add(const Database& database, const Command& command, Words words) {
+  if (may_find_keys(command)) add_open_end();
   const auto keys = keys_of(command, words);
   if (!keys) return;
   for (const BytesView key : *keys) add(database.partition_key(key));
@@ -38,8 +40,17 @@ service::LocalClient::Call Reach::call(Context& context, const Database& databas
   request.is_spread = size() > 1;
   auto out =
       call_for(context, database, home_ ? *home_ : database.partition_key(""), std::move(request));
-  out.keys = std::clamp<std::size_t>(size(), 1, limits::transaction_keys);
+  if (database.may_spread && (size() > 1 || has_open_end_)) {
+    out.transaction_keys = std::clamp<std::size_t>(size(), 1, limits::transaction_keys);
+  }
   return out;
+}
+
+void Reach::send(Context& context, const Database& database, service::LocalClient::Call call,
+                 service::LocalClient::Then<wire::ApplyReply> then) const {
+  if (!has_open_end_ || !database.may_spread)
+    return context.requests.apply(std::move(call), std::move(then));
+  apply_with_listings(context, database, std::move(call), std::move(then));
 }
 
 service::LocalClient::Call call_for(Context& context, const Database& database, Bytes partition_key,

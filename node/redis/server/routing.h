@@ -19,6 +19,10 @@ namespace coterie::redis {
   return (command.flags & write) != 0 || (takes_keys(command) && (command.flags & readonly) == 0);
 }
 
+[[nodiscard]] inline bool may_find_keys(const Command& command) {
+  return runs_script(command) || command.name.starts_with("sort");
+}
+
 /// Describes which register a command must be sent to, based on its keys.
 struct Route {
   /// The command's first key. A command with no keys, or the wrong number of them, is sent to the
@@ -33,6 +37,8 @@ class Reach {
  public:
   void add(BytesView partition_key);
   void add(const Database& database, const Command& command, Words words);
+  /// Notes a command that may use keys which it does not name.
+  void add_open_end() { has_open_end_ = true; }
   [[nodiscard]] bool has(const Bytes& partition_key) const {
     return home_ == partition_key || others_.contains(partition_key);
   }
@@ -40,8 +46,12 @@ class Reach {
   /// Builds the call that runs `request` at the best home among the registers; see call_for().
   [[nodiscard]] service::LocalClient::Call call(Context& context, const Database& database,
                                                 Request request) const;
+  /// Sends the result of call(), after commands were appended to it.
+  void send(Context& context, const Database& database, service::LocalClient::Call call,
+            service::LocalClient::Then<wire::ApplyReply> then) const;
 
  private:
+  bool has_open_end_ = false;
   std::optional<Bytes> home_;
   std::set<Bytes> others_;
 };

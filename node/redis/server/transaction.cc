@@ -126,12 +126,12 @@ void Transaction::execute(const Database& database, Version version, Done done) 
   for (const Queued& each : queued_) {
     if (each.is_on_data) call.arguments += each.command;
   }
-  context_.requests.apply(std::move(call),
-                          [self = shared_from_this(), bucket = database.bucket,
-                           tell = std::move(done)](const Result<wire::ApplyReply>& reply) mutable {
-                            self->on_executed(bucket, answer_in(reply));
-                            tell({});
-                          });
+  reach_.send(context_, database, std::move(call),
+              [self = shared_from_this(), bucket = database.bucket,
+               tell = std::move(done)](const Result<wire::ApplyReply>& reply) mutable {
+                self->on_executed(bucket, answer_in(reply));
+                tell({});
+              });
 }
 
 void Transaction::on_executed(BucketId bucket, const Result<Answer>& answer) {

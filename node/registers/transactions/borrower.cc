@@ -65,6 +65,7 @@ bool Borrower::commit(Draft& draft, const OtherDrafts& others, std::span<Queued>
       if (lacks_locks) each.failed_looks = limits::transaction_looks;
     }
     ++loan_->fruitless_runs;
+    loan_->shown_ms = shown_ms(draft);
     is_guess ? loan_->want(others.needs()) : loan_->fail();
     is_lending_ = false;
     return false;
@@ -163,6 +164,7 @@ bool Borrower::form_loan(std::span<Queued> calls) {
     if (is_member(each)) ++members;
     if (is_member(each) && each.is_alone) is_open = false;
   }
+  if (loan_) give_way(calls);
   if (!loan_ && may_begin(seen_)) begin_loan(calls);
   for (Queued& each : calls) {
     if (!is_open || members >= limits::transaction_group) break;
@@ -175,13 +177,33 @@ bool Borrower::form_loan(std::span<Queued> calls) {
   return loan_->phase() == Loan::Phase::failed;
 }
 
+bool Borrower::is_ready_to_borrow(const Queued& each) const {
+  return each.state == Queued::State::wanting &&
+         (!each.stalled_ms ||
+          time_between(seen_ms_, *each.stalled_ms) >= limits::transaction_stall_ms);
+}
+
+/// Ends a loan that waits in vain for a register, if there are calls that do not need that one.
+void Borrower::give_way(std::span<Queued> calls) {
+  if (loan_->phase() != Loan::Phase::gathering || loan_->is_lively(seen_ms_)) return;
+  const auto is_held_up = [this](const Queued& each) {
+    return is_member(each) ? !loan_->waits_for(each.needs) && loan_->fruitless_runs == 0
+                           : is_ready_to_borrow(each);
+  };
+  if (std::ranges::none_of(calls, is_held_up)) return;
+  for (Queued& each : calls) {
+    if (is_member(each) && !is_held_up(each)) each.stalled_ms = seen_ms_;
+  }
+  loan_->fail();
+}
+
 void Borrower::begin_loan(std::span<Queued> calls) {
   Needs needs;
   std::size_t members = 0;
   bool takes_locks = false;
   std::uint64_t priority = std::numeric_limits<std::uint64_t>::max();
   for (Queued& each : calls) {
-    if (each.state != Queued::State::wanting) continue;
+    if (!is_ready_to_borrow(each)) continue;
     const bool fits = !each.is_alone && needs.size() + each.needs.size() < limits::transaction_keys;
     if (members > 0 && !fits) break;
     each.state = Queued::State::member;
@@ -214,7 +236,8 @@ bool Borrower::on_answer(const Errand& errand, const Result<BytesView>& answer,
   }
   const bool is_current = loan_ && loan_->terms().holder == errand.holder;
   // No commit can name a lock whose answer has failed or is late.
-  if (errand.kind == Errand::Kind::lock && (!is_current || !answer)) {
+  const bool is_used = is_current && answer && loan_->phase() != Loan::Phase::failed;
+  if (errand.kind == Errand::Kind::lock && !is_used) {
     deliveries_.add({.partition_key = errand.partition_key, .holder = errand.holder});
   }
   if (!is_current) return false;
@@ -241,7 +264,7 @@ std::uint64_t Borrower::oldest_waiting(std::span<const Queued> calls, const Draf
   }
   if (!may_begin(draft.marks())) return oldest;
   for (const Queued& each : calls) {
-    if (each.answer || each.needs.empty() || !needs_locks(each)) continue;
+    if (each.answer || each.needs.empty() || each.stalled_ms || !needs_locks(each)) continue;
     oldest = std::min(oldest, each.call.priority);
   }
   return oldest;

@@ -26,6 +26,10 @@ class Borrower {
   void begin_run() { has_lent_ = has_committed_ = false; }
   /// Returns the borrowed registers if the members of the loan may run on this draft, or else null.
   [[nodiscard]] const Sights* lend(const Draft& draft) const;
+  /// Returns the time that the members see.
+  [[nodiscard]] std::uint64_t shown_ms(const Draft& draft) const {
+    return loan_->shown_ms.value_or(draft.now_ms());
+  }
   /// Adds the commit to the draft, after the members have run. Returns false if they must run
   /// again later, so that the draft is useless.
   [[nodiscard]] bool commit(Draft& draft, const OtherDrafts& others, std::span<Queued> calls);
@@ -56,6 +60,7 @@ class Borrower {
   /// Returns the terms of the loan if it takes locks, or else null.
   [[nodiscard]] const RegisterLock* locking_terms() const;
   [[nodiscard]] bool is_finished() const { return !loan_ && deliveries_.empty(); }
+  [[nodiscard]] std::size_t borrowed_bytes() const { return loan_ ? loan_->bytes() : 0; }
   [[nodiscard]] BytesView home() const { return home_; }
   /// Returns the register's marks as the last run has left them, and the time of that run.
   [[nodiscard]] const TransactionMarks& seen() const { return seen_; }
@@ -65,6 +70,8 @@ class Borrower {
  private:
   [[nodiscard]] bool is_lost(std::uint64_t bar, std::span<const Queued> calls) const;
   [[nodiscard]] bool may_begin(const TransactionMarks& marks) const;
+  void give_way(std::span<Queued> calls);
+  [[nodiscard]] bool is_ready_to_borrow(const Queued& each) const;
   void begin_loan(std::span<Queued> calls);
   void end_loan(std::span<Queued> calls, bool has_succeeded);
 

@@ -158,6 +158,7 @@ Bytes pages_arguments(std::uint64_t revision, const std::set<PageName>& pages) {
 
 bool read_pages(BytesView answer, Sight& sight) {
   const std::size_t before = sight.pages.size();
+  ++sight.fetches;
   ByteReader reader(answer);
   while (reader.ok() && reader.left() > 0) {
     const PageName name{.number = reader.varint(), .version = reader.varint()};

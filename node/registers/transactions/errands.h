@@ -43,6 +43,7 @@ struct Sight {
   Bytes key;                        ///< the register's stored key
   Bytes record;                     ///< the encoded root, with some pages
   std::map<PageName, Bytes> pages;  ///< the pages that were fetched later
+  unsigned fetches = 0;
 };
 using Sights = std::map<Bytes, Sight, std::less<>>;
 /// The registers that a function has missed, each with the pages that it has missed there.

@@ -20,6 +20,11 @@ void Loan::want(const Needs& needs) {
       ask(Errand::Kind::pages, partition_key, pages_arguments(sight->second.revision, pages));
     }
   }
+  if (fruitless_runs > limits::transaction_runs) {
+    fail(Error{.code = ErrorCode::too_large,
+               .message = "the transaction has found further keys in each of " +
+                          std::to_string(limits::transaction_runs) + " runs; declare its keys"});
+  }
   if (sights_.size() < limits::transaction_keys) return;
   fail(Error{.code = ErrorCode::too_large,
              .message = "a transaction may use at most " +
@@ -56,6 +61,7 @@ void Loan::send(Errands& out) {
 void Loan::on_answer(const Errand& errand, const Result<BytesView>& answer, std::uint64_t now_ms) {
   --in_flight_;
   progress_ms_ = now_ms;
+  if (phase_ == Phase::failed) return;
   if (!answer) return fail(answer.error());
   if (!take(errand, *answer)) return fail();
   bytes_ += answer->size();
@@ -86,9 +92,14 @@ bool Loan::covers(const Needs& needs) const {
                              [this](const auto& need) { return sights_.contains(need.first); });
 }
 
+bool Loan::waits_for(const Needs& needs) const {
+  return std::ranges::any_of(
+      needs, [this](const auto& need) { return sights_.at(need.first).record.empty(); });
+}
+
 bool Loan::is_lively(std::uint64_t now_ms) const {
-  // If the wall clock was set back, the difference wraps around and is large.
-  return phase_ != Phase::failed && now_ms - progress_ms_ < limits::transaction_stall_ms;
+  return phase_ != Phase::failed &&
+         time_between(now_ms, progress_ms_) < limits::transaction_stall_ms;
 }
 
 void Loan::describe(ByteWriter& writer) const {

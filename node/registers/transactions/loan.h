@@ -10,6 +10,12 @@
 
 namespace coterie::registers {
 
+/// Returns the distance of two wall-clock times. A round may be older than the last answer, and the
+/// clock may have been set back.
+[[nodiscard]] inline std::uint64_t time_between(std::uint64_t one_ms, std::uint64_t other_ms) {
+  return one_ms > other_ms ? one_ms - other_ms : other_ms - one_ms;
+}
+
 /// One attempt of a home to borrow the registers that a group of calls needs. A loan either locks
 /// them, or looks at each of them twice: before the calls run, and after.
 class Loan {
@@ -43,10 +49,14 @@ class Loan {
   [[nodiscard]] bool covers(const Needs& needs) const;
   /// Returns true if an answer has come lately, so that others should wait for this loan.
   [[nodiscard]] bool is_lively(std::uint64_t now_ms) const;
+  /// Returns true if some of these registers have not answered.
+  [[nodiscard]] bool waits_for(const Needs& needs) const;
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
   void describe(ByteWriter& writer) const;
 
   /// The number of runs that ended with further needs.
   unsigned fruitless_runs = 0;
+  std::optional<std::uint64_t> shown_ms;  ///< the time of the first such run (Draft::shown_ms())
   /// True once a commit was sent to the owners. From then on, only the home's contents can tell
   /// whether the locks stand for writes.
   bool was_proposed = false;

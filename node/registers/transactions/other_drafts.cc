@@ -105,7 +105,16 @@ void OtherDrafts::close(Entry& entry) {
   finished_bytes_ += other.draft->journal().size() - other.journal_bytes;
   other.journal_bytes = other.draft->journal().size();
   const auto& missing = other.draft->pages().missing();
-  if (!missing.empty()) needs_[entry.first].insert(missing.begin(), missing.end());
+  if (missing.empty()) return;
+  // If each run finds only a few more pages, fetch others too, and twice as many each time.
+  const Sight& sight = sights_.at(entry.first);
+  if (sight.fetches >= limits::transaction_exact_fetches && other.noted_pages == 0 &&
+      sight.pages.size() < limits::transaction_spare_pages) {
+    other.draft->want_pages(std::max(sight.pages.size(), limits::register_step / 8));
+    other.draft->undo();
+  }
+  const auto fresh = std::span(missing).subspan(std::exchange(other.noted_pages, missing.size()));
+  needs_[entry.first].insert(fresh.begin(), fresh.end());
 }
 
 std::vector<RegisterDecision> OtherDrafts::decisions(std::uint64_t holder) const {

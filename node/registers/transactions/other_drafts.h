@@ -44,6 +44,7 @@ class OtherDrafts {
     std::unique_ptr<Draft> draft;
     bool is_open = false;           // true if the current change uses it
     std::size_t journal_bytes = 0;  // the size of the journal before the current change
+    std::size_t noted_pages = 0;    // how many of its missing pages are in needs_
   };
   using Entry = std::pair<const Bytes, Other>;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/transaction_limits.h"
+#include "node/registers/transactions/loan.h"
 
 namespace coterie::registers {
 
@@ -68,8 +69,7 @@ void Settler::meet(BytesView partition_key, const RegisterLock& lock, bool is_ur
     holder_ = lock.holder;
     waits_since_ms_ = std::min(lock.since_ms, now_ms);
   }
-  // If the wall clock was set back, the difference wraps around and is large.
-  const bool has_waited = now_ms - waits_since_ms_ >= limits::transaction_patience_ms;
+  const bool has_waited = time_between(now_ms, waits_since_ms_) >= limits::transaction_patience_ms;
   const Asked asking = is_urgent ? Asked::urgently : Asked::patiently;
   if (asked_ >= asking || (!has_waited && (!is_urgent || has_paused_))) return;
   asked_ = asking;

@@ -15,7 +15,8 @@ namespace coterie::registers {
 /// Removes the locks that a home holds in other registers, and brings them their writes.
 class Deliveries {
  public:
-  /// Has a lock removed, unless that is under way. A decision without writes only removes the lock.
+  /// Starts to remove a lock, unless that is under way. A decision without writes only removes the
+  /// lock.
   void add(const RegisterDecision& decision);
   [[nodiscard]] bool knows(const RegisterDecision& decision) const;
   /// Appends the errands that may be sent now.

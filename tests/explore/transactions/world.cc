@@ -85,6 +85,10 @@ std::vector<Action> World::actions() const {
   }
   for (std::size_t i = 0; i < messages_.size(); ++i) {
     if (!messages_[i].has_arrived) out.push_back({Act::deliver, i, text_of(messages_[i].errand)});
+    if (!messages_[i].from)
+      out.push_back({Act::vanish, i, text_of(messages_[i].errand) + " is lost"});
+    if (messages_[i].answer)
+      out.push_back({Act::answer, i, "the answer to " + text_of(messages_[i].errand)});
   }
   if (out.empty()) return out;
   if (pauses_ < scope_->pauses && moments_ > 0) out.push_back({Act::pause, 0, "time passes"});
@@ -134,6 +138,11 @@ void World::perform(const Action& action) {
       return run_round(which, Ending::known, action.act == Act::stale_round);
     case Act::deliver:
       return deliver(which);
+    case Act::answer:
+      return hand_over(which);
+    case Act::vanish:
+      messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(which));
+      return;
     case Act::pause:
       ++pauses_;
       return pause();
@@ -183,7 +192,7 @@ void World::submit(std::size_t plan, bool is_retry) {
 void World::fail_over(std::size_t key) {
   stored_[key].coordinator = key + register_count;
   for (std::size_t i = 0; i < history_.size(); ++i) {
-    if (is_open(i) && key_of(scope_->plans[i].home) == key) submit(i, true);
+    if (scope_->retries && is_open(i) && key_of(scope_->plans[i].home) == key) submit(i, true);
   }
 }
 
@@ -207,6 +216,13 @@ void World::deliver(std::size_t message) {
                          .arguments = errand.arguments,
                          .only_reads = true});
   if (was_idle && (scope_->faults & (lost_round | stale_copy)) == 0) run_round(to, Ending::known);
+}
+
+void World::hand_over(std::size_t message) {
+  const Message ended = std::move(messages_[message]);
+  messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(message));
+  coordinators_[*ended.from].on_errand(ended.errand, BytesView(*ended.answer), now_ms_);
+  collect_errands(*ended.from);
 }
 
 void World::run_round(std::size_t coordinator, Ending ending, bool is_stale) {
@@ -244,12 +260,12 @@ void World::collect_errands(std::size_t coordinator) {
 
 void World::take_answer(const registers::Answer& answer) {
   if (answer.request >= first_errand) {
-    const auto found = std::ranges::find(messages_, answer.request, &Message::request);
-    if (found == messages_.end()) return;
-    const Message message = std::move(*found);
-    messages_.erase(found);
-    coordinators_[*message.from].on_errand(message.errand, answer.result.value(), now_ms_);
-    return collect_errands(*message.from);
+    for (Message& each : messages_) {
+      if (each.request != answer.request || each.answer) continue;
+      each.answer = answer.result.value();
+      break;
+    }
+    return;
   }
   if (answer.request == 0 || !is_open(answer.request - 1)) return;
   sim::ListTransaction& entry = history_[answer.request - 1];
@@ -270,7 +286,7 @@ Bytes World::fingerprint() const {
   std::vector<Bytes> messages;
   for (const Message& each : messages_) {
     messages.push_back(text_of(each.errand) + each.errand.arguments + (each.from ? "f" : "") +
-                       (each.has_arrived ? "a" : ""));
+                       (each.has_arrived ? "a" : "") + each.answer.value_or("?"));
   }
   std::ranges::sort(messages);
   for (const Bytes& each : messages) writer.sized(each);

@@ -22,12 +22,12 @@ struct Plan {
 
 /// The things that can go wrong.
 enum Fault : std::uint8_t {
-  late_errand = 1,  ///< an errand fails, and may still arrive
+  late_errand = 1,  ///< an errand fails, and may arrive later or never
   duplicate = 2,    ///< an errand arrives once more, at any time
   lost_round = 4,   ///< a coordinator does not learn whether its change was chosen
   deadline = 8,     ///< a client's call is dropped
   stale_copy = 16,  ///< a round begins with the register's contents before the last change
-  failover = 32,    ///< a second coordinator gets the register's calls, and the clients retry there
+  failover = 32,    ///< a second coordinator gets the register's calls
   purge = 64,       ///< the generation rises, or a register is erased if may_erase() allows it
 };
 
@@ -39,6 +39,7 @@ struct Scope {
   /// How many locks may be asked for. Two coordinators of one home can abort each other for as long
   /// as their steps alternate, so the states would never end without a bound.
   std::size_t locks = 5;
+  bool retries = true;  ///< whether clients send their calls to a second coordinator as well
 };
 
 struct Action {
@@ -46,6 +47,8 @@ struct Action {
     submit,
     round,
     deliver,
+    answer,
+    vanish,
     pause,
     fail_errand,
     duplicate,
@@ -94,12 +97,14 @@ class World {
     std::optional<std::size_t> from;  // the coordinator that waits for the answer
     registers::Errand errand;
     bool has_arrived = false;
+    std::optional<Bytes> answer = {};
   };
   enum class Ending : std::uint8_t { known, chosen_unknown, lost };
 
   void add_faults(std::vector<Action>& out) const;
   void submit(std::size_t plan, bool is_retry);
   void deliver(std::size_t message);
+  void hand_over(std::size_t message);
   void run_round(std::size_t coordinator, Ending ending, bool is_stale = false);
   void take_answer(const registers::Answer& answer);
   void collect_errands(std::size_t coordinator);

@@ -106,19 +106,23 @@ TEST_CASE_FIXTURE(NativeBench, "native requests keep to their bucket and prefix"
     return outcome(wire::Apply{
         .id = {1, 2}, .key = {locks, home, {}}, .function = "transact", .arguments = steps});
   };
-  CHECK(transact("r:1", "r:1", "w:1") != "forbidden");
+  CHECK(transact("w:1", "r:1", "w:1") != "forbidden");
   CHECK(transact("w:1", "x:1", "w:1") == "forbidden");
   CHECK(transact("w:1", "w:1", "r:1") == "forbidden");
-  CHECK(transact("r:2", "r:1", "w:1") == "forbidden");
+  CHECK(transact("r:1", "r:1", "w:1") == "forbidden");
   for (const char* function : {"redis", "backup", "transaction.lock", "transaction.unlock"}) {
     CHECK(outcome(wire::Apply{.key = {locks, "w:1", {}}, .function = function}) == "forbidden");
   }
   CHECK(outcome(wire::Broadcast{}) == "forbidden");
 }
 
-TEST_CASE_FIXTURE(NativeBench, "not even an administrator reaches the system bucket") {
+TEST_CASE_FIXTURE(
+    NativeBench,
+    "not even an administrator reaches the system bucket, or the steps of a transaction") {
   grant({{Role::admin}});
   log_in();
+  CHECK(outcome(wire::Apply{.key = {locks, "k", {}}, .function = "transaction.look"}) ==
+        "invalid_argument");
   CHECK(batch("users", {}, system_id) == "unknown_bucket");
   CHECK(outcome(wire::Scan{.bucket = system_id}) == "unknown_bucket");
   world.hear(guest, wire::RingRequest{});

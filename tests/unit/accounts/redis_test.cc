@@ -59,6 +59,12 @@ TEST_CASE_FIXTURE(RedisBench, "each command of a pipeline is checked, for its da
   CHECK(rig("SELECT 1\nGET r:1\nGET w:1\n").starts_with("+OK $-1 -NOPERM"));
 }
 
+TEST_CASE_FIXTURE(RedisBench, "SORT follows no pattern for a user with a prefix") {
+  log_in();
+  CHECK(rig("SORT w:l GET *\n").contains("ACL"));
+  CHECK(rig("EVAL \"return redis.call('sort', KEYS[1], 'get', '*')\" 1 w:l\n").contains("ACL"));
+}
+
 TEST_CASE_FIXTURE(RedisBench, "only a writer of all databases changes what they share") {
   log_in();
   for (const char* line : {"FUNCTION LOAD x\n", "FUNCTION DELETE x\n", "FUNCTION FLUSH\n",

@@ -34,6 +34,7 @@ class TestBucket {
   std::map<Bytes, Stored> stored;
   std::map<Errand::Kind, std::size_t> errands;  // how many were sent
   WallTime now;
+  std::chrono::milliseconds tick{0};  // the time that each round takes
 
  private:
   static constexpr RequestNumber client_request = 1;
@@ -45,7 +46,7 @@ class TestBucket {
 
   void run_round(const Bytes& key) {
     Calls& calls = calls_.at(key);
-    stored[key].now = now;
+    stored[key].now = now += tick;
     calls.begin_round();
     for (auto next = Calls::Next::again; next == Calls::Next::again;) {
       stored[key].round([&](Draft& draft) {
@@ -58,7 +59,8 @@ class TestBucket {
       const auto sent = sent_.extract(answer.request);
       if (sent.empty()) continue;
       const auto& [home, errand] = sent.mapped();
-      calls_.at(home).on_errand(errand, answer.result.value(), 0);
+      calls_.at(home).on_errand(errand, answer.result.value(),
+                                static_cast<std::uint64_t>(now.time_since_epoch().count()));
       send_errands(home);
     }
     send_errands(key);

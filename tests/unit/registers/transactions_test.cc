@@ -83,6 +83,19 @@ TEST_CASE_FIXTURE(Bank, "a transaction that writes too much changes nothing") {
   CHECK(each({"a", "b"}, put));
 }
 
+TEST_CASE_FIXTURE(Bank, "a transaction may put the time into a key") {
+  static constexpr Function stamp{"stamp",
+                                  [](Draft& draft, BytesView) -> Result<Bytes> {
+                                    draft.other(numbered(draft.shown_ms())).put("", "v", 0);
+                                    return numbered(draft.shown_ms());
+                                  },
+                                  [](BytesView) { return false; }};
+  tick = std::chrono::milliseconds(1);
+  const Bytes key = apply("home", stamp, {}).value();
+  CHECK(records_in(stored[key].contents()) == 1);
+  CHECK(errands[Kind::lock] == 2);
+}
+
 TEST_CASE_FIXTURE(Bank, "guesses find many keys at once, but do not run away") {
   REQUIRE(each({numbered(5)}, {.action = wire::Action::put}));
   CHECK(apply("home", search_function, {}) == numbered(5));

@@ -160,15 +160,24 @@ TEST_CASE("every command does the same to borrowed registers as to its own") {
 
 TEST_CASE("a transaction fetches many pages in few round trips") {
   registers::TestBucket bucket;
-  transact(bucket, {filling(2000)[2]}, true);
-  std::vector<Bytes> lookups;
-  for (int i = 0; i < 2000; i += 7) lookups.push_back("hget h " + std::to_string(i));
-  for (const auto& lines : {lookups, {"hgetall h"}}) {
+  const auto lines_for = [](BytesView start) {
+    std::vector<Bytes> lines;
+    for (int i = 0; i < 2000; i += 7) lines.push_back(Bytes(start) + std::to_string(i));
+    return lines;
+  };
+  auto large = filling(2000);
+  large.resize(4);
+  for (Bytes& line : large) line.insert(line.find(' ') + 1, "{one}");
+  transact(bucket, large, true);
+  for (const auto& lines : {lines_for("hget {one}h "),
+                            {"hgetall {one}h"},
+                            lines_for("zincrby {one}z 0 "),
+                            lines_for("lindex {one}l ")}) {
     bucket.errands.clear();
     CHECK(transact(bucket, lines, true).contains("1995"));
-    CHECK(bucket.errands[registers::Errand::Kind::pages] < 60);
+    CHECK(bucket.errands[registers::Errand::Kind::pages] < 25);
   }
-  CHECK(bucket.stored["h"].pages.size() > 1000);
+  CHECK(bucket.stored["one"].pages.size() > 1000);
 }
 
 TEST_CASE("every command on data ends, whichever page is missing") {
