@@ -11,3 +11,10 @@ test('process redis comparison', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'comparison_test.py'],
   env: {'COTERIE_BUILD': meson.project_build_root()},
   depends: coterie_node, suite: 'process', timeout: 400, is_parallel: false)
+
+if get_option('b_sanitize') == 'none'
+  test('process redis programs', find_program('/usr/bin/python3', 'python3'),
+    args: ['-B', meson.current_source_dir() / 'programs_test.py'],
+    env: {'COTERIE_BUILD': meson.project_build_root()},
+    depends: coterie_node, suite: 'process', timeout: 400, is_parallel: false)
+endif
