@@ -4,19 +4,22 @@ COTERIE_SEED chooses other commands, and COTERIE_ROUNDS multiplies their number.
 """
 
 import itertools
+import json
 import os
 import socket
 import subprocess
 import sys
 import unittest
 
-from generated_commands import ALL_FORMS, KEYS, Generator
+from generated_commands import (ALL_FORMS, FORMS_OF_SEVERAL_KEYS, KEYS, MIXED_KEYS,
+                                SORT_BY_PATTERNS, Generator)
 from sample_scripts import FUNCTION_COMMANDS, LIBRARIES, SCRIPTS
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
 from cluster import PATIENCE, wait_until  # noqa: E402
 from ports import free_ports  # noqa: E402
-from redis_cluster import ATOMIC, PLAIN, RedisCluster, answers_ping  # noqa: E402
+from redis_cluster import (ATOMIC, PLAIN, RedisCluster, answers_ping,  # noqa: E402
+                           wait_for_transactions)
 
 SEED = int(os.environ.get("COTERIE_SEED", "1"))
 ROUNDS = int(os.environ.get("COTERIE_ROUNDS", "1"))
@@ -29,6 +32,10 @@ UNORDERED = {"HGETALL": 2, "HKEYS": 1, "HVALS": 1, "SMEMBERS": 1, "SUNION": 1, "
 WITH_SUBCOMMANDS = {"OBJECT", "MEMORY", "XGROUP", "XINFO"}
 # For answers that depend on the clock: their units in a second.
 TIMED = {"TTL": 1, "EXPIRETIME": 1, "PTTL": 1000, "PEXPIRETIME": 1000}
+# Runs the commands in ARGV[1], and declares none of their keys.
+RUN_ALL = """local answers = {}
+for at, words in ipairs(cjson.decode(ARGV[1])) do answers[at] = redis.pcall(unpack(words)) end
+return answers"""
 
 
 class Client:
@@ -39,10 +46,20 @@ class Client:
             self.file = connection.makefile("rwb")
 
     def __call__(self, *words):
-        text = f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
-        self.file.write(text.encode("latin-1"))
+        return self.pipeline([words])[0]
+
+    def pipeline(self, commands):
+        for words in commands:
+            text = f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
+            self.file.write(text.encode("latin-1"))
         self.file.flush()
-        return self.read()
+        return [self.read() for _ in commands]
+
+    def transaction(self, commands):
+        return self.pipeline([["MULTI"], *commands, ["EXEC"]])[-1][1]
+
+    def script(self, commands):
+        return self("EVAL", RUN_ALL, "0", json.dumps(commands, ensure_ascii=False))[1]
 
     def read(self):
         line = self.file.readline().decode("latin-1")
@@ -88,17 +105,21 @@ def without_times(answer, words):
 
 
 def ask(client, words):
-    """Returns the answer, without what docs/reference/redis.md allows to differ. A scan runs to
-    its end."""
-    name = words[0]
+    """Returns the comparable answer. A scan runs to its end."""
     answer = client(*words)
-    if answer[0] == "-":
-        return answer
-    if name.endswith("SCAN"):
+    if answer[0] != "-" and words[0].endswith("SCAN"):
         (_, cursor), answer = answer[1]
         while cursor != "0":
             (_, cursor), (_, more) = client(*words[:2], cursor, *words[3:])[1]
             answer[1].extend(more)
+    return comparable(answer, words)
+
+
+def comparable(answer, words):
+    """Returns the answer, without what docs/reference/redis.md allows to differ."""
+    name = words[0]
+    if answer[0] == "-":
+        return answer
     if name.startswith(("Z", "BZ")):
         answer = mapped(answer, lambda text: "0" if text == "-0" else text)
     if name in ("XINFO", "XPENDING"):
@@ -111,11 +132,22 @@ def ask(client, words):
     return mapped(answer, bool) if name in ("OBJECT", "MEMORY") else answer
 
 
+def beginning_with(prefix):
+    return [form for form in ALL_FORMS if form.startswith(prefix)]
+
+
+def can_be_grouped(form):
+    """Returns False if the command can only be compared alone."""
+    name = form.split()[0]
+    return name not in TIMED and not any(part in name for part in ("RAND", "SPOP", "SCAN", "PF"))
+
+
 class Comparison(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster())
         cls.cluster.start()
+        wait_for_transactions(cls.cluster.peers)
         cls.port, = free_ports(1)
         server = cls.enterClassContext(subprocess.Popen(
             ["redis-server", "--bind", "127.0.0.1", "--port", str(cls.port), "--save", "",
@@ -147,7 +179,7 @@ class Comparison(unittest.TestCase):
     def compare(self, words):
         name = words[0]
         if not name.startswith(("PF", "DEL", "PEXPIRETIME")) and any(
-                self.is_counter(word) for word in set(words) & set(KEYS)):
+                self.is_counter(word) for word in set(words) & {*KEYS, *MIXED_KEYS}):
             return None  # equal counters may have different bytes
         if len(words) > 1 and ("RAND" in name or name == "SPOP"):
             return self.compare_random(words)
@@ -186,37 +218,127 @@ class Comparison(unittest.TestCase):
         for words in (self.read_all(key), ["PEXPIRETIME", key], *generator.refill(key)):
             self.compare(words)
 
-    def run_commands(self, version, database, count, size, wrong_share, prefix=""):
+    def generated(self, version, database, count, size, **choices):
+        """Yields a generator `count` times, and meanwhile compares and refills its keys."""
         for client in (self.ours, self.theirs):
             self.assertNotEqual(client("HELLO", str(version))[0], "-")
             self.assertEqual(client("SELECT", str(database)), ("+", "OK"))
-        generator = Generator(SEED * 10 + version, size, prefix)
-        for key in KEYS:
+        generator = Generator(SEED * 10 + version, size, **choices)
+        keys = generator.keys
+        for key in keys:
             self.renew(generator, key)
         for number in range(count * ROUNDS):
-            self.compare(generator.command(wrong_share))
+            yield generator
             if number % 10 == 0:
-                self.renew(generator, KEYS[number // 10 % len(KEYS)])
-        for key in KEYS:
+                self.renew(generator, keys[number // 10 % len(keys)])
+        for key in keys:
             self.compare(self.read_all(key))
 
-    # A wrong word can become a key without the tag, so these two need the atomic database.
-    def test_resp2(self):
+    def run_commands(self, version, database, count, size, wrong_share, **choices):
+        for generator in self.generated(version, database, count, size, **choices):
+            self.compare(generator.command(wrong_share))
+
+    def run_groups(self, send, version, count, size, forms=ALL_FORMS):
+        """Compares groups of commands on keys with mixed tags. `send` is a method of Client."""
+        forms = list(filter(can_be_grouped, forms))
+        # The counters are left out, because equal counters may have different bytes.
+        keys = [key.replace("counter", "string") for key in MIXED_KEYS]
+        for generator in self.generated(version, PLAIN, count, size, forms=forms, keys=keys):
+            group = [generator.command(0) for _ in range(generator.random.randint(2, 8))]
+            answers = [send(client, group) for client in (self.ours, self.theirs)]
+            self.same(group, *map(len, answers))
+            for words, *both in zip(group, *answers):
+                self.same([words, "in", group], *(comparable(each, words) for each in both))
+            key = generator.random.choice(keys)
+            self.compare(self.read_all(key))
+
+    def test_resp2_in_an_atomic_database(self):
         self.run_commands(version=2, database=ATOMIC, count=2500, size=6, wrong_share=0.3)
 
-    def test_resp3(self):
-        self.run_commands(version=3, database=ATOMIC, count=2500, size=6, wrong_share=0.3)
+    def test_resp3_with_mixed_tags(self):
+        self.run_commands(3, PLAIN, count=2500, size=6, wrong_share=0.3, keys=MIXED_KEYS)
+
+    def test_commands_on_several_tags(self):
+        self.run_commands(2, PLAIN, count=600, size=6, wrong_share=0.1, keys=MIXED_KEYS,
+                          forms=FORMS_OF_SEVERAL_KEYS)
 
     def test_collections_of_many_pages(self):
-        self.run_commands(version=2, database=PLAIN, count=400, size=1500, wrong_share=0)
+        self.run_commands(version=2, database=PLAIN, count=300, size=1500, wrong_share=0)
+
+    def test_collections_of_many_pages_move_between_tags(self):
+        self.run_commands(2, PLAIN, count=100, size=1500, wrong_share=0, keys=MIXED_KEYS,
+                          forms=FORMS_OF_SEVERAL_KEYS)
+
+    def test_pipelines(self):
+        self.run_groups(Client.pipeline, version=2, count=100, size=6)
+
+    def test_transactions(self):
+        self.run_groups(Client.transaction, version=3, count=150, size=6)
+
+    def test_transactions_on_collections_of_many_pages(self):
+        self.run_groups(Client.transaction, 3, count=20, size=600, forms=FORMS_OF_SEVERAL_KEYS)
+
+    def test_scripts_with_undeclared_keys(self):
+        self.run_groups(Client.script, version=2, count=150, size=6)
+
+    def test_a_script_follows_the_keys_that_it_reads(self):
+        script = """local key, path = KEYS[1], {}
+            while key do path[#path + 1] = key key = redis.call('GETDEL', key) end
+            return path"""
+        self.compare(["MSET", *(f"link{at + step}" for at in range(30) for step in (0, 1))])
+        for _ in range(2):
+            self.compare(["EVAL", script, "1", "link0"])
+
+    def test_watch_on_mixed_tags(self):
+        others = [Client(self.cluster.redis_ports[1]), Client(self.port)]
+        for other in others:
+            self.addCleanup(other.file.close)
+        outcomes = set()
+        for generator in self.generated(3, PLAIN, count=60, size=6, keys=MIXED_KEYS):
+            self.compare(generator.expand("WATCH string list [hash] [key]"))
+            change = generator.expand(generator.random.choice(
+                ("APPEND string x", "RPUSH list member", "LMOVE list list LEFT LEFT", "LLEN list")))
+            self.same(change, *(other(*change) for other in others))
+            group = [generator.expand("RPUSH list member"), generator.expand("LLEN list")]
+            ours, theirs = (client.transaction(group) for client in (self.ours, self.theirs))
+            self.same([change, "before", group], ours, theirs)
+            outcomes.add(type(ours))
+        self.assertEqual(outcomes, {list, str})  # the answer, and the null of RESP3
+
+    def test_sort_by_other_keys(self):
+        for words in Generator(SEED, 10).weights():
+            self.compare(words)
+        self.run_commands(2, PLAIN, count=150, size=10, wrong_share=0, keys=MIXED_KEYS,
+                          forms=[SORT_BY_PATTERNS])
+
+    def test_waiting_clients_are_woken_by_a_key_with_another_tag(self):
+        ports = self.cluster.redis_ports[0], self.port
+        for wait, wake in (("BLPOP w1 w2 w3 0", "RPUSH w3 a b"),
+                           ("BLMPOP 0 2 w4 w5 RIGHT COUNT 2", "RENAME w3 w5"),
+                           ("BLMOVE w6 w7 LEFT RIGHT 0", "RPUSH w6 c"),
+                           ("BRPOPLPUSH w8 w9 0", "SORT w7 ALPHA STORE w8"),
+                           ("BZPOPMIN z1 z2 0", "ZADD z2 1 a 2 b"),
+                           ("XREAD BLOCK 0 STREAMS x1 x2 $ $", "XADD x2 1 a b")):
+            answers = []
+            for client, port in zip((self.ours, self.theirs), ports):
+                waiter = Client(port)
+                with waiter.file:
+                    waiter.file.write(f"{wait}\r\n".encode())
+                    waiter.file.flush()
+                    wait_until(lambda: "blocked_clients:1" in client("INFO", "clients")[1], wait)
+                    answers.append((client(*wake.split()), waiter.read()))
+            self.same([wait, wake], *answers)
+        for number in range(1, 10):
+            self.compare(self.read_all(f"w{number}"))
 
     def test_streams(self):
-        for version in (2, 3):
-            self.run_commands(version, ATOMIC, count=2000, size=6, wrong_share=0.15, prefix="X")
+        for version, database, keys in ((2, ATOMIC, KEYS), (3, PLAIN, MIXED_KEYS)):
+            self.run_commands(version, database, count=2000, size=6, wrong_share=0.15, keys=keys,
+                              forms=beginning_with("X"))
 
     def test_places(self):
-        self.run_commands(version=3, database=ATOMIC, count=1200, size=40, wrong_share=0.1,
-                          prefix="GEO")
+        self.run_commands(3, PLAIN, count=1200, size=40, wrong_share=0.1, keys=MIXED_KEYS,
+                          forms=beginning_with("GEO"))
 
     def test_counters_of_both_forms_are_merged_by_the_other_server(self):
         for size in (0, 1, 100, 1500, 3000, 60_000):
@@ -323,11 +445,6 @@ class Comparison(unittest.TestCase):
             form = "ZRANGEBYLEX|ZREVRANGEBYLEX|ZLEXCOUNT|ZREMRANGEBYLEX {t}zset0 edge edge"
             for words in (*generator.refill("{t}zset0"), generator.expand(form)):
                 self.same(words, self.ours(*words), self.theirs(*words))
-
-    def test_sort_stores_only_under_its_own_tag(self):
-        self.ours("RPUSH", "source", "1")
-        self.assertIn("CROSSSLOT", self.ours("SORT", "source", "STORE", "other")[1])
-        self.assertEqual(self.ours("SORT", "source", "STORE", "{source}2"), (":", "1"))
 
     def test_arity_and_keys_in_the_table(self):
         for name in sorted({form.split()[0] for form in ALL_FORMS} - WITH_SUBCOMMANDS):

@@ -129,7 +129,15 @@ ALL_FORMS = [f"{name} {line.split(' ', 1)[1]}" for line in FORMS.strip().splitli
              for name in line.split()[0].split("|")]
 # All scores in `names` are equal.
 KINDS = ("string", "hash", "list", "set", "zset", "names", "stream", "counter", "places")
-KEYS = [f"{{t}}{kind}{number}" for kind in KINDS for number in (0, 1)]
+NAMES = [f"{kind}{number}" for kind in KINDS for number in (0, 1)]
+KEYS = [f"{{t}}{name}" for name in NAMES]
+# The two keys of a kind have different tags, and some keys of different kinds share one.
+MIXED_KEYS = [f"{{{'abcdefg'[at % 7]}}}{name}" for at, name in enumerate(NAMES)]
+FORMS_OF_SEVERAL_KEYS = [form for form in ALL_FORMS
+                         if len(re.findall(rf"[ \[](key|{'|'.join(KINDS)})\b", form)) > 1]
+# The keys that these patterns name come from Generator.weights().
+SORT_BY_PATTERNS = ("SORT list|set|zset BY weight:*|row:*->weight [LIMIT count index] [DESC] "
+                    "[GET pattern_of_keys] [GET pattern_of_keys] [STORE list]")
 LEAST, MOST = str(-2**63), str(2**63 - 1)
 ODD_WORDS = ("", "x", "0", "1", "-1", "01", "+1", " 1", "1.5", "nan", "inf", "1e999", "(", "a\r\nb",
              LEAST, MOST, str(2**64), "nx", "withscores", "limit", "count")
@@ -137,10 +145,12 @@ SHORT_MEMBERS = ("a", "ab", "b", "1", "-2", "10", "2.5", "a*", "\xff\r\n")
 
 
 class Generator:
-    """Collections get about `size` elements. The commands' names begin with `prefix`."""
+    """Collections get about `size` elements."""
 
-    def __init__(self, seed: int, size: int, prefix: str = "") -> None:
-        self.forms = [form for form in ALL_FORMS if form.startswith(prefix)]
+    def __init__(self, seed: int, size: int, forms: list[str] = ALL_FORMS,
+                 keys: list[str] = KEYS) -> None:
+        self.forms = forms
+        self.keys = keys
         self.random = random.Random(seed)
         self.size = size
 
@@ -154,9 +164,9 @@ class Generator:
         choice, between, uniform = self.random.choice, self.random.randint, self.random.uniform
         name = choice(name.split("|"))
         if name == "key" or (name in KINDS and self.random.random() < 0.05):
-            return choice(KEYS)
+            return choice(self.keys)
         if name in KINDS:
-            return f"{{t}}{name}{between(0, 1)}"
+            return self.keys[2 * KINDS.index(name) + between(0, 1)]
         makers = {
             "member": self.member,
             "value": lambda: self.word("member|integer|score|\0\0\1|\xff\xff|"),
@@ -179,6 +189,7 @@ class Generator:
             "north": lambda: str(uniform(*choice(((-60, 60), (50, 51))))),
             "length": lambda: str(10 ** uniform(0, 3.3)),
             "unit": lambda: choice(("m", "km", "KM", "mi", "ft")),
+            "pattern_of_keys": lambda: self.word("#|weight:*|row:*->name|row:*->none|row:*|no"),
             "pattern": lambda: "".join(self.random.choices("****?ab1[]^-\\", k=between(1, 4))),
         }
         return makers[name]() if name in makers else name
@@ -202,6 +213,12 @@ class Generator:
         repeats = 1 if name == "SET" else self.size
         return [["DEL", key], [name, key, *self.expand(f"{form} " * repeats)]]
 
+    def weights(self) -> list[list[str]]:
+        """Returns commands that give most members a string and a hash, each with its own tag."""
+        return [words for member in (self.member() for _ in range(3 * self.size))
+                for words in (["SET", f"weight:{member}", self.word("index")],
+                              ["HSET", f"row:{member}", *self.expand("weight index name value")])]
+
     def command(self, wrong_share: float) -> list[str]:
         while True:
             words = self.expand(self.random.choice(self.forms))
@@ -218,7 +235,7 @@ def is_comparable(words: list[str]) -> bool:
     name = words[0]
     if name.startswith(("BL", "BR", "BZ")) and len(words) > 1:
         timeout = words[1 if name.endswith("MPOP") else -1]
-        return timeout in ("0.002", "", "x", "-1", "nan", *KEYS)
+        return timeout in ("0.002", "", "x", "-1", "nan", *KEYS, *MIXED_KEYS)
     if name.startswith("XREAD") and "BLOCK" in words[:-1]:
         return all(after in ("2", "", "x", "-1") for word, after in zip(words, words[1:])
                    if word == "BLOCK")

@@ -4,7 +4,6 @@ import concurrent.futures
 import csv
 import functools
 import os
-import shutil
 import subprocess
 import sys
 import unittest
@@ -13,15 +12,15 @@ import redis
 from redis.backoff import ConstantBackoff
 from redis.retry import Retry
 
+import npm_packages
+
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
 from cluster import BUILD, PATIENCE, wait_until  # noqa: E402
-from redis_cluster import ATOMIC, RedisCluster  # noqa: E402
-
-HERE = os.path.dirname(os.path.abspath(__file__))
+from redis_cluster import ATOMIC, PLAIN, RedisCluster, wait_for_transactions  # noqa: E402
 
 
-def output(*command, text="", cwd=None):
-    done = subprocess.run([str(word) for word in command], input=text, text=True, cwd=cwd,
+def output(*command, text=""):
+    done = subprocess.run([str(word) for word in command], input=text, text=True,
                           capture_output=True, timeout=PATIENCE, check=False)
     if done.returncode != 0:
         raise AssertionError(f"{command} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
@@ -31,11 +30,7 @@ def output(*command, text="", cwd=None):
 @functools.cache
 def node_program():
     """Installs the pinned packages of npm in the build directory. Returns the program's path."""
-    directory = os.path.join(BUILD, "tests/clients/node")
-    shutil.copytree(os.path.join(HERE, "node"), directory, dirs_exist_ok=True)
-    output("npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund",
-           cwd=directory)
-    return os.path.join(directory, "work.js")
+    return os.path.join(npm_packages.install(BUILD, "node"), "work.js")
 
 
 class WithPeers(unittest.TestCase):
@@ -43,6 +38,7 @@ class WithPeers(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster())
         cls.cluster.start()
+        wait_for_transactions(cls.cluster.peers)
         cls.ports = cls.cluster.redis_ports
 
     def client(self, peer=0, **options):
@@ -89,9 +85,8 @@ class Clients(WithPeers):
         self.assertEqual(pipeline.execute()[1::2], [str(i) for i in range(300)])
 
     def test_python_wraps_pipelines_in_a_transaction(self):
-        self.assertEqual(self.client(db=ATOMIC).pipeline().incr("a").incr("b").execute(), [1, 1])
-        with self.assertRaisesRegex(redis.ResponseError, "transaction=False"):
-            self.client().pipeline().incr("a").incr("b").execute()
+        for db in (PLAIN, ATOMIC):
+            self.assertEqual(self.client(db=db).pipeline().incr("a").incr("b").execute(), [1, 1])
 
     def test_python_transactions_lose_no_update(self):
         def add(pipeline):

@@ -2,7 +2,7 @@
 
 import socket
 
-from cluster import DOORS, Cluster, Peer, wait_until
+from cluster import DOORS, PATIENCE, Cluster, Peer, wait_until
 from ports import free_ports
 
 PLAIN, ATOMIC, EVENTUAL = range(3)  # the numbers of the databases
@@ -56,6 +56,16 @@ def wait_for_databases(peers):
         return stored and all(stored)
 
     wait_until(lambda: all(map(has_them, peers)), "the Redis databases in the epoch")
+
+
+def wait_for_transactions(peers):
+    """Waits for the epoch in which a new cluster allows transactions over several tags."""
+    def allows_them(peer):
+        with socket.create_connection((peer.host, peer.ports["redis"]), PATIENCE) as connection:
+            connection.sendall(b"SINTERCARD 2 {one}absent {other}absent\r\n")
+            return connection.recv(100) == b":0\r\n"
+
+    wait_until(lambda: all(map(allows_them, peers)), "transactions")
 
 
 def answers_ping(port):

@@ -9,7 +9,7 @@ import unittest
 import redis
 
 from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
-from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, wait_for_transactions
 
 
 class WithCluster(unittest.TestCase):
@@ -44,6 +44,7 @@ class Commands(WithCluster):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster(shards=2))
         cls.cluster.start()
+        wait_for_transactions(cls.cluster.peers)
 
     def test_every_peer_serves_every_key(self):
         values = {f"key{i}": b"%d" % i for i in range(100)}
@@ -64,12 +65,11 @@ class Commands(WithCluster):
             pipeline.echo("x" * 100_000)
         self.assertEqual(list(map(len, pipeline.execute())), [100_000] * 300)
 
-    def test_a_transaction_needs_one_tag_or_an_atomic_database(self):
-        with self.assertRaisesRegex(redis.ResponseError, "redis.atomic.*transaction=False"):
-            self.client().pipeline().set("ta", 1).set("tb", 2).execute()
-        self.assertEqual(self.client().exists("ta", "tb"), 0)
-        self.assertEqual(self.client(0, ATOMIC).pipeline().set("ta", 1).get("tb").execute(),
-                         [True, None])
+    def test_a_transaction_takes_any_keys_in_both_layouts(self):
+        for database in (PLAIN, ATOMIC):
+            pipeline = self.client(0, database).pipeline().set("ta", 1).incr("tb").get("tc")
+            self.assertEqual(pipeline.execute(), [True, 1, None])
+            self.assertEqual(self.client(1, database).mget("ta", "tb"), [b"1", b"1"])
 
     def test_watch_sees_a_write_through_another_peer(self):
         with self.client(0).pipeline() as pipeline:
