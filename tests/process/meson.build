@@ -44,6 +44,7 @@ foreach name, suites : {
     'redis_layout': ['process'],
     'moving': ['process'],
     'redis_tools': ['process', 'tsan'],
+    'redis_transactions': ['process'],
     'growth': ['process'],
     'daily': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
@@ -63,7 +64,7 @@ foreach name, suites : {
     depends: [coterie_node, coterie_tool, cluster_admin, client_example, coordination_example, power_loss, load] +
              (name == 'daily' ? [coterie_bench] : []),
     suite: suites, timeout: 400,
-    is_parallel: name in ['accounts', 'disk', 'faults', 'monitoring', 'owners', 'soak', 'first_session'])
+    is_parallel: name in ['accounts', 'disk', 'faults', 'monitoring', 'owners', 'redis_transactions', 'soak', 'first_session'])
 endforeach
 test('process surroundings', find_program('/usr/bin/python3', 'python3'),
   args: ['-B', meson.current_source_dir() / 'surroundings_test.py'],
