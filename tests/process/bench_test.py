@@ -203,6 +203,12 @@ class SideBySide(unittest.TestCase):
             self.assertGreater(ours, 0, name)
             self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
 
+    def test_transactions_measures_both_systems(self):
+        rows = self.rows("transactions", "--duration", "0.2", "--parts", "contention")
+        for rate, fewest, most in zip(*(map(float, rows[name][:2]) for name in (
+                "transfers a second", "fewest of a client", "most of a client"))):
+            self.assertTrue(0 < fewest <= most < rate, rows)
+
 
 if __name__ == "__main__":
     unittest.main()
