@@ -18,8 +18,7 @@ from sample_scripts import FUNCTION_COMMANDS, LIBRARIES, SCRIPTS
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
 from cluster import PATIENCE, wait_until  # noqa: E402
 from ports import free_ports  # noqa: E402
-from redis_cluster import (ATOMIC, PLAIN, RedisCluster, answers_ping,  # noqa: E402
-                           wait_for_transactions)
+from redis_cluster import ATOMIC, PLAIN, RedisCluster, answers_ping  # noqa: E402
 
 SEED = int(os.environ.get("COTERIE_SEED", "1"))
 ROUNDS = int(os.environ.get("COTERIE_ROUNDS", "1"))
@@ -147,7 +146,6 @@ class Comparison(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster())
         cls.cluster.start()
-        wait_for_transactions(cls.cluster.peers)
         cls.port, = free_ports(1)
         server = cls.enterClassContext(subprocess.Popen(
             ["redis-server", "--bind", "127.0.0.1", "--port", str(cls.port), "--save", "",

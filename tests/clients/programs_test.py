@@ -11,7 +11,7 @@ import npm_packages
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
 from cluster import BUILD  # noqa: E402
-from redis_cluster import RedisCluster, wait_for_transactions  # noqa: E402
+from redis_cluster import RedisCluster  # noqa: E402
 
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "programs")
 
@@ -25,7 +25,6 @@ class Programs(unittest.TestCase):
         """The program uses the first peer, in a database with the default layout."""
         with RedisCluster() as cluster:
             cluster.start()
-            wait_for_transactions(cluster.peers)
             with subprocess.Popen([*command, str(cluster.redis_ports[0])], cwd=directory, text=True,
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE) as program:
                 try:

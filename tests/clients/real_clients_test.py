@@ -16,7 +16,7 @@ import npm_packages
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../process"))
 from cluster import BUILD, PATIENCE, wait_until  # noqa: E402
-from redis_cluster import ATOMIC, PLAIN, RedisCluster, wait_for_transactions  # noqa: E402
+from redis_cluster import ATOMIC, PLAIN, RedisCluster  # noqa: E402
 
 
 def output(*command, text=""):
@@ -38,7 +38,6 @@ class WithPeers(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster())
         cls.cluster.start()
-        wait_for_transactions(cls.cluster.peers)
         cls.ports = cls.cluster.redis_ports
 
     def client(self, peer=0, **options):

@@ -58,16 +58,6 @@ def wait_for_databases(peers):
     wait_until(lambda: all(map(has_them, peers)), "the Redis databases in the epoch")
 
 
-def wait_for_transactions(peers):
-    """Waits for the epoch in which a new cluster allows transactions over several tags."""
-    def allows_them(peer):
-        with socket.create_connection((peer.host, peer.ports["redis"]), PATIENCE) as connection:
-            connection.sendall(b"SINTERCARD 2 {one}absent {other}absent\r\n")
-            return connection.recv(100) == b":0\r\n"
-
-    wait_until(lambda: all(map(allows_them, peers)), "transactions")
-
-
 def answers_ping(port):
     try:
         with socket.create_connection(("127.0.0.1", port), timeout=5) as connection:

@@ -9,7 +9,7 @@ import unittest
 import redis
 
 from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
-from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, wait_for_transactions
+from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
 
 
 class WithCluster(unittest.TestCase):
@@ -44,7 +44,6 @@ class Commands(WithCluster):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster(shards=2))
         cls.cluster.start()
-        wait_for_transactions(cls.cluster.peers)
 
     def test_every_peer_serves_every_key(self):
         values = {f"key{i}": b"%d" % i for i in range(100)}

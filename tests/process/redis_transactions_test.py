@@ -15,7 +15,7 @@ import redis.crc
 
 import namespaces
 from cluster import PATIENCE, Cluster, wait_until
-from redis_cluster import BUCKETS, SETTINGS, RedisCluster, wait_for_transactions
+from redis_cluster import BUCKETS, SETTINGS, RedisCluster
 
 ACCOUNTS = [f"account{number}" for number in range(24)]
 BALANCE = 100
@@ -175,7 +175,6 @@ class Faults(unittest.TestCase):
     def test_a_peer_is_killed_and_later_frozen(self):
         with RedisCluster(shards=2) as cluster:
             cluster.start()
-            wait_for_transactions(cluster.peers)
             with Bank(self, cluster).working() as bank:
                 cluster.peers[2].kill()
                 bank.wait_for_progress()
@@ -191,7 +190,6 @@ class Faults(unittest.TestCase):
     def test_a_peer_is_cut_off(self):
         with CuttableCluster() as cluster:
             cluster.start()
-            wait_for_transactions(cluster.peers)
             with Bank(self, cluster).working() as bank:
                 cluster.isolate(cluster.peers[2])
                 bank.wait_for_progress()
@@ -200,7 +198,6 @@ class Faults(unittest.TestCase):
     def test_a_pipeline_keeps_its_order_when_a_link_is_cut(self):
         with CuttableCluster() as cluster:
             cluster.start()
-            wait_for_transactions(cluster.peers)
             producer, worker = (self.enterContext(connect(peer)) for peer in cluster.peers[:2])
             job, queue = key_at(cluster.peers[2]), key_at(cluster.peers[1])
             pass_job(self, job, queue, producer, worker)
@@ -221,7 +218,6 @@ class Faults(unittest.TestCase):
         with (RedisCluster(settings=SHOW_OWNERS) as cluster,
               concurrent.futures.ThreadPoolExecutor() as pool):
             cluster.start()
-            wait_for_transactions(cluster.peers)
             victim, rounds = cluster.peers[1], []
             client = self.enterContext(connect(cluster.peers[0]))
             # The first owner of a script's declared key coordinates. The script's client is at
@@ -250,7 +246,6 @@ class Limits(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(RedisCluster())
         cls.cluster.start()
-        wait_for_transactions(cls.cluster.peers)
         cls.client, cls.other = (cls.enterClassContext(connect(peer))
                                  for peer in cls.cluster.peers[:2])
 
