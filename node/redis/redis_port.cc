@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/redis/commands/run.h"
+#include "node/redis/formats/compiled_scripts.h"
 #include "node/redis/lua/catalog.h"
 #include "node/redis/server/server.h"
 #include "node/shard/shard.h"
@@ -31,7 +32,8 @@ Duration thread_cpu_time() {
 }
 
 Result<Bytes> run_with_clock(registers::Draft& draft, BytesView arguments) {
-  return run(draft, arguments, thread_cpu_time);
+  thread_local CompiledScripts compiled;
+  return run(draft, arguments, thread_cpu_time, &compiled);
 }
 
 Result<Bytes> run_catalog_with_clock(registers::Draft& draft, BytesView arguments) {

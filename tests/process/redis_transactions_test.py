@@ -273,6 +273,25 @@ class Limits(unittest.TestCase):
             list(pool.map(write, range(50)))
         self.assertEqual(sum(int(count or 0) for count in self.other.mget(keys)), 50 * 4 * 16)
 
+    def test_a_script_lists_the_keys_from_before_it(self):
+        erase = ("local keys = redis.call('KEYS', ARGV[1]) "
+                 "return {redis.call('DEL', unpack(keys)), redis.call('SCAN', 0, 'MATCH', 'kept')}")
+        pipeline = self.client.pipeline(transaction=False)
+        pipeline.mset({"listed1": 1, "listed2": 2, "kept": 3}).eval(erase, 0, "listed*")
+        self.assertEqual(pipeline.execute(), [True, [2, [b"0", [b"kept"]]]])
+        self.assertEqual(self.other.mget("listed1", "kept"), [None, b"3"])
+        with self.assertRaisesRegex(redis.ResponseError, "list keys too often"):
+            self.client.eval("for n = 1, 17 do redis.call('KEYS', n) end", 0)
+
+    def test_one_value_that_is_too_large_lets_no_other_key_change(self):
+        with self.assertRaisesRegex(redis.ResponseError, "at most"):
+            self.client.mset({"small": 1, "huge": b"x" * 5_000_000})
+        self.assertIsNone(self.other.get("small"))
+
+    def test_a_pop_without_a_direction_is_a_syntax_error(self):
+        with self.assertRaisesRegex(redis.ResponseError, "syntax error"):
+            self.client.execute_command("BZMPOP", 0.01, 2, "one", "other")
+
     def test_too_many_keys_are_refused_unless_the_command_can_be_split(self):
         keys = [f"excess{number}" for number in range(1, MOST_KEYS + 2)]
         sample = keys[::64]

@@ -50,7 +50,8 @@ void execute(const Request& request, Invocation& call) {
 
 }  // namespace
 
-Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clock) {
+Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clock,
+                  CompiledScripts* compiled) {
   auto request = decode_request(arguments);
   if (!request) return std::unexpected(request.error());
   const auto listings = take_listings(*request);
@@ -70,6 +71,7 @@ Result<Bytes> run(registers::Draft& draft, BytesView arguments, CpuClock cpu_clo
   if (request->is_transaction) reply.array(request->commands.size());
   Effects effects;
   effects.cpu_clock = cpu_clock;
+  effects.compiled = compiled;
   effects.listings = listings;
   effects.wants_events = request->wants_events;
   SmallVector<std::size_t, 16> sizes;

@@ -14,6 +14,7 @@
 
 #include "base/redis_limits.h"
 #include "node/redis/commands/permits.h"
+#include "node/redis/formats/compiled_scripts.h"
 #include "node/redis/lua/library.h"
 #include "node/redis/lua/registration.h"
 #include "node/redis/lua/values.h"
@@ -286,9 +287,21 @@ std::expected<Shebang, Bytes> shebang_of(BytesView text) {
   return out;
 }
 
+/// Returns the bytecode of the function on the Lua stack.
+Bytes bytecode_of(lua_State* state) {
+  Bytes code;
+  const auto append = [](lua_State* /*state*/, const void* part, std::size_t size, void* out) {
+    static_cast<Bytes*>(out)->append(static_cast<const char*>(part), size);
+    return 0;
+  };
+  lua_dump(state, append, &code);
+  return code;
+}
+
 /// Compiles a script or library, and pushes it onto the Lua stack as a function. On failure,
 /// returns the error message.
-std::optional<Bytes> compile(lua_State* state, BytesView text, bool is_library = false) {
+std::optional<Bytes> compile(lua_State* state, BytesView text, CompiledScripts* compiled = nullptr,
+                             bool is_library = false) {
   const Bytes failed =
       is_library ? "ERR Error compiling function: " : "ERR Error compiling script (new function): ";
   if (text.size() > limits::redis_script_bytes) {
@@ -298,12 +311,17 @@ std::optional<Bytes> compile(lua_State* state, BytesView text, bool is_library =
   if (!shebang) return shebang.error();
   text.remove_prefix(shebang->line.size());
   if (text.starts_with(LUA_SIGNATURE[0])) return failed + "bytecode is not allowed";
+  const BytesView known = compiled == nullptr ? BytesView() : compiled->find(text, is_library);
+  Sandbox::of(state).spend(steps_a_start + (known.empty() ? 2 * text.size() : known.size() / 8));
   // Stop the garbage collector while compiling. Otherwise it could free the script's name, which
   // the parser of Lua 5.1 still uses but does not protect.
   lua_gc(state, LUA_GCSTOP, 0);
-  const int status =
-      luaL_loadbuffer(state, text.data(), text.size(), is_library ? library_chunk : script_chunk);
+  const BytesView source = known.empty() ? text : known;
+  const int status = luaL_loadbuffer(state, source.data(), source.size(),
+                                     is_library ? library_chunk : script_chunk);
   lua_gc(state, LUA_GCRESTART, 0);
+  if (status == 0 && known.empty() && compiled != nullptr)
+    compiled->add(text, is_library, bytecode_of(state));
   if (status == 0) return std::nullopt;
   return failed + Bytes(text_at(state, -1).substr(0, error_bytes));
 }
@@ -318,16 +336,12 @@ Bytes describe_failure(lua_State* state, const Running& running) {
          std::to_string(running.failed_line) + ".";
 }
 
-void pay_for_start(Sandbox& box, BytesView text) {
-  box.spend(steps_a_start + 2 * std::min(text.size(), limits::redis_script_bytes));
-}
-
 /// Runs the code of a library. Pushes the table `redis`, and then the table of the callbacks.
 std::optional<Bytes> load_library(lua_State* state, BytesView code, Registration& registration,
-                                  Random& random) {
+                                  Random& random, CompiledScripts* compiled = nullptr) {
   push_redis_table(state);
   offer_registration(state, registration);
-  if (auto error = compile(state, code, true)) return error;
+  if (auto error = compile(state, code, compiled, true)) return error;
   open_library(state, random);
   const bool is_loaded = lua_pcall(state, 0, 0, 0) == 0;
   registration.is_open = false;
@@ -344,14 +358,17 @@ std::optional<Bytes> push_script(lua_State* state, Running& running, Random& ran
   lua_setglobal(state, "KEYS");
   push_words(state, running.script.arguments);
   lua_setglobal(state, "ARGV");
-  if (auto error = compile(state, running.script.text)) return error;
+  if (auto error = compile(state, running.script.text, running.call.effects->compiled))
+    return error;
   open_library(state, random);
   return std::nullopt;
 }
 
 std::optional<Bytes> push_callback(lua_State* state, Running& running, Random& random) {
   Script& script = running.script;
-  if (auto error = load_library(state, script.text, running.registration, random)) return error;
+  if (auto error = load_library(state, script.text, running.registration, random,
+                                running.call.effects->compiled))
+    return error;
   const Bytes name = in_lower_case(script.function);
   const auto& functions = running.registration.functions;
   const auto found = std::ranges::find_if(
@@ -381,7 +398,6 @@ void run_script(Invocation& call, const Script& script) {
   Reply reply(call.reply.version());
   Sandbox box(effects.script_steps, effects.cpu_clock);
   const bool has_ended = box.protect([&](lua_State* state) {
-    pay_for_start(box, script.text);
     push_function(state, running, note_line);
     const auto error = (is_function ? push_callback : push_script)(state, running, random);
     if (error) return reply.error(*error);
@@ -405,10 +421,8 @@ std::expected<Library, Bytes> inspect_library(BytesView code, Effects& effects) 
   Random random(0);
   std::optional<Bytes> error;
   Sandbox box(effects.script_steps, effects.cpu_clock);
-  const bool has_ended = box.protect([&](lua_State* state) {
-    pay_for_start(box, code);
-    error = load_library(state, code, registration, random);
-  });
+  const bool has_ended = box.protect(
+      [&](lua_State* state) { error = load_library(state, code, registration, random); });
   effects.script_steps = limits::redis_script_steps - box.steps_left();
   if (!has_ended || !box.exceeded().empty()) {
     return std::unexpected("ERR Error registering functions: " + Bytes(box.exceeded()));

@@ -26,7 +26,15 @@ TEST_CASE("the values of a script become answers") {
   CHECK(evaluated("return bit.tohex(255, -2^31)") == "$8\r\n000000FF\r\n");
 }
 
-TEST_CASE("a script reaches only the keys with its hash tag") {
+TEST_CASE("a script that runs from its bytecode answers as before") {
+  Session session;
+  for (const Bytes script : {"local n = 0 n = n + 1 return n", "\nreturn nothing", "return ("}) {
+    const Bytes first = session.run({"eval", script, "0"});
+    CHECK(session.run({"eval", script, "0"}) == first);
+  }
+}
+
+TEST_CASE("without transactions, a script reaches only the keys with its hash tag") {
   CHECK(evaluated("return redis.call('set', '{a}other', 1)") == "+OK\r\n");
   CHECK(evaluated("return redis.call('set', '{b}key', 1)").contains("non local key"));
   CHECK(evaluated("return redis.call('flushdb')").contains("needs an atomic database"));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/redis/commands/run.h"
+#include "node/redis/formats/compiled_scripts.h"
 #include "node/redis/formats/request.h"
 #include "node/registers/draft.h"
 
@@ -33,7 +34,7 @@ class Session {
     auto contents = stored_.empty() ? Register{} : *decode_register("key", stored_);
     registers::Draft draft(std::move(contents), {.now = now_, .key = "key"});
     const Bytes arguments = encode(request);
-    const auto result = redis::run(draft, arguments);
+    const auto result = redis::run(draft, arguments, nullptr, &compiled_);
     if (!result) return result.error().message;
     draft.finish();
     const auto answer = *decode_answer(*result);
@@ -53,6 +54,7 @@ class Session {
   std::uint64_t seed_ = 0;
   WallTime now_{std::chrono::milliseconds(1'000'000)};
   Bytes stored_;
+  CompiledScripts compiled_;
 };
 
 }  // namespace coterie::redis::test
