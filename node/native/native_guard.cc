@@ -1,5 +1,6 @@
 #include "node/native/native_guard.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "base/wire/batch.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
+#include "ring/redis/partition_key.h"
 
 namespace coterie {
 namespace {
@@ -70,6 +72,12 @@ Result<RecordUse> use_of(wire::Kind kind, BytesView body) {
   return RecordUse{};
 }
 
+bool writes_redis_catalog(const RecordUse& use) {
+  constexpr BytesView key = redis::catalog_partition_key;
+  return (use.role == accounts::Role::write && use.partition_key == key) ||
+         std::ranges::count(use.steps, RecordUse::Step(key, true)) > 0;
+}
+
 std::optional<Error> objection_to(const accounts::Visitor& visitor, const Epoch& epoch,
                                   wire::Kind kind, BytesView body) {
   const accounts::User* user = visitor.user();
@@ -86,6 +94,8 @@ std::optional<Error> objection_to(const accounts::Visitor& visitor, const Epoch&
   accounts::Need need{use->role, accounts::Scope::bucket, bucket->name, use->partition_key};
   const bool is_redis = bucket->has_redis_settings() || visitor.is_redis_bucket(bucket->name);
   const bool is_by_key = !bucket->is_linearizable() || !is_redis;
+  // The catalog holds the functions of all Redis databases, not only those of this bucket.
+  if (!is_by_key && writes_redis_catalog(*use)) return lacks(*user, {});
   if (!is_by_key) need.key = {};
   if (!user->may(need)) return lacks(*user, need);
   for (const auto& [key, writes] : use->steps) {

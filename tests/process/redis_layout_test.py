@@ -117,6 +117,27 @@ class Files(WithCluster):
         self.assertEqual(self.stored("jobs"), (5, "atomic"))
         self.assertEqual(self.client(5).mget("a", "b"), ["1", "2"])
 
+    def test_the_catalog_stays_in_its_bucket(self):
+        self.start(1, settings="")
+        self.admin("bucket", "create", "jobs", "--kind", "linearizable",
+                   "--redis-database", "5", "--redis-layout", "atomic")
+        wait_until(lambda: self.stored("redis") == (0, "tags"), "database 0 in the epoch")
+        self.client().function_load(
+            "#!lua name=one\nredis.register_function('one', function() return 1 end)")
+        self.client().config_set("notify-keyspace-events", "K$")
+        self.admin("backup", self.cluster.path("backups"))
+        for change in ("bucket set redis --redis-database 30",
+                       "bucket create new --kind linearizable --redis-database 0 "
+                       "--redis-layout tags",
+                       f"restore {self.cluster.path('backups')} --replace --bucket redis",
+                       "bucket set redis --redis-database none"):
+            self.admin(*change.split())
+            self.assertEqual(len(self.client(5).function_list()), 1, change)
+        self.restart(0)
+        self.assertEqual(self.client(5).fcall("one", 0), 1)
+        self.assertEqual(self.client(5).config_get("notify*"), {"notify-keyspace-events": "$K"})
+        self.assertIn("lose their functions", self.try_admin("bucket", "delete", "redis")[2])
+
 
 class Keys(WithCluster):
     def explain(self, bucket, key):

@@ -146,9 +146,26 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   return code;
 }
 
-int confirm_deletion(const Options& options, const std::string& name) {
+/// Returns a line of warning if the bucket may hold the Redis catalog, or else an empty text.
+std::string catalog_warning(const Options& options, const std::string& name) {
+  const auto door = Address::parse(options.node);
+  if (!door) return {};
+  const auto asked = fetch(options.access, *door, "/v1/ring?partition=0");
+  if (!asked) return {};
+  const auto look = [&name](const Json& ring) -> std::string {
+    for (const auto& bucket : ring.at("buckets")) {
+      if (bucket.at("name") != name || bucket.value("redis_layout", Json()).is_null()) continue;
+      return "If this bucket holds the Redis catalog, all Redis databases lose their functions, "
+             "their stored scripts and the setting notify-keyspace-events.\n";
+    }
+    return {};
+  };
+  return read_document<Json>(asked->body, look).value_or("");
+}
+
+int confirm_deletion(const Options& options, const std::string& name, const std::string& more) {
   const std::string warning = "this erases all data of bucket " + name +
-                              " on all nodes. Only a backup can bring it back.\n";
+                              " on all nodes. Only a backup can bring it back.\n" + more;
   if (isatty(STDIN_FILENO) == 0 || isatty(STDERR_FILENO) == 0) {
     return complain(options, exit_usage, warning + "To delete the bucket, add --yes");
   }
@@ -161,8 +178,10 @@ int confirm_deletion(const Options& options, const std::string& name) {
 }
 
 int delete_bucket(const Options& options, const BucketOptions& own) {
-  int code = own.is_sure ? exit_well : confirm_deletion(options, own.name);
+  const std::string warning = catalog_warning(options, own.name);
+  int code = own.is_sure ? exit_well : confirm_deletion(options, own.name, warning);
   if (code != exit_well) return code;
+  if (own.is_sure) std::fputs(warning.c_str(), stderr);
   code = tell_buckets(
       options, {{"action", "delete_bucket"}, {"name", own.name}, {"confirmed", true}},
       "bucket " + own.name + " is deleted. The nodes erase its data in the background.");

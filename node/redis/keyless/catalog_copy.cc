@@ -1,5 +1,6 @@
 #include "node/redis/keyless/catalog_copy.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -27,6 +28,23 @@ void release(std::vector<Done>& waiting, std::size_t count) {
   waiting.erase(waiting.begin(), waiting.begin() + static_cast<std::ptrdiff_t>(count));
 }
 
+/// Returns the buckets that may hold the catalog, with the preferred one last. A restored copy of a
+/// bucket can bring a second catalog. So databases are preferred, and then older buckets.
+std::vector<BucketId> catalog_candidates(const Context& context) {
+  const std::vector<std::string> databases = context.database_names();
+  std::vector<BucketId> out;
+  for (const bool wants_databases : {true, false}) {
+    for (const Bucket& bucket : context.view().epoch->buckets()) {
+      if (!bucket.is_linearizable() || bucket.is_staging()) continue;
+      const bool is_database = std::ranges::count(databases, bucket.name) > 0;
+      if (is_database != wants_databases) continue;
+      if (is_database || bucket.has_redis_settings()) out.push_back(bucket.id);
+    }
+  }
+  std::ranges::reverse(out);
+  return out;
+}
+
 }  // namespace
 
 CatalogCopy::CatalogCopy(Context& context, std::shared_ptr<service::LocalClient> requests,
@@ -50,7 +68,6 @@ void CatalogCopy::ask(const Request& request, Then then) {
   send(encode(request), context_.clock.now() + limits::local_retry_time, std::move(then));
 }
 
-/// The catalog lies in the first linearizable database.
 void CatalogCopy::send(Bytes arguments, Instant due, Then then) {
   const std::size_t databases = context_.database_names().size();
   for (std::size_t number = 0; number < databases; ++number) {
@@ -67,19 +84,53 @@ void CatalogCopy::send(Bytes arguments, Instant due, Then then) {
     }
     const auto database = context_.database(number);
     if (!database || !database->is_linearizable) continue;
-    const bool is_query = only_reads(arguments);
-    return requests_->apply(
-        {.bucket = database->bucket,
-         .partition_key = Bytes(catalog_partition_key),
-         .function = catalog_function_name,
-         .arguments = std::move(arguments),
-         .only_reads = is_query},
-        [this, tell = std::move(then)](const Result<wire::ApplyReply>& reply) mutable {
-          on_answer(reply, tell);
-        });
+    return locate(database->bucket, std::move(arguments), std::move(then));
   }
   then(fail(ErrorCode::unsupported_version,
             "this command needs a database in a linearizable bucket (setting redis.databases)"));
+}
+
+void CatalogCopy::locate(BucketId first_database, Bytes arguments, Then then) {
+  const EpochNumber epoch = context_.view().epoch->number();
+  // Before it creates a catalog, a shard makes sure that there is still none.
+  if (place_ && place_->epoch == epoch && (place_->bucket || only_reads(arguments))) {
+    return send_to(place_->bucket.value_or(first_database), std::move(arguments), std::move(then));
+  }
+  std::vector<BucketId> candidates = catalog_candidates(context_);
+  if (candidates.size() == 1) candidates.clear();
+  look_further({.epoch = epoch,
+                .left = std::move(candidates),
+                .first_database = first_database,
+                .arguments = std::move(arguments),
+                .then = std::move(then)});
+}
+
+void CatalogCopy::look_further(Search search) {
+  if (search.left.empty()) {
+    place_ = Place{.epoch = search.epoch};
+    return send_to(search.first_database, std::move(search.arguments), std::move(search.then));
+  }
+  const BucketId bucket = search.left.back();
+  search.left.pop_back();
+  send_to(bucket, encode(Request{.only_reads = true, .commands = {{"exists"}}}),
+          [this, bucket, rest = std::move(search)](const Result<BytesView>& found) mutable {
+            if (!found) return rest.then(found);
+            if (found->empty()) return look_further(std::move(rest));
+            place_ = Place{.epoch = rest.epoch, .bucket = bucket};
+            send_to(bucket, std::move(rest.arguments), std::move(rest.then));
+          });
+}
+
+void CatalogCopy::send_to(BucketId bucket, Bytes arguments, Then then) {
+  const bool is_query = only_reads(arguments);
+  requests_->apply({.bucket = bucket,
+                    .partition_key = Bytes(catalog_partition_key),
+                    .function = catalog_function_name,
+                    .arguments = std::move(arguments),
+                    .only_reads = is_query},
+                   [this, tell = std::move(then)](const Result<wire::ApplyReply>& reply) mutable {
+                     on_answer(reply, tell);
+                   });
 }
 
 void CatalogCopy::on_answer(const Result<wire::ApplyReply>& reply, Then& then) {
@@ -136,6 +187,7 @@ void CatalogCopy::hear(const Broadcasts::Message& message) {
   if (message.topic != Broadcasts::Topic::catalog_changed) return;
   if (!message.words.empty()) context_.event_setting = message.words[0];
   read_at_.reset();
+  if (place_ && !place_->bucket) place_.reset();
   if (is_reading_ && !before_change_) before_change_ = callers_.size();
 }
 

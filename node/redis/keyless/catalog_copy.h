@@ -15,6 +15,10 @@ namespace coterie::redis {
 /// One shard's copy of the libraries and the event setting in the catalog (lua/catalog.h). Serves
 /// FUNCTION and CONFIG SET notify-keyspace-events, and adds the library's code to FCALL.
 ///
+/// The first change creates the catalog in the first linearizable database. It stays in that
+/// bucket, although the bucket's number may change, and a restore changes its id. So a shard looks
+/// for the catalog in each new epoch.
+///
 /// A broadcast announces each change. Because a broadcast can be lost, a busy shard also reads the
 /// catalog again and again, and FCALL uses no copy that is older than limits::redis_catalog_age.
 class CatalogCopy final : public Extension {
@@ -40,7 +44,24 @@ class CatalogCopy final : public Extension {
     bool only_reads = false;
   };
 
+  /// The outcome of looking for the catalog in the buckets of one epoch.
+  struct Place {
+    EpochNumber epoch;
+    std::optional<BucketId> bucket = {};  // nullopt if no bucket has a catalog
+  };
+  /// A request that waits until the catalog is found.
+  struct Search {
+    EpochNumber epoch;
+    std::vector<BucketId> left;  // the last one is asked next
+    BucketId first_database;
+    Bytes arguments;
+    Then then;
+  };
+
   void send(Bytes arguments, Instant due, Then then);
+  void locate(BucketId first_database, Bytes arguments, Then then);
+  void look_further(Search search);
+  void send_to(BucketId bucket, Bytes arguments, Then then);
   void on_answer(const Result<wire::ApplyReply>& reply, Then& then);
   void set_events(BytesView letters, Done& done);
   void announce(std::vector<Bytes> words, Bytes reply, Done done);
@@ -51,6 +72,7 @@ class CatalogCopy final : public Extension {
   Context& context_;
   std::shared_ptr<service::LocalClient> requests_;
   std::shared_ptr<Broadcasts> broadcasts_;
+  std::optional<Place> place_;
   Libraries libraries_;
   std::map<Bytes, Callable> by_name_;  // the functions, under their names in lower case
   Bytes fingerprint_;

@@ -1,8 +1,10 @@
 #include "node/redis/keyless/known_scripts.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/redis_limits.h"
+#include "node/accounts/user.h"
 #include "node/redis/commands/server.h"
 #include "node/redis/commands/subcommands.h"
 #include "node/redis/lua/script.h"
@@ -12,6 +14,13 @@ namespace {
 
 constexpr std::size_t sha1_digits = 40;
 
+bool may_store_scripts(const Caller& caller) {
+  const auto writes_keys = [](const accounts::Grant& grant) {
+    return grant.role >= accounts::Role::write && grant.scope != accounts::Scope::channels;
+  };
+  return caller.account == nullptr || std::ranges::any_of(caller.account->grants, writes_keys);
+}
+
 }  // namespace
 
 KnownScripts::KnownScripts(std::shared_ptr<Broadcasts> broadcasts, CatalogCopy& catalog)
@@ -20,11 +29,11 @@ KnownScripts::KnownScripts(std::shared_ptr<Broadcasts> broadcasts, CatalogCopy& 
       [this](const Broadcasts::Message& message, Broadcasts::Counts&) { hear(message); });
 }
 
-bool KnownScripts::execute(const Command& command, Words words, Caller& /*caller*/, Done& done) {
+bool KnownScripts::execute(const Command& command, Words words, Caller& caller, Done& done) {
   if (command.name != "script") return false;
   const auto chosen =
       choose_subcommand(command, words, {{"load", 3}, {"exists", -3}, {"flush", -2}, {"kill", 2}});
-  chosen ? serve(*chosen, words, done) : done(chosen.error());
+  chosen ? serve(*chosen, words, caller, done) : done(chosen.error());
   return true;
 }
 
@@ -59,20 +68,23 @@ Refusable<void> KnownScripts::rewrite(std::vector<BytesView>& words) {
   return {};
 }
 
-void KnownScripts::serve(std::string_view subcommand, Words words, Done& done) {
+void KnownScripts::serve(std::string_view subcommand, Words words, const Caller& caller,
+                         Done& done) {
   Reply reply(Version::resp2);  // the replies to SCRIPT are the same in RESP2 and RESP3
   if (subcommand == "load") {
     if (const auto error = lua::compile_error(words[2])) return done(error_reply(*error));
     reply.bulk(lua::sha1_hex(words[2]));
-    return tell_all({.commands = {{"keep-script", words[2]}}},
-                    {Broadcasts::Topic::keep_script, {Bytes(words[2])}}, reply.take(), done);
+    std::optional<Request> change;
+    if (may_store_scripts(caller)) change = Request{.commands = {{"keep-script", words[2]}}};
+    return tell_all(change, {Broadcasts::Topic::keep_script, {Bytes(words[2])}}, reply.take(),
+                    done);
   }
   if (subcommand == "exists") return check(words.subspan(2), done);
   if (subcommand == "kill") {
     reply.error("NOTBUSY No scripts in execution right now.");
   } else if (is_valid_flush(words.subspan(1))) {
-    return tell_all({.commands = {{"forget-scripts"}}}, {Broadcasts::Topic::forget_scripts, {}},
-                    Bytes(ok_reply), done);
+    return tell_all(Request{.commands = {{"forget-scripts"}}},
+                    {Broadcasts::Topic::forget_scripts, {}}, Bytes(ok_reply), done);
   } else {
     reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
   }
@@ -97,14 +109,15 @@ void KnownScripts::check(Words hashes, Done& done) {
   request.commands[0].size() == 1 ? then(BytesView()) : catalog_.ask(request, std::move(then));
 }
 
-void KnownScripts::tell_all(const Request& change, Broadcasts::Message message, Bytes reply,
-                            Done& done) {
+void KnownScripts::tell_all(const std::optional<Request>& change, Broadcasts::Message message,
+                            Bytes reply, Done& done) {
   auto then = [text = std::move(reply),
                answer = std::move(done)](const Refusable<Broadcasts::Counts>& counts) mutable {
     answer(counts ? text : error_reply(counts.error()));
   };
-  catalog_.ask(change, [this, told = std::move(message),
-                        last = std::move(then)](const Result<BytesView>& stored) mutable {
+  if (!change) return broadcasts_->send(std::move(message), std::move(then));
+  catalog_.ask(*change, [this, told = std::move(message),
+                         last = std::move(then)](const Result<BytesView>& stored) mutable {
     // Scripts also work where they cannot be stored. They are then only kept in memory.
     const bool goes_on = stored || stored.error().code == ErrorCode::unsupported_version ||
                          stored.error().code == ErrorCode::read_only;

@@ -13,7 +13,7 @@ namespace coterie::redis {
 /// Serves SCRIPT, and turns EVALSHA into EVAL. Each shard keeps the scripts in memory, and sends
 /// each new script to all other shards. When a shard runs out of room for scripts, it forgets the
 /// least recently used ones. The catalog also stores the scripts of SCRIPT LOAD, and a shard looks
-/// there for a script that it does not know.
+/// there for a script that it does not know. The scripts of users who may only read are not stored.
 class KnownScripts final : public Extension {
  public:
   KnownScripts(std::shared_ptr<Broadcasts> broadcasts, CatalogCopy& catalog);
@@ -29,10 +29,11 @@ class KnownScripts final : public Extension {
     Bytes text;
   };
 
-  void serve(std::string_view subcommand, Words words, Done& done);
+  void serve(std::string_view subcommand, Words words, const Caller& caller, Done& done);
   void check(Words hashes, Done& done);
-  /// Changes the catalog, then tells all shards, and then answers with `reply`.
-  void tell_all(const Request& change, Broadcasts::Message message, Bytes reply, Done& done);
+  /// Makes the change in the catalog, if there is one. Then tells all shards, and answers `reply`.
+  void tell_all(const std::optional<Request>& change, Broadcasts::Message message, Bytes reply,
+                Done& done);
   void keep(BytesView text);
   void hear(const Broadcasts::Message& message);
   /// Returns the text of the script with this hash, and marks the script as recently used. Returns

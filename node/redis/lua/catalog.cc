@@ -19,6 +19,7 @@ namespace {
 namespace on_catalog {
 
 // The sort keys. None begins like that of a Redis key or element, so SCAN finds nothing here.
+constexpr BytesView presence_key = "c";
 constexpr BytesView events_key = "e";
 constexpr BytesView libraries_key = "f";
 constexpr BytesView fingerprint_key = "h";
@@ -262,6 +263,7 @@ class FunctionCommand {
 };
 
 std::optional<Bytes> read(registers::Draft& draft, Words words) {
+  if (words[0] == "exists") return draft.get(presence_key) ? "1" : "";
   if (words[0] == "read" && words.size() == 2) return state_for(draft, words[1]);
   if (words[0] == "find-script" && words.size() == 2) {
     const auto entry = draft.get(script_key(words[1]));
@@ -297,6 +299,11 @@ Result<Bytes> run_catalog(registers::Draft& draft, BytesView arguments, CpuClock
   if (request->commands.size() == 1) {
     const Words words = request->commands[0];
     if (auto found = on_catalog::read(draft, words)) return *std::move(found);
+    // This record stays when all else is removed, so that the catalog never moves to another
+    // bucket.
+    if (!request->only_reads && !draft.get(on_catalog::presence_key)) {
+      draft.put(on_catalog::presence_key, "", 0);
+    }
     if (!request->only_reads && on_catalog::change(draft, words)) return Bytes();
     if (is_word(words[0], "function") && words.size() > 1 &&
         !(request->only_reads && changes_functions(words))) {

@@ -18,6 +18,7 @@ inline constexpr BytesView catalog_function_name = "redis-catalog";
 ///
 /// | command                   | result                                                  |
 /// |---------------------------|---------------------------------------------------------|
+/// | exists                    | "1" if this register was ever written, or else nothing  |
 /// | FUNCTION ...              | the reply for the client                                |
 /// | keep-script TEXT          | nothing                                                 |
 /// | find-script HASH          | the text after a "+", or nothing if the hash is unknown |

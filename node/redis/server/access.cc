@@ -74,6 +74,8 @@ const std::shared_ptr<const Bytes>& Access::permits() {
 BytesView Access::objection(const Command& command, Words words) {
   const BytesView name = command.name;
   if (name == "auth" || (name == "hello" && auth_option(words) != 0)) return {};
+  // A client may check that it has reached the right node before it sends a password.
+  if (visitor_.user() == nullptr && name == "cluster" && is_word(words[1], "myid")) return {};
   visitor_.note_request();
   const accounts::User* user = visitor_.user();
   if (user == nullptr) return "NOAUTH Authentication required.";
