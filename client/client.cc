@@ -430,8 +430,18 @@ std::vector<std::string> Client::buckets() const {
   });
 }
 
-std::vector<std::string> Client::redis_addresses() const {
-  return impl_->look([](const ClientCore& core) { return core.known_ring().redis_addresses; });
+std::vector<Client::RedisNode> Client::redis_nodes() const {
+  return impl_->look([](const ClientCore& core) {
+    std::vector<RedisNode> found;
+    for (const Ring::Node& node : core.known_ring().nodes) {
+      if (!node.redis_address || !node.address) continue;
+      found.insert(node.liveness == wire::Liveness::alive ? found.begin() : found.end(),
+                   {.id = to_hex(node.id),
+                    .redis_address = node.redis_address->text(),
+                    .client_host = node.address->host});
+    }
+    return found;
+  });
 }
 
 std::vector<std::pair<std::string, std::uint32_t>> Client::redis_databases() const {

@@ -117,8 +117,14 @@ class Client final {
   [[nodiscard]] std::uint32_t partitions() const;
   /// Returns the names of the buckets that this client knows now.
   [[nodiscard]] std::vector<std::string> buckets() const;
-  /// Returns the addresses at which nodes serve Redis clients. Those of living nodes come first.
-  [[nodiscard]] std::vector<std::string> redis_addresses() const;
+  /// A node that serves Redis clients, with the addresses that it advertises.
+  struct RedisNode {
+    std::string id;  ///< in hexadecimal digits
+    std::string redis_address;
+    std::string client_host;
+  };
+  /// Returns the nodes that serve Redis clients. Living nodes come first.
+  [[nodiscard]] std::vector<RedisNode> redis_nodes() const;
   /// Returns the name and the database number of each bucket that is a Redis database.
   [[nodiscard]] std::vector<std::pair<std::string, std::uint32_t>> redis_databases() const;
 

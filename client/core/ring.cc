@@ -38,10 +38,9 @@ Result<Ring> read_ring(const wire::RingReply& reply, const Ring& before) {
                           .liveness = member.liveness,
                           .shards = member.shards,
                           .address = address ? std::optional(std::move(*address)) : std::nullopt});
-    if (member.redis_address.empty()) continue;
-    auto& ports = ring.redis_addresses;
-    ports.emplace(member.liveness == wire::Liveness::alive ? ports.begin() : ports.end(),
-                  member.redis_address);
+    if (auto redis = Address::parse(member.redis_address)) {
+      ring.nodes.back().redis_address = *std::move(redis);
+    }
   }
   ring.redis_databases = reply.redis_databases;
   std::ranges::sort(ring.nodes, {}, &Ring::Node::id);

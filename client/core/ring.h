@@ -30,6 +30,8 @@ struct Ring {
     std::uint16_t shards = 0;
     /// The address of the node's client door, or nullopt if it is not known.
     std::optional<Address> address;
+    /// The address of the node's Redis port, or nullopt if it has none.
+    std::optional<Address> redis_address = {};
 
     /// Returns the connection target for `partition`: the shard of this node that holds it. Returns
     /// nullopt if the client cannot connect to the node yet.
@@ -37,9 +39,8 @@ struct Ring {
   };
 
   std::shared_ptr<const Epoch> epoch;
-  std::vector<Node> nodes;                        // sorted by node id
-  std::string told_by;                            // address of the node that sent this ring
-  std::vector<std::string> redis_addresses = {};  // those of living nodes come first
+  std::vector<Node> nodes;  // sorted by node id
+  std::string told_by;      // address of the node that sent this ring
   std::vector<wire::RedisDatabase> redis_databases = {};
 
   [[nodiscard]] const Node* node(NodeId id) const;

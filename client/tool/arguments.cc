@@ -112,6 +112,9 @@ Result<void> interpret(const Raw& raw, Arguments& out) {
     return fail(ErrorCode::invalid_argument,
                 "--format rdb exports whole databases; leave out the key, --raw and --json");
   }
+  if (out.command == Command::export_ && out.database && !(out.is_rdb && out.names_bucket)) {
+    return fail(ErrorCode::invalid_argument, "--database needs --format rdb and --bucket");
+  }
   if (auto good = interpret_file_options(raw.file, out.file); !good) return good;
   if (out.coordination.has_condition() && (out.is_blind || raw.context)) {
     return fail(ErrorCode::invalid_argument,
@@ -328,7 +331,7 @@ CLI::App* add_import(CLI::App& app, Arguments& out, Raw& raw) {
       "coterie import redis://old.example.org\n");
   command->add_option_function<std::uint32_t>(
       "--database", [&out](const std::uint32_t& number) { out.database = number; },
-      "of Redis data, import only the database with this number");
+      "import only the Redis database with this number");
   command->add_flag("--overwrite", out.overwrite,
                     "read each key first, and replace its values; if a key is in the file several "
                     "times, its last value stays");
@@ -351,6 +354,9 @@ CLI::App* add_export(CLI::App& app, Arguments& out, Raw& raw) {
       "key", out.key, "print only the records with this partition key, ordered by sort key");
   command->add_option("--from", out.sort_key, "print only sort keys from this one on")->needs(key);
   command->add_option("--to", out.sort_key_to, "print only sort keys before this one")->needs(key);
+  command->add_option_function<std::uint32_t>(
+      "--database", [&out](const std::uint32_t& number) { out.database = number; },
+      "number that the database of --bucket gets in the RDB file");
   command->add_flag("--raw", out.is_raw, "print Redis data as the stored records");
   return command;
 }

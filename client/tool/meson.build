@@ -24,7 +24,7 @@ tool_lib = static_library('coterie_tool',
   'files/record_file.cc', 'files/redis_lines.cc', 'files/text.cc', 'files/tsv.cc', 'files/tsv_reading.cc',
   'files/tsv_rows.cc',
   'moving/key_writer.cc', 'moving/redis_url.cc', 'moving/run_moving.cc', 'moving/server.cc',
-  'moving/server_keys.cc', 'moving/value_parts.cc',
+  'moving/library_writer.cc', 'moving/server_keys.cc', 'moving/value_parts.cc',
   include_directories: root, implicit_include_directories: false,
   override_options: get_option('b_sanitize') == 'none' ? [] : unhurried,
   link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library, hiredis, redis_dump])

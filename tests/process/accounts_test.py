@@ -159,6 +159,37 @@ class OneNode(Checks):
             done = subprocess.run(words, env=account(user), capture_output=True, check=False)
             self.assertEqual(done.returncode, code, done.stderr)
         self.assertIn(b"NOPERM", done.stderr)
+        self.cluster.change("create", "second", role="read", bucket="redis-atomic")
+        words[words.index("redis")] = "redis-atomic"
+        subprocess.run(words, env=account("second"), capture_output=True, check=True)
+
+    def test_an_import_keeps_to_a_prefix_and_a_bucket(self):
+        root, words = self.cluster.redis("root"), ["--bucket", "redis", *self.cluster.seeds()]
+        root("FLUSHDB")
+        root("FUNCTION LOAD", "#!lua name=f\nredis.register_function('f', function() end)")
+        root("RPUSH app:large", *["x" * 100_000] * 11)
+        dump = subprocess.run([COTERIE, "export", "--format", "rdb", *words], env=account("root"),
+                              capture_output=True, check=True).stdout
+        root("FUNCTION FLUSH")
+        root("DEL app:large")
+        done = subprocess.run([COTERIE, "import", *words], env=account("app"), input=dump,
+                              capture_output=True, check=False)
+        self.assertEqual((done.returncode, root("LLEN app:large")), (0, 11), done.stderr)
+        root("DEL app:large")
+
+    def test_only_writers_store_scripts_and_only_admins_write_the_catalog_natively(self):
+        self.cluster.change("create", "reader", role="read", all_buckets=True)
+        self.cluster.change("create", "tenant", role="write", bucket="redis")
+        for user, is_stored in (("reader", False), ("tenant", True)):
+            talk = self.cluster.redis(user)
+            name = talk("SCRIPT LOAD", f"return '{user}'")
+            self.assertEqual(talk("EVALSHA", name, 0), user.encode())
+            stored = self.cluster.coterie("root", "get", "-b", "redis", "{catalog}",
+                                          "--sort-key", "s" + name.decode())
+            self.assertEqual(stored[0] == 0, is_stored, stored)
+        self.assertEqual([self.cluster.redis(user)("FUNCTION LIST") for user in ("reader", "eye")],
+                         [[], NOPERM])
+        self.fails(self.cluster.coterie("tenant", "put", "-b", "redis", "{catalog}", "x"), "admin")
 
     def test_commands_that_run_say_that_their_user_is_gone(self):
         cluster = self.cluster

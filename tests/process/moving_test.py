@@ -6,9 +6,13 @@ COTERIE_REDIS_SERVER names another program than Debian's redis-server, such as v
 import gzip
 import json
 import os
+import select
 import signal
+import socket
+import socketserver
 import subprocess
 import tempfile
+import threading
 import time
 import unittest
 
@@ -18,7 +22,7 @@ from ports import free_ports
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster, answers_ping, wait_for_databases
 
 SERVER = os.environ.get("COTERIE_REDIS_SERVER", "redis-server")
-DONE, FAILED, USAGE = 0, 1, 2
+DONE, FAILED, USAGE, UNAVAILABLE = 0, 1, 2, 5
 LATER = 4_000_000_000_123  # an expiry time in milliseconds
 MIB = 1 << 20
 
@@ -80,20 +84,17 @@ def contents(db):
     return {key: (read[db.type(key)](key), expiry(key)) for key in db.scan_iter(count=1000)}
 
 
-class Moving(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(RedisCluster(partitions=16))
-        cls.cluster.start()
-        wait_for_databases(cls.cluster.peers)
+def library(name, result, padding=0):
+    return (f"#!lua name={name}\nredis.register_function('{name}', function() return {result} end)"
+            + " " * padding)
 
+
+class WithRedis(unittest.TestCase):
     def setUp(self):
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
         self.dump = os.path.join(self.folder, "dump.rdb")
         self.port = self.start_redis(self.folder)
         self.url = f"redis://127.0.0.1:{self.port}"
-        for database in (PLAIN, ATOMIC):
-            self.ours(database).flushdb()
 
     def start_redis(self, folder):
         port, = free_ports(1)
@@ -146,6 +147,20 @@ class Moving(unittest.TestCase):
         one, other = contents(one), contents(other)
         self.assertEqual(sorted(one), sorted(other))
         self.assertEqual([key for key in one if one[key] != other[key]], [])
+
+
+class Moving(WithRedis):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(RedisCluster(partitions=16))
+        cls.cluster.start()
+        wait_for_databases(cls.cluster.peers)
+
+    def setUp(self):
+        super().setUp()
+        self.ours().function_flush()
+        for database in (PLAIN, ATOMIC):
+            self.ours(database).flushdb()
 
     def test_all_types_move_in_from_a_file_and_out_again(self):
         for database in (PLAIN, ATOMIC):
@@ -225,6 +240,7 @@ class Moving(unittest.TestCase):
         self.saved()
         for source in (self.dump, self.url):
             self.assertIn("--redis-database 9", self.ends(USAGE, "import", source)[1])
+            self.assertIn("--redis-database 9", self.ends(USAGE, "import", "--dry-run", source)[1])
             self.assertIn("databases 0, 9", self.ends(USAGE, "import", "-b", "redis", source)[1])
         self.assertEqual(self.ours().dbsize(), 0)
         self.imports(self.dump, "--database", "9", "--bucket", "redis")
@@ -235,6 +251,73 @@ class Moving(unittest.TestCase):
         copy = self.client(self.exported("--bucket", "redis-eventual"), EVENTUAL)
         self.assertEqual(copy.get("nine"), b"9")
         self.assertTrue(0 < copy.ttl("nine") <= 610)
+
+    def test_an_export_can_choose_the_number_of_its_database(self):
+        self.ours(ATOMIC).set("key", "value")
+        port = self.exported("--bucket", "redis-atomic", "--database", "7")
+        self.assertEqual(self.client(port, 7).get("key"), b"value")
+        words = ["export", "--format", "rdb", "--database", "16"]
+        self.assertIn('"databases 17"', self.ends(DONE, *words, "--bucket", "redis-atomic")[1])
+        self.assertIn("--bucket", self.ends(USAGE, *words)[1])
+
+    def test_libraries_move_in_and_out(self):
+        self.theirs().function_load(library("one", 1))
+        self.saved()
+        counts, err = self.imports(self.dump, "--bucket", "redis", "--overwrite")
+        self.assertEqual((counts, self.ours().function_list()), ({}, []))
+        self.assertIn("--bucket leaves out the libraries", err)
+        for source in (self.dump, self.url):
+            self.assertEqual(self.imports(source)[0], {"libraries": 1})
+        self.assertEqual(self.client(self.exported(), 0).fcall("one", 0), 1)
+        self.theirs().function_load(library("one", 2), replace=True)
+        for words in (["--dry-run"], []):
+            self.assertIn("other code", self.imports(self.url, *words, code=FAILED)[1])
+        self.assertEqual(self.ours().fcall("one", 0), 1)
+        self.imports(self.url, "--overwrite")
+        self.assertEqual(self.ours().fcall("one", 0), 2)
+
+    def test_a_dry_run_names_libraries_beyond_the_limits(self):
+        for n in range(10):
+            self.theirs().function_load(library(f"f{n}", n, 250_000 if n else 300_000))
+        counts, err = self.imports("--dry-run", self.url, code=FAILED)
+        self.assertEqual(counts, {"libraries": 8, "failed_libraries": 2})
+        self.assertIn("256 KiB", err)
+        self.assertIn("2 MiB together", err)
+        self.assertEqual(self.ours().function_list(), [])
+
+    def test_a_cache_loses_no_keys_to_the_import(self):
+        theirs = self.theirs()
+        for n in range(20):
+            theirs.set(f"page{n}", os.urandom(900_000))
+        theirs.config_set("maxmemory", theirs.info()["used_memory"] + 6 * MIB)
+        theirs.config_set("maxmemory-policy", "allkeys-lru")
+        for rule in ("+memory", "-memory"):
+            theirs.execute_command("ACL SETUSER default", rule)
+            self.assertEqual(self.imports("--dry-run", self.url)[0], {"imported": 20})
+        self.assertEqual(theirs.dbsize(), 20)
+
+    def test_what_the_source_forbids_is_not_taken_as_absent(self):
+        theirs = self.theirs()
+        theirs.set("zero", "0")
+        self.theirs(ATOMIC).set("one", "1")
+        theirs.execute_command("ACL SETUSER default -function")
+        counts, err = self.imports(self.url, code=FAILED)
+        self.assertEqual(counts, {"imported": 2, "failed_libraries": 1})
+        self.assertIn("cannot be read: NOPERM", err)
+        theirs.execute_command("ACL SETUSER default +function -select -info")
+        self.assertIn("database 1: NOPERM", self.ends(FAILED, "import", self.url)[1])
+        self.assertEqual(self.imports(self.url + "/0")[0], {"existed": 1})
+
+    def test_large_keys_with_odd_braces_move_in(self):
+        theirs = self.theirs()
+        for key, fields in (("cache:{}", 150), ("a}b", 11), ("a{b", 11)):
+            theirs.hset(key, mapping={n: "x" * 100_000 for n in range(fields)})
+        theirs.pexpireat("a}b", LATER)
+        self.ours().hset("a}b", "left by", "a killed import")
+        self.ours().set("a}b:coterie-import", "")
+        self.assertEqual(self.imports(self.url)[0], {"imported": 3})
+        self.assertEqual(self.imports(self.url)[0], {"existed": 3})
+        self.same(theirs, self.ours())
 
     def start_import(self, keys):
         """Returns an import that has written some keys."""
@@ -276,6 +359,85 @@ class Moving(unittest.TestCase):
         done = subprocess.run(["redis-cli", "-p", str(self.cluster.redis_ports[0]), "--rdb",
                                self.dump], capture_output=True, check=False, timeout=PATIENCE)
         self.assertIn(b"coterie export --format rdb", done.stderr)
+
+
+class Relay(socketserver.BaseRequestHandler):
+    """Passes bytes between a client and `server.target`. If `server.hook` returns bytes for a
+    request, the client gets them instead, and the connection ends."""
+
+    def handle(self):
+        with socket.create_connection(("127.0.0.1", self.server.target)) as target:
+            while True:
+                ready = select.select([self.request, target], [], [])[0][0]
+                data = ready.recv(MIB)
+                if not data:
+                    break
+                if ready is target:
+                    self.request.sendall(data)
+                elif (answer := self.server.hook(data)) is None:
+                    target.sendall(data)
+                else:
+                    self.request.sendall(answer)
+                    break
+
+
+class Detours(WithRedis):
+    """The node advertises the port of a relay."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.relay = cls.enterClassContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
+        threading.Thread(target=cls.relay.serve_forever, daemon=True).start()
+        cls.addClassCleanup(cls.relay.shutdown)
+        cls.address = "%s:%d" % cls.relay.server_address
+        cls.cluster = cls.enterClassContext(RedisCluster(1, partitions=16))
+        with open(cls.cluster.peers[0].config, "a", encoding="utf-8") as config:
+            config.write(f'[advertise]\nredis = "{cls.address}"\n')
+        cls.cluster.start()
+        wait_for_databases(cls.cluster.peers)
+
+    def test_a_server_that_is_no_node_gets_no_data_and_no_password(self):
+        self.theirs().set("key", "old")
+        self.saved()
+        self.theirs().set("key", "new")
+        heard = []
+        self.relay.target, self.relay.hook = self.port, heard.append
+        account = {"COTERIE_USER": "ann", "COTERIE_PASSWORD": "a long secret"}
+        for words in (["import", "--overwrite", self.dump], ["export", "--format", "rdb"]):
+            self.assertIn("advertise.redis", self.ends(UNAVAILABLE, *words, env=account)[1])
+        self.assertEqual(self.theirs().get("key"), b"new")
+        self.assertNotIn(b"secret", b"".join(heard))
+
+    def test_a_key_that_existed_is_not_counted_as_imported_after_a_repeat(self):
+        self.theirs().set("key", "theirs")
+        self.ours().set("key", "ours")
+        self.relay.target = self.cluster.redis_ports[0]
+        for trouble in ([b"-CLUSTERDOWN wait\r\n"], [b""]):
+            self.relay.hook = lambda sent: trouble.pop() if trouble and b"RESTORE" in sent else None
+            self.assertEqual((self.imports(self.url)[0], trouble), ({"existed": 1}, []))
+
+    def test_an_export_fails_if_it_cannot_read_the_libraries(self):
+        self.relay.target = self.cluster.redis_ports[0]
+        self.relay.hook = lambda sent: b"-ERR malformed\r\n" if b"FUNCTION" in sent else None
+        self.assertIn("cannot be read: malformed", self.ends(FAILED, "export", "--format=rdb")[1])
+
+    def test_evicted_keys_fail_the_import(self):
+        theirs = self.theirs()
+        theirs.set("key", "value")
+        theirs.config_set("maxmemory-policy", "allkeys-lru")
+
+        def evict(sent):
+            if b"DUMP" in sent:
+                theirs.config_set("maxmemory", 1)
+                theirs.config_set("maxmemory", 0)
+
+        source = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay))
+        source.target, source.hook = self.port, evict
+        threading.Thread(target=source.handle_request, daemon=True).start()
+        self.relay.target, self.relay.hook = self.cluster.redis_ports[0], lambda sent: None
+        counts, err = self.imports("redis://%s:%d" % source.server_address, code=FAILED)
+        self.assertEqual(counts, {"vanished": 1, "evicted": 1})
+        self.assertIn("has evicted 1 key", err)
 
 
 if __name__ == "__main__":

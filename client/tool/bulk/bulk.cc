@@ -73,7 +73,7 @@ Exit take_redis_data(const Arguments& arguments, std::optional<ByteSource> file,
 }
 
 /// Opens and validates the whole input file. Returns an exit code if the command has ended: after
-/// an error, or because the input is Redis data, which takes another way.
+/// an error, or because the input is Redis data, which run_redis_import() has handled.
 std::variant<RecordFile, Exit> open_file(const Arguments& arguments, const Summary& summary,
                                          client::Client* client) {
   if (is_redis_url(arguments.file.path)) return take_redis_data(arguments, std::nullopt, client);

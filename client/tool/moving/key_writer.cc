@@ -25,6 +25,9 @@ constexpr std::size_t element_overhead = 32;
 constexpr std::size_t elements_a_part = 1000;
 /// If the import is killed, a value that is half written expires after a day.
 constexpr const char* unfinished_life_ms = "86400000";
+/// The mark of a key that is written in place must outlive the half-written value.
+constexpr const char* unfinished_mark_life_ms = "172800000";
+constexpr const char* unfinished_suffix = ":coterie-import";
 
 std::size_t weight_of(std::span<const Bytes> items) {
   std::size_t sum = 0;
@@ -55,11 +58,29 @@ std::size_t largest_part_of(const Dumped& value) {
   return most;
 }
 
-/// Returns the name under which a large value is put together. It has the key's tag if that is
-/// possible, so that RENAME need not copy the elements.
-Bytes unfinished_name_of(const Bytes& key) {
-  const bool has_tag = redis::tag_of(key).size() != key.size();
-  return (has_tag ? key : "{" + key + "}") + ":coterie-import";
+/// Returns the name under which a large value is put together. It has the key's tag, so that RENAME
+/// need not copy the elements. It begins like the key, so that a role for a prefix covers both.
+/// Returns nullopt if no other key can have this tag, as with the key "a}b".
+std::optional<Bytes> unfinished_name_of(const Bytes& key) {
+  const BytesView tag = redis::tag_of(key);
+  Bytes name = tag.size() != key.size() ? key : key.substr(0, key.find('{')) + "{" + key + "}";
+  name += unfinished_suffix;
+  return redis::tag_of(name) == tag ? std::optional(name) : std::nullopt;
+}
+
+Words expiry_command(const Bytes& key, std::uint64_t expires_ms) {
+  return expires_ms == 0 ? Words{"PERSIST", key}
+                         : Words{"PEXPIREAT", key, std::to_string(expires_ms)};
+}
+
+/// Compares two values. Servers dump the members of hashes and sets in different orders.
+bool have_same_elements(Dumped one, Dumped other) {
+  for (Dumped* value : {&one, &other}) {
+    if (value->type != Type::list) std::ranges::sort(value->items);
+    std::ranges::sort(value->scores);
+    value->stream = {.entries = std::move(value->stream.entries)};
+  }
+  return one == other;
 }
 
 /// Writes a collection with many commands. It keeps the first error, and then sends nothing more.
@@ -189,10 +210,11 @@ class PartWriter {
 void KeyTally::complain(const Saved& about, const std::string& why) {
   ++(about.is_library ? failed_libraries : failed);
   if (complaints.size() == key_complaints_most) return;
-  const std::string what =
-      about.is_library
-          ? "library " + excerpt(about.key.substr(0, about.key.find('\n')))
-          : "key " + excerpt(about.key) + " of database " + std::to_string(about.database);
+  std::string what = "key " + excerpt(about.key) + " of database " + std::to_string(about.database);
+  if (about.is_library) {
+    what = about.key.empty() ? "the libraries of functions cannot be read"
+                             : "library " + excerpt(about.key.substr(0, about.key.find('\n')));
+  }
   complaints.push_back(what + ": " + (why.starts_with("ERR ") ? why.substr(4) : why));
 }
 
@@ -212,7 +234,6 @@ bool KeyTally::leaves_out(const Saved& saved) {
 
 Result<void> KeyWriter::add(Saved saved, std::uint32_t database) {
   if (tally_.leaves_out(saved)) return {};
-  if (saved.is_library) return add_library(saved);
   if (database != database_) {
     if (auto good = enter(database, saved.key); !good) return good;
   }
@@ -281,8 +302,7 @@ Result<void> KeyWriter::flush() {
     if (!answer.is_error()) {
       ++tally_.moved;
     } else if (answer.text.starts_with("BUSYKEY")) {
-      // After a repeat, the key is most likely the one that the first try has written.
-      ++(answer.tries > 1 ? tally_.moved : tally_.existed);
+      if (auto good = count_busy(keys[i], answer); !good) return good;
     } else {
       tally_.complain(keys[i], answer.text);
     }
@@ -290,31 +310,68 @@ Result<void> KeyWriter::flush() {
   return {};
 }
 
-Result<void> KeyWriter::add_library(const Saved& saved) {
-  const auto answer =
-      server_.ask(options_.overwrites ? Words{"FUNCTION", "LOAD", "REPLACE", saved.key}
-                                      : Words{"FUNCTION", "LOAD", saved.key});
-  if (!answer) return std::unexpected(answer.error());
-  if (!answer->is_error()) {
-    ++tally_.libraries;
-  } else if (!answer->text.starts_with("ERR Library '") ||
-             !answer->text.contains("already exists")) {
-    tally_.complain(saved, answer->text);
+/// Counts a key that RESTORE has found. An earlier try of that command may have written it.
+Result<void> KeyWriter::count_busy(const Saved& saved, const Answer& refusal) {
+  bool is_own = false;
+  if (refusal.is_repeat) {
+    const auto dump = server_.ask({"DUMP", saved.key});
+    if (!dump) return std::unexpected(dump.error());
+    auto value = redis::read_dump(dump->text, limits::redis_moved_bytes);
+    is_own = value && have_same_elements(*std::move(value), saved.value);
+  }
+  ++(is_own ? tally_.moved : tally_.existed);
+  return {};
+}
+
+/// Writes a large value under its own name. Meanwhile a second key marks it as unfinished, so that
+/// a repeated import does not take it for a key that existed.
+Result<void> KeyWriter::add_in_place(const Saved& saved) {
+  const Bytes mark = saved.key + unfinished_suffix;
+  const auto found = server_.ask_all(std::array{Words{"EXISTS", saved.key}, Words{"EXISTS", mark}});
+  if (!found) return std::unexpected(found.error());
+  if (!options_.overwrites && (*found)[0].number != 0 && (*found)[1].number == 0) {
+    ++tally_.existed;
+    return {};
+  }
+  const auto demand = [this](const Words& command) -> Result<void> {
+    const auto answer = server_.ask(command);
+    if (!answer) return std::unexpected(answer.error());
+    if (answer->is_error()) return fail(ErrorCode::refused, answer->text);
+    return {};
+  };
+  auto outcome = demand({"SET", mark, "", "PX", unfinished_mark_life_ms});
+  if (outcome) {
+    outcome = server_.repeat([&] { return PartWriter(server_, saved.key).write(saved.value); });
+    if (outcome) outcome = demand(expiry_command(saved.key, saved.expires_ms));
+    const Words removal = {"DEL", saved.key, mark};
+    if (!outcome) (void)server_.ask_once({&removal, 1});
+  }
+  if (outcome) outcome = demand({"DEL", mark});
+  if (!outcome && outcome.error().code != ErrorCode::refused) return outcome;
+  if (outcome) {
+    ++tally_.moved;
+  } else {
+    tally_.complain(saved, outcome.error().message);
   }
   return {};
 }
 
 Result<void> KeyWriter::add_large(const Saved& saved) {
+  if (is_eventual_) {
+    tally_.complain(saved, "a collection needs a linearizable bucket");
+    return {};
+  }
+  const std::optional<Bytes> name = unfinished_name_of(saved.key);
+  if (!name) return add_in_place(saved);
   if (!options_.overwrites) {
     const auto found = server_.ask({"EXISTS", saved.key});
     if (!found) return std::unexpected(found.error());
     tally_.existed += found->number == 0 ? 0U : 1U;
     if (found->number != 0) return {};
   }
-  const Bytes unfinished = unfinished_name_of(saved.key);
+  const Bytes& unfinished = *name;
   const std::array<Words, 2> ending = {
-      saved.expires_ms == 0 ? Words{"PERSIST", unfinished}
-                            : Words{"PEXPIREAT", unfinished, std::to_string(saved.expires_ms)},
+      expiry_command(unfinished, saved.expires_ms),
       Words{options_.overwrites ? "RENAME" : "RENAMENX", unfinished, saved.key}};
   Answer renamed;
   // RPUSH and XADD cannot be repeated, so each try starts from the beginning.

@@ -17,6 +17,8 @@ struct KeyTally {
   std::uint64_t existed = 0;
   std::uint64_t expired = 0;
   std::uint64_t failed = 0;
+  std::uint64_t vanished = 0;  ///< gone at the source before they were read
+  std::uint64_t evicted = 0;   ///< by the source, while it was read
   std::uint64_t libraries = 0;
   std::uint64_t failed_libraries = 0;
   std::vector<std::string> complaints;  ///< about the first few failures
@@ -27,7 +29,8 @@ struct KeyTally {
   [[nodiscard]] bool leaves_out(const redis::Saved& saved);
 };
 
-/// Writes keys to a cluster. Each key appears with its whole value or not at all.
+/// Writes keys to a cluster. Each key appears with its whole value or not at all, unless it is
+/// large and no other key can have its hash tag.
 class KeyWriter {
  public:
   struct Options {
@@ -47,8 +50,9 @@ class KeyWriter {
  private:
   Result<void> enter(std::uint32_t database, const Bytes& some_key);
   Result<void> leave_out_existing();
-  Result<void> add_library(const redis::Saved& saved);
+  Result<void> count_busy(const redis::Saved& saved, const Answer& refusal);
   Result<void> add_large(const redis::Saved& saved);
+  Result<void> add_in_place(const redis::Saved& saved);
   [[nodiscard]] Words command_for(const redis::Saved& saved) const;
 
   Server& server_;

@@ -12,11 +12,13 @@
 #include <utility>
 
 #include "base/env/posix/system.h"
+#include "base/host.h"
 #include "base/redis_limits.h"
 #include "client/tool/commands.h"
 #include "client/tool/files/text.h"
 #include "client/tool/interruption.h"
 #include "client/tool/moving/key_writer.h"
+#include "client/tool/moving/library_writer.h"
 #include "client/tool/moving/redis_url.h"
 #include "client/tool/moving/server_keys.h"
 
@@ -24,6 +26,9 @@ namespace coterie::tool {
 namespace {
 
 using redis::Saved;
+
+/// The number of databases that a Redis server has by default.
+constexpr std::uint32_t usual_redis_databases = 16;
 
 void tell(const std::string& text) {
   std::fprintf(stderr, "coterie: %s\n", text.c_str());
@@ -39,6 +44,7 @@ class Origin {
   /// Reads a file to its end, so that a damaged one is refused before anything is written.
   Result<void> open(const Arguments& arguments, ByteSource file) {
     name = file.name();
+    skips_libraries_ = arguments.names_bucket;
     file_ = std::move(file);
     const SystemClock clock;
     Progress progress(arguments.progress, "checked", clock.now());
@@ -66,11 +72,13 @@ class Origin {
     }
     const char* variable = std::getenv("REDISCLI_AUTH");
     if (url->account.password.empty() && variable != nullptr) url->account.password = variable;
+    skips_libraries_ = arguments.names_bucket;
     name = "redis://" + url->address.text();
     // A broken connection is not opened again: after a restart, a cursor would miss keys.
     server_.emplace(Server::Options{.addresses = {url->address}, .account = url->account});
     keys_.emplace(*server_, arguments.in_flight);
-    auto found = keys_->survey();
+    const auto only = url->database ? url->database : arguments.database;
+    auto found = keys_->survey(only);
     if (!found) {
       const bool lacks_password = found.error().message.contains("NOAUTH");
       return fail(
@@ -82,7 +90,7 @@ class Origin {
       tell(name + " is one node of a Redis Cluster; import the other masters, too");
     }
     counts = *std::move(found);
-    keep_only(url->database ? url->database : arguments.database);
+    keep_only(only);
     std::vector<std::uint32_t> databases;
     for (const auto& [number, count] : counts) databases.push_back(number);
     keys_->choose(databases);
@@ -92,10 +100,27 @@ class Origin {
   Result<std::optional<Saved>> next() {
     for (;;) {
       auto saved = keys_ ? keys_->next() : reader_->next();
-      if (!saved || !*saved || (*saved)->is_library || counts.contains((*saved)->database)) {
+      if (!saved || !*saved) return saved;
+      if ((*saved)->is_library ? !skips_libraries_ : counts.contains((*saved)->database)) {
         return saved;
       }
+      if ((*saved)->is_library && !std::exchange(has_skipped_library_, true)) {
+        tell("--bucket leaves out the libraries of functions, because all databases share them");
+      }
     }
+  }
+
+  /// Counts the keys that a server has lost while it was read.
+  Result<void> count_losses(KeyTally& tally) {
+    if (!keys_) return {};
+    tally.vanished = keys_->vanished();
+    const auto evicted = keys_->evicted();
+    if (!evicted) return std::unexpected(evicted.error());
+    tally.evicted = *evicted;
+    if (*evicted == 0) return {};
+    tell(name + " has evicted " + counted(*evicted, "key", "keys") +
+         " while it was read, so keys may be missing. Raise its maxmemory, or import a snapshot");
+    return {};
   }
 
   /// Returns nullopt if the number of keys is unknown.
@@ -122,6 +147,8 @@ class Origin {
     tell(name + " has no keys" + (database ? " in database " + std::to_string(*database) : ""));
   }
 
+  bool skips_libraries_ = false;
+  bool has_skipped_library_ = false;
   std::optional<ByteSource> file_;
   std::optional<redis::RdbReader> reader_;
   std::optional<Server> server_;
@@ -132,13 +159,23 @@ Result<Server::Options> redis_ports_of(const Arguments& arguments, const client:
   Server::Options out{.tls = arguments.access.loaded_tls,
                       .account = arguments.access.account,
                       .retry_for = std::chrono::seconds(arguments.retry_for_s)};
-  for (const std::string& text : client.redis_addresses()) {
-    if (auto address = Address::parse(text)) out.addresses.push_back(*std::move(address));
+  std::vector<Address> local;
+  for (const client::Client::RedisNode& node : client.redis_nodes()) {
+    auto address = Address::parse(node.redis_address);
+    if (!address) continue;
+    out.node_ids.push_back(node.id);
+    // A loopback address is right only if this program runs on the node's machine. Try it last.
+    if (is_loopback_host(address->host) && !is_loopback_host(node.client_host)) {
+      local.push_back(*address);
+      address->host = node.client_host;
+    }
+    out.addresses.push_back(*std::move(address));
   }
+  out.addresses.insert(out.addresses.end(), local.begin(), local.end());
   if (!out.addresses.empty()) return out;
   return fail(ErrorCode::refused,
-              "the cluster names no Redis port. Set redis.listen in the files of the nodes, and "
-              "upgrade the nodes if they are older than this program");
+              "no node of the cluster has a Redis port. Set redis.listen in the files of the "
+              "nodes, and upgrade the nodes if they are older than this program");
 }
 
 Result<void> connect_to_cluster(Server& server) {
@@ -192,8 +229,10 @@ Result<std::optional<std::uint32_t>> check_databases(const Arguments& arguments,
   for (const auto& [database, count] : origin.counts) {
     const auto chosen = cluster.select(database);
     if (chosen) continue;
-    if (chosen.error().code != ErrorCode::unknown_bucket) return std::unexpected(chosen.error());
     const std::string number = std::to_string(database);
+    if (chosen.error().code != ErrorCode::unknown_bucket) {
+      return fail(chosen.error().code, "database " + number + ": " + chosen.error().message);
+    }
     std::string text = origin.name;
     text += " has keys in database " + number + ", which the cluster refuses (";
     text += chosen.error().message + "). Nothing was written. Choose one database with --database";
@@ -225,6 +264,7 @@ std::string sum_up(const KeyTally& tally, const std::string& verb, Duration time
     };
     return "{" + field("keys", tally.keys()) + field("imported", tally.moved) +
            field("existed", tally.existed) + field("expired", tally.expired) +
+           field("vanished", tally.vanished) + field("evicted", tally.evicted) +
            field("failed", tally.failed) + field("libraries", tally.libraries) +
            field("failed_libraries", tally.failed_libraries) + "\"seconds\":" + seconds.data() +
            "}";
@@ -234,35 +274,60 @@ std::string sum_up(const KeyTally& tally, const std::string& verb, Duration time
                     verb + ", " + grouped(tally.failed) + " failed";
   if (tally.existed > 0) out += ", " + grouped(tally.existed) + " existed already";
   if (tally.expired > 0) out += ", " + grouped(tally.expired) + " skipped because expired";
+  if (tally.vanished > 0)
+    out += "; " + grouped(tally.vanished) + " more vanished before they were read";
   if (tally.libraries > 0)
     out += "; " + counted(tally.libraries, "library", "libraries") + " of functions";
   return out;
 }
 
 Exit exit_after(const KeyTally& tally) {
-  return tally.failed + tally.failed_libraries > 0 ? Exit::failed : Exit::success;
+  return tally.failed + tally.failed_libraries + tally.evicted > 0 ? Exit::failed : Exit::success;
 }
 
-Exit preview_import(const Arguments& arguments, Origin& origin) {
+/// `cluster` is null if there is none to ask.
+Exit preview_import(const Arguments& arguments, Origin& origin, Server* cluster) {
   const SystemClock clock;
   const Instant begun = clock.now();
   Progress progress(arguments.progress, "read", begun);
   KeyTally tally;
+  LibraryWriter libraries(cluster, {.overwrites = arguments.overwrite, .is_dry_run = true}, tally);
   KeyCounts counts;
   auto saved = origin.next();
   for (; saved && *saved; saved = origin.next()) {
     progress.show(state_of(tally, origin.total()), clock.now());
-    if (tally.leaves_out(**saved)) continue;
-    ++((*saved)->is_library ? tally.libraries : tally.moved);
-    if (!(*saved)->is_library) ++counts[(*saved)->database];
+    if ((*saved)->is_library) {
+      if (auto good = libraries.add(**saved); !good) return complain(arguments, good.error());
+    } else if (!tally.leaves_out(**saved)) {
+      ++tally.moved;
+      ++counts[(*saved)->database];
+    }
   }
   progress.finish(state_of(tally, origin.total()), clock.now());
   if (!saved) return complain(arguments, saved.error());
+  if (auto good = origin.count_losses(tally); !good) return complain(arguments, good.error());
   for (const auto& [number, count] : counts) {
     tell("database " + std::to_string(number) + ": " + counted(count, "key", "keys"));
   }
   std::puts(sum_up(tally, "would be imported", clock.now() - begun, arguments.json).c_str());
   return exit_after(tally);
+}
+
+/// A dry run also works before there is a cluster, unless the user has named one.
+Exit run_dry(const Arguments& arguments, Origin& origin) {
+  const auto client = client::Client::connect(client_options(arguments));
+  if (!client && arguments.has_usual_seeds) {
+    tell("no cluster is checked for its databases and libraries: " + client.error().message);
+    return preview_import(arguments, origin, nullptr);
+  }
+  if (!client) return complain(arguments, client.error());
+  auto options = redis_ports_of(arguments, *client);
+  if (!options) return complain(arguments, options.error());
+  Server cluster(*std::move(options));
+  if (auto good = connect_to_cluster(cluster); !good) return complain(arguments, good.error());
+  const auto target = check_databases(arguments, origin, cluster, *client);
+  if (!target) return complain(arguments, target.error());
+  return preview_import(arguments, origin, &cluster);
 }
 
 Exit import_keys(const Arguments& arguments, Origin& origin, const client::Client& client) {
@@ -280,16 +345,19 @@ Exit import_keys(const Arguments& arguments, Origin& origin, const client::Clien
   KeyTally tally;
   KeyWriter writer(cluster, {.overwrites = arguments.overwrite, .batch = arguments.in_flight},
                    tally);
+  LibraryWriter libraries(&cluster, {.overwrites = arguments.overwrite}, tally);
   Result<void> outcome;
   while (outcome && !cluster.is_stopped()) {
     auto saved = origin.next();
     if (!saved) outcome = std::unexpected(saved.error());
     if (!saved || !*saved) break;
     const std::uint32_t database = target->value_or((*saved)->database);
-    outcome = writer.add(**std::move(saved), database);
+    outcome =
+        (*saved)->is_library ? libraries.add(**saved) : writer.add(**std::move(saved), database);
     progress.show(state_of(tally, origin.total()), clock.now());
   }
   if (outcome) outcome = writer.flush();
+  if (outcome) outcome = origin.count_losses(tally);
   progress.finish(state_of(tally, origin.total()), clock.now());
   const std::string summary = sum_up(tally, "imported", clock.now() - begun, arguments.json);
   if (tally.existed > 0)
@@ -329,8 +397,7 @@ Exit run_redis_import(const Arguments& arguments, std::optional<ByteSource> file
   Origin origin;
   const auto opened = file ? origin.open(arguments, *std::move(file)) : origin.open(arguments);
   if (!opened) return complain(arguments, opened.error());
-  return client == nullptr ? preview_import(arguments, origin)
-                           : import_keys(arguments, origin, *client);
+  return client == nullptr ? run_dry(arguments, origin) : import_keys(arguments, origin, *client);
 }
 
 Exit run_rdb_export(const Arguments& arguments, client::Client& client) {
@@ -352,11 +419,16 @@ Exit run_rdb_export(const Arguments& arguments, client::Client& client) {
   Progress progress(arguments.progress, "exported", begun);
   KeyTally tally;
   redis::RdbWriter file;
+  std::uint32_t highest = 0;
   auto saved = keys.next();
   for (; saved && *saved; saved = keys.next()) {
     if (!(*saved)->problem.empty()) {
       tally.complain(**saved, (*saved)->problem);
       continue;
+    }
+    if (!(*saved)->is_library) {
+      (*saved)->database = arguments.database.value_or((*saved)->database);
+      highest = std::max(highest, (*saved)->database);
     }
     // finish_output() reports a failed write.
     if (!print_bytes(file.add(**saved))) return Exit::success;
@@ -365,10 +437,16 @@ Exit run_rdb_export(const Arguments& arguments, client::Client& client) {
   }
   progress.finish(state_of(tally, {}), clock.now());
   if (!saved) {
-    tell(saved.error().message + ". The file has no end, so Redis will refuse it");
+    tell(saved.error().message + ". The file is incomplete, so Redis will refuse it");
     return exit_of(saved.error());
   }
   if (!print_bytes(file.finish()) || std::fflush(stdout) != 0) return Exit::success;
+  if (highest >= usual_redis_databases) {
+    tell("the file has database " + std::to_string(highest) +
+         ", so Redis loads it only with \"databases " + std::to_string(std::uint64_t{highest} + 1) +
+         "\" in its configuration. --bucket NAME --database NUMBER writes another number");
+  }
+  tally.vanished = keys.vanished();
   tell(sum_up(tally, "exported", clock.now() - begun, false));
   return exit_after(tally);
 }

@@ -12,8 +12,8 @@ namespace coterie::tool {
 /// Returns true if the options, the file's name or its first bytes say that it is an RDB file.
 [[nodiscard]] bool is_rdb_file(const Arguments& arguments, ByteSource& file);
 
-/// Imports an RDB file, or without `file` the server whose URL is in the arguments. Without
-/// `client`, it only says what it would do.
+/// Imports an RDB file, or without `file` the server whose URL is in the arguments. A dry run
+/// has no `client`, and only says what it would do.
 [[nodiscard]] Exit run_redis_import(const Arguments& arguments, std::optional<ByteSource> file,
                                     client::Client* client);
 /// Writes an RDB file to standard output.

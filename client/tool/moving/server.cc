@@ -3,6 +3,7 @@
 #include <hiredis/hiredis.h>
 #include <sys/time.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <optional>
@@ -14,11 +15,14 @@
 #include "base/env/tls/tls.h"
 #include "base/env/uv/look_up.h"
 #include "base/redis_limits.h"
+#include "client/tool/files/excerpt.h"
 
 namespace coterie::tool {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr BytesView unknown_outcome_text = "ERR the command may or may not";
 
 const Answer& no_answer() {
   static const Answer none;
@@ -43,7 +47,7 @@ std::optional<ErrorCode> trouble_in(const Answer& answer) {
       {"TRYAGAIN", ErrorCode::unavailable},
       {"LOADING", ErrorCode::unavailable},
       {"BUSY ", ErrorCode::unavailable},
-      {"ERR the command may or may not", ErrorCode::unavailable},
+      {unknown_outcome_text, ErrorCode::unavailable},
       {"NOAUTH", ErrorCode::unauthenticated},
       {"WRONGPASS", ErrorCode::unauthenticated},
       {"DENIED", ErrorCode::unauthenticated},
@@ -53,6 +57,14 @@ std::optional<ErrorCode> trouble_in(const Answer& answer) {
     if (answer.is_error() && answer.text.starts_with(begin)) return code;
   }
   return std::nullopt;
+}
+
+/// Returns true if this error of SELECT says that the database does not exist.
+bool means_no_database(BytesView error) {
+  static constexpr auto known = std::to_array<BytesView>(
+      {"DB index is out of range", "invalid DB index", "SELECT is not allowed in cluster mode",
+       "which does not exist", "which the cluster serves as database"});
+  return std::ranges::any_of(known, [error](BytesView text) { return error.contains(text); });
 }
 
 }  // namespace
@@ -133,15 +145,35 @@ Server::~Server() = default;
 
 Result<void> Server::connect() {
   Result<void> outcome;
+  std::string stranger;
   for (std::size_t left = options_.addresses.size(); left > 0; --left) {
     link_ = std::make_unique<Link>(options_.addresses[next_address_++ % options_.addresses.size()]);
     outcome = link_->open(options_.tls.get());
+    if (outcome) outcome = check_identity();
     if (outcome) outcome = log_in();
-    if (outcome) break;
+    if (outcome) return {};
     link_.reset();
-    if (outcome.error().code != ErrorCode::unavailable) break;
+    if (outcome.error().code == ErrorCode::refused) {
+      stranger = outcome.error().message;
+    } else if (outcome.error().code != ErrorCode::unavailable) {
+      return outcome;
+    }
   }
-  return outcome;
+  return stranger.empty() ? outcome : fail(ErrorCode::unavailable, stranger);
+}
+
+Result<void> Server::check_identity() {
+  if (options_.node_ids.empty()) return {};
+  link_->add({"CLUSTER", "MYID"});
+  const auto answer = link_->receive();
+  if (!answer) return std::unexpected(answer.error());
+  // A node pads its id to the length that Redis has.
+  const auto is_named = [&answer](const std::string& id) { return answer->text.starts_with(id); };
+  if (std::ranges::any_of(options_.node_ids, is_named)) return {};
+  return link_->broken("this server is not a node of the cluster (it answers CLUSTER MYID with " +
+                           excerpt(answer->text) +
+                           "). Correct advertise.redis in the files of the nodes",
+                       ErrorCode::refused);
 }
 
 Result<void> Server::log_in() {
@@ -165,8 +197,10 @@ Result<void> Server::log_in() {
 Result<void> Server::select(std::uint32_t database) {
   const auto answer = ask({"SELECT", std::to_string(database)});
   if (!answer) return std::unexpected(answer.error());
-  if (answer->is_error() && !(database == database_ && answer->text.starts_with("NOPERM"))) {
-    return fail(ErrorCode::unknown_bucket, answer->text);
+  const Bytes& text = answer->text;
+  const bool is_forbidden = text.starts_with("NOPERM") || text.starts_with("ERR unknown command");
+  if (answer->is_error() && !(is_forbidden && database == database_)) {
+    return fail(means_no_database(text) ? ErrorCode::unknown_bucket : ErrorCode::refused, text);
   }
   database_ = database;
   return {};
@@ -179,7 +213,6 @@ Result<void> Server::exchange(std::span<const Words> commands, std::span<Answer>
   for (std::size_t i = 0; i < commands.size(); ++i) {
     if (answers[i].kind != Answer::Kind::missing) continue;
     link_->add(commands[i]);
-    ++answers[i].tries;
   }
   Result<void> outcome;
   for (Answer& place : answers) {
@@ -187,10 +220,14 @@ Result<void> Server::exchange(std::span<const Words> commands, std::span<Answer>
     auto answer = link_->receive();
     if (!answer) {
       outcome = std::unexpected(answer.error());
+      for (Answer& rest : std::span(&place, answers.data() + answers.size())) {
+        if (rest.kind == Answer::Kind::missing) rest.is_repeat = true;
+      }
       break;
     }
-    answer->tries = place.tries;
+    answer->is_repeat = place.is_repeat;
     if (const auto code = trouble_in(*answer)) {
+      if (answer->text.starts_with(unknown_outcome_text)) place.is_repeat = true;
       outcome = link_->broken(answer->text, *code);
     } else {
       place = *std::move(answer);

@@ -30,8 +30,8 @@ struct Answer {
   Bytes text = {};
   std::int64_t number = 0;
   std::vector<Answer> items = {};
-  /// How often the command was sent. An earlier try may have taken effect.
-  std::uint32_t tries = 0;
+  /// True if an earlier try of the command may have taken effect.
+  bool is_repeat = false;
 
   [[nodiscard]] bool is_error() const { return kind == Kind::error; }
   // These functions return an empty answer if there is no such item.
@@ -49,6 +49,8 @@ class Server {
  public:
   struct Options {
     std::vector<Address> addresses = {};
+    /// If there are node ids, a server gets the password and commands only if it has one of them.
+    std::vector<std::string> node_ids = {};
     std::shared_ptr<Tls> tls = {};
     client::Account account = {};
     Duration retry_for = {};
@@ -63,7 +65,8 @@ class Server {
 
   /// Tries each address once, until one accepts the connection and the log-in.
   [[nodiscard]] Result<void> connect();
-  /// Chooses the database of all later commands. Error: also `unknown_bucket`.
+  /// Chooses the database of all later commands. Errors: also `unknown_bucket` if the server has
+  /// no such database, and `refused` if it gives another reason.
   [[nodiscard]] Result<void> select(std::uint32_t database);
 
   /// Sends the commands together, and repeats them if necessary. A repeat must do no harm.
@@ -79,6 +82,8 @@ class Server {
  private:
   class Link;
 
+  /// Fails with `refused` if the server is not one of the nodes.
+  Result<void> check_identity();
   Result<void> log_in();
   /// Sends the commands whose answers are missing.
   Result<void> exchange(std::span<const Words> commands, std::span<Answer> answers);

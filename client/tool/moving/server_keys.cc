@@ -26,26 +26,48 @@ KeyCounts counts_in_info(const Bytes& info) {
   return out;
 }
 
+std::optional<std::uint64_t> evictions_in_info(const Bytes& info) {
+  const auto at = info.find("\nevicted_keys:");
+  std::uint64_t keys = 0;
+  if (at == Bytes::npos || std::sscanf(&info[at], " evicted_keys:%19" SCNu64, &keys) != 1) {
+    return std::nullopt;
+  }
+  return keys;
+}
+
 }  // namespace
 
-Result<KeyCounts> ServerKeys::survey() {
+Result<KeyCounts> ServerKeys::survey(std::optional<std::uint32_t> only) {
   const auto info = server_.ask({"INFO"});
   if (!info) return std::unexpected(info.error());
+  evicted_before_ = evictions_in_info(info->text);
   is_coterie_ = info->text.contains("coterie_version:");
   is_cluster_node_ = !is_coterie_ && info->text.contains("cluster_enabled:1");
   if (!is_coterie_ && info->text.contains("# Keyspace")) return counts_in_info(info->text);
-  return try_databases();
+  return try_databases(only);
 }
 
-Result<KeyCounts> ServerKeys::try_databases() {
-  // The numbers of Coterie may have gaps, and Redis may have more than its usual 16 databases.
-  constexpr std::uint32_t usual_databases = 16;
+Result<std::uint64_t> ServerKeys::evicted() {
+  if (!evicted_before_) return 0;
+  const auto info = server_.ask({"INFO", "stats"});
+  if (!info) return std::unexpected(info.error());
+  return std::max(evictions_in_info(info->text).value_or(0), *evicted_before_) - *evicted_before_;
+}
+
+Result<KeyCounts> ServerKeys::try_databases(std::optional<std::uint32_t> only) {
   KeyCounts out;
-  for (std::uint32_t database = 0; database < limits::buckets; ++database) {
+  const std::uint64_t end = only ? std::uint64_t{*only} + 1 : limits::buckets;
+  for (std::uint64_t number = only.value_or(0); number < end; ++number) {
+    const auto database = static_cast<std::uint32_t>(number);
     if (const auto chosen = server_.select(database); !chosen) {
+      if (chosen.error().code == ErrorCode::refused) {
+        return fail(ErrorCode::refused,
+                    "database " + std::to_string(database) + ": " + chosen.error().message +
+                        ". Allow SELECT, or choose one database with --database");
+      }
       if (chosen.error().code != ErrorCode::unknown_bucket) return std::unexpected(chosen.error());
-      if (database >= usual_databases) break;
-      continue;
+      if (!is_coterie_) break;
+      continue;  // the numbers of Coterie may have gaps
     }
     const auto some = server_.ask({"RANDOMKEY"});
     if (!some) return std::unexpected(some.error());
@@ -58,9 +80,10 @@ Result<std::optional<redis::Saved>> ServerKeys::next() {
   if (!std::exchange(has_libraries_, true)) {
     if (auto good = fetch_libraries(); !good) return std::unexpected(good.error());
   }
-  while (!fetched_.empty() || !databases_.empty()) {
+  while (!fetched_.empty() || !listed_.empty() || !databases_.empty()) {
     if (fetched_.empty()) {
-      if (auto good = fetch_page(); !good) return std::unexpected(good.error());
+      const auto good = listed_.empty() ? fetch_page() : fetch_some();
+      if (!good) return std::unexpected(good.error());
       continue;
     }
     Fetched first = std::move(fetched_.front());
@@ -68,14 +91,31 @@ Result<std::optional<redis::Saved>> ServerKeys::next() {
     const auto exists = first.saved.is_library ? true : decode(first);
     if (!exists) return std::unexpected(exists.error());
     if (*exists) return std::move(first.saved);
+    ++vanished_;
   }
   return std::nullopt;
 }
 
+Result<void> ServerKeys::select_first() {
+  selected_ = databases_.front();
+  const auto good = server_.select(selected_);
+  if (good) return {};
+  return fail(good.error().code,
+              "database " + std::to_string(selected_) + ": " + good.error().message);
+}
+
 Result<void> ServerKeys::fetch_libraries() {
+  // Coterie shows the libraries only to users with a role for the selected database.
+  if (!databases_.empty()) {
+    if (auto good = select_first(); !good) return good;
+  }
   const auto all = server_.ask({"FUNCTION", "LIST", "WITHCODE"});
   if (!all) return std::unexpected(all.error());
-  // A server that has no functions answers with an error, which has no items.
+  const bool can_have_none = all->text.starts_with("ERR unknown command") ||
+                             all->text.contains("needs a database in a linearizable bucket");
+  if (all->is_error() && !can_have_none) {
+    fetched_.push_back({{.is_library = true, .problem = all->text}});
+  }
   for (const Answer& library : all->items) {
     fetched_.push_back({{.is_library = true, .key = library.field("library_code").text}});
   }
@@ -86,7 +126,7 @@ Result<void> ServerKeys::fetch_page() {
   if (cursor_ == "0") {
     seen_.clear();
     knows_expiry_times_ = true;
-    if (auto good = server_.select(databases_.front()); !good) return good;
+    if (auto good = select_first(); !good) return good;
   }
   const auto page = server_.ask({"SCAN", cursor_, "COUNT", std::to_string(batch_)});
   if (!page) return std::unexpected(page.error());
@@ -94,18 +134,43 @@ Result<void> ServerKeys::fetch_page() {
     return fail(ErrorCode::refused, "cannot list the keys of database " +
                                         std::to_string(databases_.front()) + ": " + page->text);
   }
-  Words keys;
   for (const Answer& key : (*page)[1].items) {
-    if (seen_.insert(key.text).second) keys.push_back(key.text);
+    if (seen_.insert(key.text).second) listed_.push_back({key.text});
   }
-  auto outcome = fetch_keys(keys);
   cursor_ = (*page)[0].text;
   if (cursor_ == "0") databases_.pop_front();
-  return outcome;
+  return is_coterie_ ? Result<void>() : weigh_listed();
+}
+
+/// Redis counts the answers that it has not sent yet as used memory, and evicts keys to make room
+/// for them. So the sizes of the values must be known before many are requested together.
+Result<void> ServerKeys::weigh_listed() {
+  std::vector<Words> commands;
+  for (const Listed& each : listed_) {
+    commands.push_back({"MEMORY", "USAGE", each.key, "SAMPLES", "0"});
+  }
+  const auto sizes = server_.ask_all(commands);
+  if (!sizes) return std::unexpected(sizes.error());
+  for (std::size_t i = 0; i < listed_.size(); ++i) {
+    const Answer& size = (*sizes)[i];
+    // A value of unknown size is requested alone.
+    listed_[i].bytes =
+        size.is_error() ? limits::redis_moved_part_bytes : static_cast<std::size_t>(size.number);
+  }
+  return {};
+}
+
+Result<void> ServerKeys::fetch_some() {
+  Words keys;
+  for (std::size_t bytes = 0; !listed_.empty(); listed_.pop_front()) {
+    bytes += listed_.front().bytes;
+    if (!keys.empty() && bytes > limits::redis_moved_part_bytes) break;
+    keys.push_back(std::move(listed_.front().key));
+  }
+  return fetch_keys(keys);
 }
 
 Result<void> ServerKeys::fetch_keys(const Words& keys) {
-  if (keys.empty()) return {};
   std::vector<Words> commands;
   for (const Bytes& key : keys) {
     commands.push_back({"DUMP", key});
@@ -119,8 +184,11 @@ Result<void> ServerKeys::fetch_keys(const Words& keys) {
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const Answer& time = (*answers)[2 * i + 1];
     constexpr std::int64_t is_gone = -2;
-    if (time.number == is_gone) continue;
-    redis::Saved saved{.database = databases_.front(), .key = keys[i]};
+    if (time.number == is_gone) {
+      ++vanished_;
+      continue;
+    }
+    redis::Saved saved{.database = selected_, .key = keys[i]};
     if (time.is_error()) {
       saved.problem = time.text;
     } else if (time.number >= 0) {
