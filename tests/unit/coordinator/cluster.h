@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <memory>
@@ -192,7 +193,7 @@ class Node final : public coordinator::LocalReplica, public coordinator::Outbox 
   void fail(coordinator::ClientHandle client, const Error& error) override;
   void send_errand(std::uint64_t /*id*/, BucketId /*bucket*/,
                    registers::Errand /*errand*/) override {
-    check(false, "these tests run no transactions");
+    std::abort();  // these tests run no transactions
   }
   void leave_hint(PartitionId of, BytesView key, NodeId target) override;
   void seek_epoch(NodeId from, EpochNumber epoch) override;
