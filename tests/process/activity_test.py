@@ -1,5 +1,6 @@
 """/v1/activity, slow requests and the log in JSON, on real nodes."""
 
+import contextlib
 import json
 import signal
 import socket
@@ -89,8 +90,10 @@ class Activity(unittest.TestCase):
         frozen = self.cluster.peers[2]
         self.cluster.peers[1].kill()
         frozen.signal(signal.SIGSTOP)
-        with socket.create_connection(("127.0.0.1", self.first.ports["redis"])) as connection:
-            connection.sendall(b"".join(b"INCR my-key%d\r\n" % i for i in range(30)))
+        with contextlib.ExitStack() as stack:
+            for number in range(30):
+                connection = socket.create_connection(("127.0.0.1", self.first.ports["redis"]))
+                stack.enter_context(connection).sendall(b"INCR my-key%d\r\n" % number)
             nodes = self.nodes()
             self.assertIsNone(nodes[0]["error"])
             self.assertLessEqual({node["error"]["code"] for node in nodes[1:]}, {"silent", "down"})

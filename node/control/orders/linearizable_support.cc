@@ -27,14 +27,14 @@ Result<void> check_newcomer_knows(const NodeFacts& facts, const Epoch& epoch) {
                 "this cluster stores the Redis settings of its buckets, which the node at " +
                     facts.gossip_address + " does not understand; install a newer version there");
   }
-  if (epoch.contents().has_transactions && (facts.features & wire::transactions_feature) == 0) {
+  const bool knows_kind = wire::knows_linearizable_buckets(facts.features);
+  if (knows_kind && epoch.contents().has_transactions &&
+      (facts.features & wire::transactions_feature) == 0) {
     return fail(ErrorCode::refused,
                 "this cluster runs transactions over several partition keys, which the node at " +
                     facts.gossip_address + " does not understand; install a newer version there");
   }
-  if (!has_linearizable(epoch.buckets()) || wire::knows_linearizable_buckets(facts.features)) {
-    return {};
-  }
+  if (knows_kind || !has_linearizable(epoch.buckets())) return {};
   return fail(ErrorCode::refused, "this cluster has linearizable buckets, but node " +
                                       to_hex(facts.node) + " at " + facts.gossip_address +
                                       " runs " + facts.build +

@@ -62,6 +62,8 @@ Result<void> set_with_redis(EpochContents& next, const topology::SetBucket& orde
 Result<void> adopt_redis(EpochContents& next, const topology::AdoptRedis& order,
                          const Membership& members) {
   if (auto fine = check_redis_support(next, members); !fine) return fine;
+  // A new cluster needs no epoch of its own for this.
+  if (check_support(next, members, wire::transactions_feature, "")) next.has_transactions = true;
   if (redis::adopt_choices(next, order.choices)) return {};
   return fail(ErrorCode::refused, "the buckets already have their Redis settings");
 }

@@ -52,6 +52,7 @@ TEST_CASE("a linearizable bucket is created only when all members know the kind"
   const auto done = ring.order(ring.at(1), locks);
   REQUIRE_MESSAGE(done, (done ? "" : done.error().message));
   CHECK(done->epoch->bucket("locks")->is_linearizable());
+  CHECK(done->epoch->contents().has_transactions);
 }
 
 TEST_CASE("a node that does not know linearizable buckets cannot join a cluster with one") {
