@@ -21,7 +21,7 @@ TIDY = ["clang-tidy-19", "--quiet", "--warnings-as-errors=*",
         "--config-file=" + os.path.abspath(".clang-tidy")]
 
 
-def check(build, options, tally):
+def check(build, options, tally, may_advance=True):
     sources = compile_commands(build)
     try:
         changed = set(files(".cc", ".h")) if options.long else lint_mark.changed_files()
@@ -43,7 +43,7 @@ def check(build, options, tally):
     clean = len(names) - sum(len(bundle) for bundle, _ in bad)
     if clean:
         tally.ok("house: clang-tidy", f"{clean} of {len(names)} files are clean")
-    if not bad and lint_mark.advance():
+    if may_advance and not bad and lint_mark.advance():
         say(f"  {lint_mark.MARK} now names this commit. Commit it, to spare the next run the work.")
 
 

@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 from .counting import count, describe
-from .lint_mark import git
+from .lint_mark import git, reached_by_changes
 from .programs import run_limited
 
 LIMIT_S = 900
@@ -63,9 +63,12 @@ def everything_is_compiled(build, tally):
 
 def headers(build, options, tally):
     """Checks that every header compiles alone, with the flags of a source file near it. A header
-    that has its own source file is checked with that file, which includes it first."""
+    that has its own source file is checked with that file, which includes it first. Only the long
+    check repeats this for headers that no change has reached. Returns True if all is well."""
     sources = compile_commands(build)
     names = [name for name in files(".h") if name.removesuffix(".h") + ".cc" not in sources]
+    if not options.long:
+        names = reached_by_changes(names)
     lines = ["rule header", "  command = $compile -MD -MF $out.d -MT $out && touch $out",
              "  depfile = $out.d", "  deps = gcc", "  description = $in"]
     for name in names:
@@ -80,12 +83,13 @@ def headers(build, options, tally):
         file.write("\n".join(lines) + "\n")
     # Headers may include files that flatc generates.
     problem = build.compile(generated_headers(build), options.jobs)
-    if problem is None:
+    if problem is None and names:
         problem = build.run(["ninja", "-C", directory, f"-j{options.jobs}", "-k0"])
     if problem is None:
         tally.ok("house: headers compile alone", f"{len(names)} files")
     else:
         tally.fail("house: headers compile alone", "some do not", problem, f"ninja -C {directory}")
+    return problem is None
 
 
 def generated_headers(build):

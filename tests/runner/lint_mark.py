@@ -1,4 +1,4 @@
-"""Finds the C++ files that clang-tidy has not seen yet.
+"""Finds the C++ files that clang-tidy and the check of headers have not seen yet.
 
 The file MARK names a commit up to which all is clean. It is part of the repository, so a fresh
 clone knows it too."""
@@ -53,22 +53,35 @@ def changed_files():
     return {name for name in names if os.path.exists(name) and code_of(read(name)) not in old}
 
 
+def headers_of(name, included):
+    """Returns our headers that a file includes, also indirectly. `included` keeps the results."""
+    if name not in included:
+        included[name] = set()
+        for _, quote, target in cpp.includes(read(name)):
+            if quote == '"' and os.path.exists(target):
+                included[name] |= {target} | headers_of(target, included)
+    return included[name]
+
+
+def reached_by_changes(headers):
+    """Returns the headers that differ from the mark, or include one that does. Here, includes count
+    as changes. If the mark is unknown, all headers are returned."""
+    mark = read(MARK).strip()
+    if git("merge-base", "--is-ancestor", mark, "HEAD") is None:
+        return headers
+    names, included = differing(mark), {}
+    if not all(os.path.exists(name) for name in names):  # somebody may still include it
+        return headers
+    return [name for name in headers if names & {name, *headers_of(name, included)}]
+
+
 def sources_for(changed, sources):
     """Returns the files to check: the changed sources, and one of `sources` for each changed
     header. A header that none of them includes is checked by itself."""
     included = {}
-
-    def headers_of(name):
-        if name not in included:
-            included[name] = set()
-            for _, quote, target in cpp.includes(read(name)):
-                if quote == '"' and os.path.exists(target):
-                    included[name] |= {target} | headers_of(target)
-        return included[name]
-
     chosen = {name for name in changed if name.endswith(".cc")}
     for header in sorted(name for name in changed if name.endswith(".h")):
-        users = [name for name in sources if header in headers_of(name)]
+        users = [name for name in sources if header in headers_of(name, included)]
         own = header.removesuffix(".h") + ".cc"
         if not chosen.intersection(users):
             chosen.add(own if own in users else users[0] if users else header)

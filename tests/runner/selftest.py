@@ -143,6 +143,13 @@ class LintMark(unittest.TestCase):
     def test_a_header_is_checked_through_a_source_that_reaches_it(self):
         self.assertEqual(lint_mark.sources_for({"a.h"}, ["c.cc", "b.cc"]), ["b.cc"])
 
+    def test_a_header_is_compiled_again_if_one_of_its_includes_changes(self):
+        self.assertEqual(lint_mark.reached_by_changes(["a.h", "b.h"]), [])
+        self.write({"b.h": "\n"})
+        self.assertEqual(lint_mark.reached_by_changes(["a.h", "b.h"]), ["b.h"])
+        self.write({"a.h": "#include <map>\nint a;\n", "b.h": '#include "a.h"\n'})
+        self.assertEqual(lint_mark.reached_by_changes(["a.h", "b.h"]), ["a.h", "b.h"])
+
     def test_files_that_no_source_reaches_are_checked_too(self):
         self.assertEqual(lint_mark.sources_for({"a.h", "new.cc"}, []), ["a.h", "new.cc"])
 

@@ -164,8 +164,7 @@ def house(options, tally, traces):
         tally.fail("house: meson setup", "the build cannot be made", problem)
         return
     lint.everything_is_compiled(build, tally)
-    lint.headers(build, options, tally)
-    clang_tidy.check(build, options, tally)
+    clang_tidy.check(build, options, tally, may_advance=lint.headers(build, options, tally))
 
 
 STAGES = {"quick": quick, "first": first, "release": release, "sanitizers": sanitizers,
