@@ -342,9 +342,10 @@ void Calls::describe(ByteWriter& writer) const {
   writer.varint(calls_.size());
   for (const Queued& each : calls_) {
     writer.varint(each.call.request);
-    writer.u8(static_cast<std::uint8_t>(
-        (each.call.is_retry ? 1 : 0) | (each.is_in_round && is_in_round_ ? 2 : 0) |
-        std::to_underlying(each.state) << 2 | each.failed_looks << 4));
+    writer.u8(each.call.is_retry ? 1 : 0);
+    writer.u8(each.is_in_round && is_in_round_ ? 1 : 0);
+    writer.u8(std::to_underlying(each.state));
+    writer.varint(each.failed_looks);
     writer.varint(each.stalled_ms.value_or(0));
   }
   writer.u8(has_work() ? 1 : 0);
