@@ -220,6 +220,7 @@ bool Calls::run_members(Run& run) {
     if (run.draft.is_stuck()) return true;
     has_run = true;
   }
+  // NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): ~OtherDrafts() clears the pointer
   return !has_run || borrower_.commit(run.draft, others, calls_);
 }
 

@@ -2,7 +2,7 @@
 
 import socket
 
-from cluster import DOORS, PATIENCE, Cluster, Peer, wait_until
+from cluster import DOORS, Cluster, Peer, wait_until
 from ports import free_ports
 
 PLAIN, ATOMIC, EVENTUAL = range(3)  # the numbers of the databases

@@ -26,7 +26,7 @@ struct RegisterClients::Host {
   Host(Cluster& cluster, NodeIndex index, const client::Options& options, Random random)
       : clock(cluster.world(), index),
         timers(cluster.world(), index),
-        core({.clock = clock, .timers = timers}, options, doors(cluster), std::move(random)),
+        core({.clock = clock, .timers = timers}, options, doors(cluster), random),
         transport(cluster.network(), index, core) {
     core.attach(transport);
   }
@@ -48,7 +48,7 @@ struct RegisterClients::Host {
 
 RegisterClients::RegisterClients(Cluster& cluster, Random random)
     : cluster_(cluster),
-      random_(std::move(random)),
+      random_(random),
       sessions_(static_cast<std::size_t>(2 + random_.below(5))),
       think_most_(draw(random_, 10ms, 300ms)),
       histories_(static_cast<std::size_t>(1 + random_.below(3))) {
@@ -172,7 +172,7 @@ void RegisterClients::take(KeyNumber key, std::size_t call, Result<client::Appli
   if (result) {
     result->records.resize(entry.batch.steps.size());
     entry.end = cluster_.world().now();
-    entry.result = *std::move(result);
+    entry.result = *result;
     for (std::size_t i = 0; i < entry.batch.steps.size(); ++i) {
       const auto& step = entry.batch.steps[i];
       auto& seen = seen_[{key, step.sort_key}];

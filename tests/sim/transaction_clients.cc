@@ -27,7 +27,7 @@ TransactionClients::TransactionClients(SimWorld& world, std::vector<client::Clie
                                        Random random)
     : world_(world),
       cores_(std::move(cores)),
-      random_(std::move(random)),
+      random_(random),
       accounts_(static_cast<std::size_t>(2 + random_.below(4))),
       think_most_(draw(random_, 50ms, 1000ms)) {}
 

@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <deque>
 #include <map>
-#include <optional>
 #include <utility>
+#include <vector>
 
 #include "node/registers/calls.h"
 #include "tests/unit/registers/stored.h"
@@ -23,12 +23,13 @@ class TestBucket {
                .id = {.high = 1, .low = ++changes_},
                .answered_through = changes_ - 1,
                .only_reads = only_reads});
+    answers_.clear();
     while (!due_.empty()) {
       const Bytes key = std::move(due_.front());
       due_.pop_front();
       if (calls_.at(key).has_work()) run_round(key);
     }
-    return std::exchange(answer_, std::nullopt).value();
+    return answers_.at(0);
   }
 
   std::map<Bytes, Stored> stored;
@@ -54,8 +55,8 @@ class TestBucket {
         if (next == Calls::Next::again) draft.pages().refuse({});  // this drops the draft
       });
     }
-    for (Answer& answer : calls.end_round()) {
-      if (answer.request == client_request) answer_ = std::move(answer.result);
+    for (const Answer& answer : calls.end_round()) {
+      if (answer.request == client_request) answers_.push_back(answer.result);
       const auto sent = sent_.extract(answer.request);
       if (sent.empty()) continue;
       const auto& [home, errand] = sent.mapped();
@@ -81,7 +82,7 @@ class TestBucket {
   std::map<Bytes, Calls> calls_;
   std::deque<Bytes> due_;
   std::map<RequestNumber, std::pair<Bytes, Errand>> sent_;
-  std::optional<Result<Bytes>> answer_;
+  std::vector<Result<Bytes>> answers_;
   RequestNumber requests_ = client_request;
   std::uint64_t changes_ = 0;
 };
