@@ -189,7 +189,9 @@ void Batch::send(Lane& lane) {
 
 void Batch::on_answer(Lane& lane, const Result<Answer>& answer) {
   const bool is_disk_full = !answer && answer.error().code == ErrorCode::read_only;
-  if (answer && lane.width > 0) context_.pipeline_width.note(lane.width, answer->was_contested);
+  if (lane.width > 0 && (answer || answer.error().code != ErrorCode::too_large)) {
+    context_.pipeline_width.note(lane.width, !answer || answer->was_contested);
+  }
   if (answer && !answer->published.empty()) context_.publish(database_.bucket, answer->published);
   if (answer && !answer->replies.empty() && answer->replies.size() <= lane.sent) {
     lane.most = 2 * answer->replies.size();

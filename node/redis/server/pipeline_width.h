@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "base/redis_limits.h"
+#include "base/transaction_limits.h"
 
 namespace coterie::redis {
 
@@ -24,7 +24,7 @@ class PipelineWidth {
   }
 
  private:
-  static constexpr double most = limits::redis_batch_commands;
+  static constexpr double most = limits::transaction_window;  // all locks leave at once
   static constexpr double growth = 1.0 / 32;
 
   double tags_ = most;
