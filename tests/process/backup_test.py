@@ -168,6 +168,8 @@ class Backups(unittest.TestCase):
             fill(client, "hash")
             for i in range(20):
                 plain.set(i, "v" * 30000)
+            # A restore pauses only between batches of 512 writes, so it needs more than one.
+            plain.mset({f"small{i}": "" for i in range(600)})
             began = time.monotonic()
             full = admin(cluster, "backup", directory, "--rate=1")
             self.assertGreater(time.monotonic() - began, 0.8)
