@@ -130,8 +130,9 @@ class Draft {
   void set_contested(bool was) { was_contested_ = was; }
   /// Returns the writes of a borrowed draft, in the form that replay() takes.
   [[nodiscard]] const Bytes& journal() const { return journal_; }
-  /// Makes the changes of a journal, the first of them with `revision`. They are exempt from all
-  /// limits, and cannot be undone. Writes to pages that all owners have lost are left out.
+  /// Applies the writes in a journal. The first change gets `revision`, and each later one gets the
+  /// next number. No limit applies, and undo() does not revert them. A write is skipped if all
+  /// owners have lost its page.
   void replay(BytesView journal, std::uint64_t revision);
   [[nodiscard]] const TransactionMarks& marks() const { return register_.marks; }
   /// Returns the marks, so that the caller can change them. This cannot be undone.

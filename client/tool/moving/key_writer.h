@@ -41,8 +41,8 @@ class KeyWriter {
   KeyWriter(Server& server, const Options& options, KeyTally& tally)
       : server_(server), options_(options), tally_(tally) {}
 
-  /// Writes a key to `database`, now or with later keys. A key that is refused is only counted. An
-  /// error means that no further key can be written.
+  /// Writes a key to `database`, or queues it for a later write. If the cluster refuses the key,
+  /// the refusal is counted and the call succeeds. After an error, the import must stop.
   [[nodiscard]] Result<void> add(redis::Saved saved, std::uint32_t database);
   /// Writes the keys that are waiting.
   [[nodiscard]] Result<void> flush();

@@ -25,7 +25,7 @@ class LibraryWriter {
 
  private:
   Result<void> read_existing();
-  /// Returns why the cluster cannot take the library, or an empty text.
+  /// Returns the reason why the library cannot be imported. The result is empty if it can be.
   [[nodiscard]] std::string objection_to(const Bytes& name, const Bytes& code) const;
 
   Server* cluster_;

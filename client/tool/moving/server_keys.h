@@ -23,7 +23,7 @@ class ServerKeys {
   /// Asks for about `batch` keys at a time, and for fewer if their values are large.
   ServerKeys(Server& server, std::size_t batch) : server_(server), batch_(batch) {}
 
-  /// Finds out what kind of server it is, and which of its databases have keys. If `only` is
+  /// Checks the kind of the source server, and finds its databases that have keys. If `only` is
   /// given, the result may lack the other databases.
   [[nodiscard]] Result<KeyCounts> survey(std::optional<std::uint32_t> only);
   /// Returns true if survey() has found a node of a Redis Cluster, which has only some of the keys.

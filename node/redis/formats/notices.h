@@ -6,8 +6,8 @@
 #include "base/bytes.h"
 #include "base/codec.h"
 
-/// What commands publish at the owner: messages, and events on keys. The notices travel in
-/// Answer::published, so a run that is discarded publishes nothing.
+/// A notice is a message or a key event that a command publishes. Notices are part of the command's
+/// answer (Answer::published). If the owner discards a run, its notices are discarded too.
 namespace coterie::redis {
 
 /// The classes of events. Each value is its letter in the setting notify-keyspace-events.

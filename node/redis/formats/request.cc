@@ -18,7 +18,7 @@ constexpr std::uint8_t only_reads_bit = 2;
 constexpr std::uint8_t whole_database_bit = 4;
 constexpr std::uint8_t waited_bit = 8;
 constexpr std::uint8_t events_bit = 32;
-// These two are set only when all nodes know them.
+// A node sets the next two bits only after all members support transactions.
 constexpr std::uint8_t may_spread_bit = 16;
 constexpr std::uint8_t spread_bit = 128;
 // The flag bits of an encoded answer.

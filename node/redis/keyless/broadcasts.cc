@@ -113,7 +113,7 @@ std::size_t Broadcasts::ask_nodes(std::uint64_t id, const Message& message) {
     if (!is_alive && peer.liveness != wire::Liveness::suspect) continue;
     const bool is_awaited =
         is_alive && !calls_.is_silent(peer.node, PartitionId{context_.shard.value});
-    // Calls to a hanging node must not use up the room for those to the other nodes.
+    // Nodes that do not answer get at most a quarter of the calls, so the others still get theirs.
     if (!is_awaited && unawaited_ >= limits::redis_broadcasts_a_shard / 4) continue;
     auto answered = [weak = weak_from_this(), id,
                      is_awaited](const Result<wire::BroadcastReply>& reply) {

@@ -131,9 +131,8 @@ bool Batch::advance(Bytes& out) {
     for (Part& part : command) reply_bytes_ -= std::exchange(part.reply, {}).size();
     written_ += command.size();
   }
-  // If too many reply bytes are buffered, send requests only for the lane of the oldest
-  // unanswered command. The buffered replies cannot go to the client until that command is
-  // answered.
+  // Buffered replies cannot go to the client before the oldest command is answered. So if the
+  // buffer is full, only the lane with that command may send a request.
   while (!ready_.empty() && in_flight_ < limits::redis_batch_requests &&
          (reply_bytes_ < limits::redis_waiting_reply_bytes || ready_.front()->first == answered_)) {
     std::ranges::pop_heap(ready_, std::greater(), &Lane::first);

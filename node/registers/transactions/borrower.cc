@@ -25,7 +25,8 @@ bool is_lasting(const Error& error) {
          error.code == ErrorCode::read_only || error.code == ErrorCode::invalid_argument;
 }
 
-/// Returns the highest ticket that cannot commit. A purge may have erased a bar below its floor.
+/// Returns the number that a ticket must exceed to commit. A purge may have erased the register and
+/// its bar. That bar was below the floor, so the floor counts as a bar too.
 std::uint64_t bar_of(const TransactionMarks& marks, [[maybe_unused]] std::uint64_t floor) {
 #ifdef COTERIE_PLANT_FLOOR_IS_NO_BAR  // a bug planted on purpose, which a test must find
   return marks.bar;

@@ -72,7 +72,8 @@ Result<Bytes> run_unlock(Draft& draft, BytesView arguments) {
   if (!reader.finished()) return malformed_errand();
   const auto& lock = draft.marks().lock;
   if (!lock || lock->holder != holder) return Bytes();
-  // If the revisions differ, the writes are applied already, and a late duplicate has locked again.
+  // A lock with another revision was taken by a late duplicate of the lock request, after the
+  // writes were applied. Remove that lock, but do not apply the writes again.
   bool is_decided = lock->revision == revision;
 #ifdef COTERIE_PLANT_UNNAMED_LOCKS  // a bug planted on purpose, which a test must find
   is_decided = true;

@@ -105,7 +105,8 @@ void write_text(ByteWriter& writer, BytesView text);
 /// Writes the value in the form that form_of() returns for its type.
 void write_value(ByteWriter& writer, const Dumped& value);
 
-/// The CRC-64 with the polynomial of Jones, as Redis computes it. `sum` is that of earlier bytes.
+/// Returns the checksum that Redis uses (CRC-64/Jones). To continue a checksum over further bytes,
+/// pass the previous result as `sum`.
 [[nodiscard]] std::uint64_t checksum_of(BytesView bytes, std::uint64_t sum = 0);
 
 }  // namespace coterie::redis::dump
