@@ -87,6 +87,7 @@ elif get_option('optimization') in ['2', '3']
   unhurried = ['optimization=1']
 endif
 
+subdir('base/packing')
 subdir('ring/redis/dump')
 subdir('gossip')
 subdir('storage')

@@ -29,4 +29,8 @@ enum class Resolver : std::uint8_t {
   lww = 1,       ///< the value with the greatest (timestamp, dot) wins
 };
 
+/// How records are compressed on disk and between nodes. The numeric values are part of the epoch's
+/// encoding and of the stored values.
+enum class Compression : std::uint8_t { none = 0, lz4 = 1, zstd = 2 };
+
 }  // namespace coterie

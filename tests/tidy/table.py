@@ -21,6 +21,7 @@ BENCH = (*SDK, "client/cli", "bench")
 ARROWS = {
     "base": (),
     "base/wire": ("base",),
+    "base/packing": ("base",),
     "base/env": BASE,
     "base/env/posix": SEAMS,
     "base/env/tls": (*SEAMS, "base/env/posix"),
