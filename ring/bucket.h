@@ -62,6 +62,9 @@ struct Bucket {
   /// The Redis database number of this bucket, as in `SELECT 3`. No two buckets have the same
   /// number, unless one of them is a staging bucket.
   std::optional<std::uint32_t> redis_database = {};
+  /// How nodes compress the records that they store or send from now on. Compressed data names its
+  /// own method, so this can change at any time.
+  Compression compression = Compression::none;
 
   /// Returns true while a restore is filling this bucket. The bucket gets its real name afterwards.
   [[nodiscard]] bool is_staging() const { return name.starts_with(staging_prefix); }

@@ -148,6 +148,7 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
   Bucket changed =
       with_numbers(*found, settings.r.value_or(found->r), settings.w.value_or(found->w));
   changed.default_ttl = settings.default_ttl.value_or(changed.default_ttl);
+  changed.compression = settings.compression.value_or(changed.compression);
   if (auto fine = set_redis_settings(next, settings, changed); !fine) return fine;
   const Change* all = transition::change_of_all(next);
   if (all != nullptr && (changed.r != found->r || changed.w != found->w)) {

@@ -30,6 +30,7 @@ struct BucketSettings {
   std::optional<RedisLayout> redis_layout = {};
   std::optional<std::uint32_t> redis_database = {};
   bool leaves_redis = false;  ///< takes the bucket's database number away
+  std::optional<Compression> compression = {};
 };
 
 /// Changes the settings of a bucket. R and W can always be raised. They can be lowered only if

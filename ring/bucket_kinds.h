@@ -19,6 +19,12 @@ namespace coterie {
   return std::ranges::any_of(buckets, &Bucket::has_redis_settings);
 }
 
+/// Returns true if one of the buckets is compressed. Older builds refuse such an epoch, too.
+[[nodiscard]] inline bool has_compression(std::span<const Bucket> buckets) {
+  return std::ranges::any_of(
+      buckets, [](const Bucket& bucket) { return bucket.compression != Compression::none; });
+}
+
 /// Returns the bucket that is the Redis database `number`, or null if there is none.
 [[nodiscard]] inline const Bucket* redis_database(std::span<const Bucket> buckets,
                                                   std::size_t number) {

@@ -22,7 +22,9 @@ constexpr std::uint16_t format_deleted = 4;
 // The format version for epochs in which a bucket has Redis settings.
 constexpr std::uint16_t format_redis = 5;
 // The format version for epochs that allow transactions. It has the same fields as the last one.
-constexpr std::uint16_t format = 6;
+constexpr std::uint16_t format_transactions = 6;
+// The format version for epochs in which a bucket is compressed.
+constexpr std::uint16_t format = 7;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -33,7 +35,8 @@ void write(ByteWriter& writer, const Id128<Tag>& id) {
 }
 
 std::uint16_t format_of(const EpochContents& contents) {
-  if (contents.has_transactions) return format;
+  if (has_compression(contents.buckets)) return format;
+  if (contents.has_transactions) return format_transactions;
   if (has_redis_settings(contents.buckets)) return format_redis;
   const bool is_resizing = contents.new_replicas() != contents.replicas;
   if (is_resizing || contents.highest_deleted_bucket != BucketId{}) return format_deleted;
@@ -115,6 +118,7 @@ Bytes encode_contents(const EpochContents& contents) {
     writer.varint(contents.highest_deleted_bucket.value);
     writer.varint(contents.next_revision_base);
   }
+  if (version >= format) writer.u8(contents.has_transactions ? 1 : 0);
   writer.varint(contents.members.size());
   for (const Member& member : contents.members) {
     write(writer, member.id);
@@ -132,6 +136,7 @@ Bytes encode_contents(const EpochContents& contents) {
     if (version < format_redis) continue;
     writer.u8(std::to_underlying(bucket.redis_layout));
     writer.varint(bucket.redis_database ? *bucket.redis_database + 1ULL : 0);
+    if (version >= format) writer.u8(std::to_underlying(bucket.compression));
   }
   for (std::size_t partition = 0; partition < contents.partitions; ++partition) {
     writer.u8(std::to_underlying(contents.stages[partition]));
@@ -188,7 +193,7 @@ class Decoder {
 
   void read_head() {
     format_ = reader_.u16();
-    out_.has_transactions = format_ >= format;
+    out_.has_transactions = format_ == format_transactions;
     out_.number.lineage = reader_.u32();
     out_.number.number = reader_.u64();
     out_.cluster = read_id<ClusterId>();
@@ -200,6 +205,7 @@ class Decoder {
     new_replicas_ = reader_.u8();
     out_.highest_deleted_bucket = BucketId{static_cast<std::uint32_t>(reader_.varint())};
     out_.next_revision_base = reader_.varint();
+    if (format_ >= format) out_.has_transactions = reader_.u8() != 0;
   }
 
   Result<void> read_members() {
@@ -263,14 +269,19 @@ class Decoder {
     bucket.durability = static_cast<Durability>(durability);
     bucket.resolver = static_cast<Resolver>(resolver);
     bucket.default_ttl = std::chrono::milliseconds(ttl_ms);
-    return format_ >= format_redis ? read_redis_settings(bucket) : Result<void>();
+    return format_ >= format_redis ? read_later_settings(bucket) : Result<void>();
   }
 
-  Result<void> read_redis_settings(Bucket& bucket) {
+  Result<void> read_later_settings(Bucket& bucket) {
     const std::uint8_t layout = reader_.u8();
     const std::uint64_t database = reader_.varint();
+    const std::uint8_t compression = format_ >= format ? reader_.u8() : std::uint8_t{0};
     if (!reader_.ok() || database > limits::buckets) return corrupt("a malformed bucket");
-    if (layout > std::to_underlying(RedisLayout::atomic)) return newer("a bucket's property");
+    if (layout > std::to_underlying(RedisLayout::atomic) ||
+        compression > std::to_underlying(Compression::zstd)) {
+      return newer("a bucket's property");
+    }
+    bucket.compression = static_cast<Compression>(compression);
     bucket.redis_layout = static_cast<RedisLayout>(layout);
     if (database != 0) bucket.redis_database = static_cast<std::uint32_t>(database - 1);
     return {};

@@ -52,8 +52,9 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
     // them.
     if (now->sloppy != bucket.sloppy || now->durability != bucket.durability ||
         now->resolver != bucket.resolver || now->revision_base != bucket.revision_base) {
-      return refuse_next("bucket " + bucket.name +
-                         ": only R, W and the default time to live change after it was created");
+      return refuse_next(
+          "bucket " + bucket.name +
+          ": only R, W, the default time to live and the compression change after it was created");
     }
     if (bucket.redis_layout != RedisLayout::none && now->redis_layout != bucket.redis_layout) {
       return refuse_next("bucket " + bucket.name + ": the Redis layout never changes");

@@ -42,11 +42,15 @@ inline constexpr std::uint64_t node_name_feature = 16384;
 /// registers that they leave.
 inline constexpr std::uint64_t transactions_feature = 32768;
 
+/// The node reads epochs of format 7 and compressed frames, and may keep values in files of their
+/// own.
+inline constexpr std::uint64_t packing_feature = 131072;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
     redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature |
-    transactions_feature;
+    transactions_feature | packing_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

@@ -38,15 +38,36 @@ constexpr std::string_view monitor_paths[] = {
 constexpr std::string_view bucket_actions[] = {"create_bucket", "set_bucket", "delete_bucket"};
 /// The fields of an order whose string values may appear in the audit log. Other fields may hold
 /// secrets.
-constexpr std::string_view shown_fields[] = {
-    "action",      "address",    "bucket",         "by",
-    "change",      "durability", "hash",           "id",
-    "kind",        "lost",       "member",         "name",
-    "names",       "node",       "partition",      "prefix",
-    "r",           "replicas",   "resolver",       "role",
-    "sloppy",      "target",     "time_to_live_s", "w",
-    "weight",      "what",       "zone",           "redis_database",
-    "redis_layout"};
+constexpr std::string_view shown_fields[] = {"action",
+                                             "address",
+                                             "bucket",
+                                             "by",
+                                             "change",
+                                             "durability",
+                                             "hash",
+                                             "id",
+                                             "kind",
+                                             "lost",
+                                             "member",
+                                             "name",
+                                             "names",
+                                             "node",
+                                             "partition",
+                                             "prefix",
+                                             "r",
+                                             "replicas",
+                                             "resolver",
+                                             "role",
+                                             "sloppy",
+                                             "target",
+                                             "time_to_live_s",
+                                             "w",
+                                             "weight",
+                                             "what",
+                                             "zone",
+                                             "redis_database",
+                                             "redis_layout",
+                                             "compression"};
 
 bool is_public(const HttpRequest& request) {
   return !request.is_post && (request.path == "/healthz" || request.path == "/" ||

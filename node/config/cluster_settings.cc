@@ -18,6 +18,7 @@ std::string how_to_set(std::string_view key, const Bucket& wanted, const std::st
   if (key == "r") return set + " --r " + value;
   if (key == "w") return set + " --w " + value;
   if (key == "time_to_live_s") return set + " --time-to-live " + value;
+  if (key == "compression") return set + " --compression " + value;
   return "it cannot be changed after the bucket was created";
 }
 

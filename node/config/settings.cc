@@ -485,6 +485,16 @@ const std::vector<BucketSetting>& bucket_settings() {
            {{"eventual", BucketKind::eventual}, {"linearizable", BucketKind::linearizable}},
            &Bucket::kind),
        [](const Bucket& b) { return quoted(b.is_linearizable() ? "linearizable" : "eventual"); }},
+      {"compression", "",
+       "Compresses the bucket's records on disk and between nodes. \"lz4\" needs less CPU, and "
+       "\"zstd\" saves more space. Records that do not shrink stay as they are.",
+       choose<Compression>(
+           {{"none", Compression::none}, {"lz4", Compression::lz4}, {"zstd", Compression::zstd}},
+           &Bucket::compression),
+       [](const Bucket& b) {
+         if (b.compression == Compression::none) return quoted("none");
+         return quoted(b.compression == Compression::lz4 ? "lz4" : "zstd");
+       }},
   };
   return settings;
 }

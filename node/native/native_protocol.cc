@@ -33,12 +33,13 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
                   std::to_string(limits::siblings_a_frame));
 }
 
-/// Returns the epoch without the information on deleted buckets, on Redis and on any resize in
-/// progress, which older clients cannot decode. Clients need not know about a resize, because the
-/// old owners serve requests until it finishes.
+/// Returns the epoch without the information on deleted buckets, on Redis, on compression and on
+/// any resize in progress, which older clients cannot decode. Clients need not know about a resize,
+/// because the old owners serve requests until it finishes.
 std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epoch) {
   const bool hides_changes = epoch->is_resizing() || needs_deletion_support(epoch->contents());
-  const bool has_more = has_redis_settings(epoch->buckets()) || epoch->contents().has_transactions;
+  const bool has_more = has_redis_settings(epoch->buckets()) || has_compression(epoch->buckets()) ||
+                        epoch->contents().has_transactions;
   if (!hides_changes && !has_more) return epoch;
   EpochContents contents = epoch->contents();
   contents.has_transactions = false;
@@ -48,6 +49,7 @@ std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epo
     bucket.revision_base = 0;
     bucket.redis_layout = RedisLayout::none;
     bucket.redis_database.reset();
+    bucket.compression = Compression::none;
   }
   if (hides_changes) {
     contents.changes.clear();

@@ -80,8 +80,10 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {"durability"},
                  {"resolver"},
                  {"expires after", true},
-                 {"Redis database"}});
+                 {"Redis database"},
+                 {"compression"}});
     for (const auto& bucket : ring.at("buckets")) {
+      const std::string compression = bucket.value("compression", "none");
       const auto seconds = bucket.at("time_to_live_s").get<std::uint64_t>();
       table.add({{plain(bucket.at("name"))},
                  {plain(bucket.at("r"))},
@@ -92,7 +94,8 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {plain(bucket.at("durability"))},
                  {plain(bucket.at("resolver"))},
                  {seconds == 0 ? "never" : seconds_text(seconds)},
-                 {redis_cell(bucket)}});
+                 {redis_cell(bucket)},
+                 {compression == "none" ? "" : compression}});
     }
     return Rendered{.text = table.text(use_color)};
   });
@@ -111,6 +114,7 @@ struct BucketOptions {
   std::string resolver;
   std::string redis_database;
   std::string redis_layout;
+  std::string compression;
   bool is_sloppy = false;
   bool is_sure = false;
 };
@@ -137,6 +141,7 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   add("time_to_live_s", own.time_to_live);
   add("redis_database", own.redis_database);
   add("redis_layout", own.redis_layout);
+  add("compression", own.compression);
   if (own.is_sloppy) order["sloppy"] = true;
   const std::string what = own.action == "create" ? "is created" : "is changed";
   const int code = tell_buckets(
@@ -216,7 +221,8 @@ int run_bucket(const Options& options, const BucketOptions& own) {
 
 void declare_bucket(OptionList& list, BucketOptions& own) {
   list.add("ACTION", own.action,
-           "list: show all buckets; create: make one; set: change R, W, the time to live or the "
+           "list: show all buckets; create: make one; set: change R, W, the time to live, the "
+           "compression or the "
            "Redis database of one; "
            "delete: erase one with all its data; "
            "fence: forget that buckets had a lower R, and let refilled copies vote",
@@ -242,6 +248,9 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
            "for create: what happens to concurrent values: siblings (all stay) or lww (the last "
            "write wins)",
            {.choices = {"siblings", "lww"}});
+  list.add("--compression", own.compression,
+           "compress records on disk and between nodes: lz4 (less CPU), zstd (less space) or none",
+           {.choices = {"none", "lz4", "zstd"}});
   list.add("--redis-database", own.redis_database,
            "the number with which Redis clients select the bucket, or none");
   list.add("--redis-layout", own.redis_layout,

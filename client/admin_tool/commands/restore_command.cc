@@ -122,9 +122,9 @@ class RestoreSteps {
     }
     // Check once more that the buckets to be replaced are empty. Clients may have written to them
     // while the staging buckets were being filled.
-    for (const auto step :
-         {&Self::delete_leftovers, &Self::stage, &Self::warn_of_high_revisions, &Self::fill,
-          &Self::delete_leftovers, &Self::check_empty, &Self::add_accounts, &Self::finish}) {
+    for (const auto step : {&Self::delete_leftovers, &Self::stage, &Self::warn_of_high_revisions,
+                            &Self::warn_of_lost_compression, &Self::fill, &Self::delete_leftovers,
+                            &Self::check_empty, &Self::add_accounts, &Self::finish}) {
       if (const int code = (this->*step)(); code != exit_well) {
         clean_up();
         return code;
@@ -243,7 +243,7 @@ class RestoreSteps {
       Json order = staging_order(i, ring.at("cluster").at("replicas"));
       // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
       // from the restored keys.
-      for (const char* setting : {"redis_database", "redis_layout"}) {
+      for (const char* setting : {"redis_database", "redis_layout", "compression"}) {
         const bool is_known = ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
         if (is_known) order[setting] = buckets_[i].value(setting, Json());
       }
@@ -264,6 +264,24 @@ class RestoreSteps {
           options_, exit_well,
           "revisions and fencing tokens will be above 2^53. JavaScript and jq 1.6 round "
           "such numbers, so clients must read them as 64-bit integers");
+    }
+    return exit_well;
+  }
+
+  int warn_of_lost_compression() {
+    const auto asked = ask(options_, buckets_path);
+    if (!asked) return asked.error();
+    const Json ring = Json::parse(asked->body);
+    for (std::size_t i = 0; i < buckets_.size(); ++i) {
+      const std::string wanted = buckets_[i].value("compression", "none");
+      const std::string staged = std::string(staging_prefix) + run_ + std::to_string(i);
+      for (const auto& bucket : ring.at("buckets")) {
+        if (bucket.at("name") != staged || bucket.value("compression", "none") == wanted) continue;
+        complain(options_, exit_well,
+                 "not all members know compression. After their upgrade, run: cluster-admin "
+                 "bucket set " +
+                     names_[i] + " --compression " + wanted);
+      }
     }
     return exit_well;
   }

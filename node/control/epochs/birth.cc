@@ -26,6 +26,8 @@ std::uint64_t hash_of(const Config& config) {
     writer.u8(static_cast<std::uint8_t>(bucket.durability));
     writer.u8(static_cast<std::uint8_t>(bucket.resolver));
     writer.u64(static_cast<std::uint64_t>(bucket.default_ttl.count()));
+    // Builds that do not know compression must get the same hash for the same file.
+    if (bucket.compression != Compression::none) writer.u8(std::to_underlying(bucket.compression));
   }
   return hash64(bytes);
 }

@@ -27,6 +27,11 @@ Result<void> check_newcomer_knows(const NodeFacts& facts, const Epoch& epoch) {
                 "this cluster stores the Redis settings of its buckets, which the node at " +
                     facts.gossip_address + " does not understand; install a newer version there");
   }
+  if (has_compression(epoch.buckets()) && (facts.features & wire::packing_feature) == 0) {
+    return fail(ErrorCode::refused, "this cluster has compressed buckets, which the node at " +
+                                        facts.gossip_address +
+                                        " does not understand; install a newer version there");
+  }
   const bool knows_kind = wire::knows_linearizable_buckets(facts.features);
   if (knows_kind && epoch.contents().has_transactions &&
       (facts.features & wire::transactions_feature) == 0) {

@@ -11,6 +11,7 @@
 #include "node/control/orders/linearizable_support.h"
 #include "node/control/orders/redis_support.h"
 #include "ring/bucket_entries.h"
+#include "ring/bucket_kinds.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -63,6 +64,13 @@ Result<void> change_entry(EpochContents& next, const topology::FenceBuckets& /*o
 
 Result<void> change_entry(EpochContents& next, const topology::FinishRestore& order) {
   return finish_restore(next, order.prefix, order.names);
+}
+
+Result<void> check_compression_support(const EpochContents& epoch, const Membership& members,
+                                       Compression wanted) {
+  if (wanted == Compression::none || has_compression(epoch.buckets)) return {};
+  return check_support(epoch, members, wire::packing_feature,
+                       "a bucket can be compressed only when all members know compression");
 }
 
 }  // namespace
@@ -190,7 +198,12 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
           next.has_transactions = true;
         }
       }
-      return create_with_redis(next, order.bucket, members_, *view_());
+      Bucket bucket = order.bucket;
+      if (auto fine = check_compression_support(next, members_, bucket.compression); !fine) {
+        if (!bucket.is_staging()) return fine;
+        bucket.compression = Compression::none;  // a restore goes on, and its tool warns
+      }
+      return create_with_redis(next, std::move(bucket), members_, *view_());
     };
     queue_.propose(create, [this, then = std::move(then)](Result<void> result) mutable {
       answer_after(std::move(result), std::move(then));
@@ -206,6 +219,8 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
 
 void Orders::carry_out(const topology::SetBucket& order, Answered done) {
   const auto change = [this, order](EpochContents& next) {
+    const auto wanted = order.settings.compression.value_or(Compression::none);
+    if (auto fine = check_compression_support(next, members_, wanted); !fine) return fine;
     return set_with_redis(next, order, members_, *view_());
   };
   propose_entry(change, std::move(done));

@@ -110,7 +110,7 @@ TEST_CASE("golden bytes of buckets that have had smaller numbers") {
   CHECK(decode_epoch(sealed(plain)).error().code == ErrorCode::corrupt);
 }
 
-TEST_CASE("golden bytes of a bucket without and with Redis settings") {
+TEST_CASE("golden bytes of a bucket without and with Redis settings and compression") {
   EpochContents contents = first_epoch(birth_of(3))->contents();
   contents.buckets = {
       {.id = BucketId{1}, .name = "redis", .kind = BucketKind::linearizable, .revision_base = 7}};
@@ -129,6 +129,11 @@ TEST_CASE("golden bytes of a bucket without and with Redis settings") {
   CHECK(has_bytes("0500", "070204"));
   contents.has_transactions = true;
   CHECK(has_bytes("0600", "070204"));
+  contents.buckets[0].compression = Compression::zstd;
+  CHECK(has_bytes("0700", "07020402"));
+  contents.has_transactions = false;
+  contents.buckets[0].compression = Compression::lz4;
+  CHECK(has_bytes("0700", "07020401"));
 }
 
 TEST_CASE("an epoch comes back from its bytes") {

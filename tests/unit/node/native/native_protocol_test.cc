@@ -50,7 +50,8 @@ TEST_CASE("clients that do not know linearizable buckets get the epoch without t
   CHECK(theirs->contents() == contents);
 }
 
-TEST_CASE("clients get epochs without Redis settings, which older ones could not read") {
+TEST_CASE(
+    "clients get epochs without Redis settings and compression, which older ones could not read") {
   ShardWorld world;
   world.shard.on_open(newer_client, wire::Hello{.features = wire::own_features});
   EpochContents contents = world.epoch->contents();
@@ -60,6 +61,7 @@ TEST_CASE("clients get epochs without Redis settings, which older ones could not
   const Bytes without = encode_epoch(*Epoch::make(contents));
   contents.buckets.back().redis_database = 0;
   contents.buckets.back().redis_layout = RedisLayout::atomic;
+  contents.buckets.back().compression = Compression::zstd;
   world.epoch = std::make_shared<const Epoch>(*Epoch::make(contents));
   world.shard.set_view(world.view());
   CHECK(epoch_sent_to(world, newer_client) == without);

@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/wire/feature_bits.h"
 #include "tests/unit/node/control/ring_world.h"
 
 namespace coterie::linearizable_support_test {
@@ -80,6 +81,34 @@ TEST_CASE("a node that does not know linearizable buckets cannot join a cluster 
 
   install(ring, fresh, false);
   CHECK(ring.commit(ring.at(3), join)->member(fresh.identity.node) != nullptr);
+}
+
+TEST_CASE("a bucket is compressed only when all members know compression") {
+  RingWorld ring;
+  auto created = create("pages", BucketKind::eventual);
+  REQUIRE(ring.order(ring.at(1), created));
+  created.bucket.name = "documents";
+  created.bucket.compression = Compression::zstd;
+  topology::SetBucket set{.name = "pages", .settings = {}};
+  set.settings.compression = Compression::lz4;
+  install(ring, ring.at(2), true);
+  for (const auto& refused : {ring.order(ring.at(1), created), ring.order(ring.at(1), set)}) {
+    REQUIRE(!refused);
+    CHECK(has(refused.error().message, "only when all members know compression; install a newer"));
+  }
+
+  install(ring, ring.at(2), false);
+  REQUIRE(ring.order(ring.at(1), set));
+  const auto done = ring.order(ring.at(1), created);
+  REQUIRE(done);
+  CHECK(done->epoch->bucket("pages")->compression == Compression::lz4);
+  CHECK(done->epoch->bucket("documents")->compression == Compression::zstd);
+
+  NodeFacts newcomer;
+  newcomer.features = wire::own_features;
+  CHECK(check_newcomer_knows(newcomer, *done->epoch));
+  newcomer.features &= ~wire::packing_feature;
+  CHECK(!check_newcomer_knows(newcomer, *done->epoch));
 }
 
 TEST_CASE("not even force begins a resize while a member runs an older version") {
