@@ -106,6 +106,18 @@ inline constexpr auto overlay_age = 60s;
 inline constexpr std::size_t checkpoint_part_entries = 4096;
 // A checkpoint starts a new LMDB commit after about this many bytes.
 inline constexpr std::size_t checkpoint_part_bytes = 8U << 20;
+// A stored value of this size or more lies in a file, and the table holds a reference to it.
+inline constexpr std::size_t large_value_bytes = 4096;
+inline constexpr std::size_t open_value_files = 64;  // on each shard's event loop
+// A shard keeps its buffers for stored values if they are not larger than this.
+inline constexpr std::size_t value_buffer_bytes = 4U << 20;
+// No record or hint is larger, so a stored value that claims more is damaged.
+inline constexpr std::size_t unpacked_value_bytes = 1U << 30;
+// After a change of the key, one step encrypts this many old values. A pause follows each step.
+inline constexpr std::size_t reseal_records = 2048;
+inline constexpr auto reseal_pause = 10ms;
+// If the compaction after that has failed, the next one begins after this time.
+inline constexpr auto reseal_compaction_retry = 60s;
 inline constexpr std::size_t log_segment_bytes = 16U << 20;
 // New log segments are filled with zeros, in pieces of this size.
 inline constexpr std::size_t log_fill_bytes = 256U << 10;

@@ -48,6 +48,16 @@ def start_redis(stack: contextlib.ExitStack, parent: str, *words: str) -> Door:
     return door
 
 
+def start_replicated_redis(stack: contextlib.ExitStack, directory: str) -> Door:
+    primary = start_redis(stack, directory, *ALWAYS, "--repl-diskless-sync-delay", "0")
+    for _ in range(2):
+        primary.pids += start_redis(stack, directory, *ALWAYS, "--replicaof", "127.0.0.1",
+                                    str(primary.port)).pids
+    wait_until(lambda: primary.ask("INFO", "replication").count("state=online") == 2,
+               "the replicas")
+    return primary
+
+
 def benchmark(door: Door, words: Sequence[str], requests: int, pipeline: int = 1,
               clients: int = CLIENTS) -> Figures:
     """Runs redis-benchmark."""

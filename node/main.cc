@@ -24,6 +24,7 @@
 #include "node/process/recover_command.h"
 #include "node/process/service_user.h"
 #include "node/process/signals.h"
+#include "node/process/storage_keys.h"
 #include "node/redis/redis_port.h"
 
 namespace {
@@ -203,13 +204,19 @@ int main(int argc, char** argv) {
     complain(tls.error());
     return exit_usage;
   }
+  if (auto keys = coterie::load_storage_keys(*config); !keys) {
+    complain(keys.error());
+    return exit_usage;
+  }
   if (auto fit = coterie::check_node_paths(*config); !fit) {
     const int code = complain(fit.error());
     return check_only ? exit_usage : code;
   }
   if (check_only) {
-    if (const auto warning = coterie::secret_file_warning(config->tls.key)) {
-      std::fprintf(stderr, "warning: %s\n", warning->c_str());
+    for (const auto& secret : {config->tls.key, config->storage.key_file}) {
+      if (const auto warning = coterie::secret_file_warning(secret)) {
+        std::fprintf(stderr, "warning: %s\n", warning->c_str());
+      }
     }
     std::printf("%s: good\n", config_path.c_str());
     return 0;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "base/ids.h"
 #include "base/instant.h"
 #include "base/limits.h"
+#include "base/policy.h"
 #include "storage/records/merkle_tree.h"
 
 namespace coterie {
@@ -65,6 +67,10 @@ inline bool needs_room(const Write& write) {
   return write.value.has_value() && !write.frees_room && !write.uses_reserve;
 }
 
+/// How much of a record a reader needs. With `outline`, a store may leave out the values of a large
+/// record (see outline_of()), which saves reading them.
+enum class Detail : std::uint8_t { whole, outline };
+
 /// Describes data that a caller is about to read: either one key, or up to `records` records from
 /// the start of [key, to). An empty `to` means no upper bound.
 struct Wanted {
@@ -75,6 +81,7 @@ struct Wanted {
   /// A range read stops early once its values add up to this many bytes. The value that reaches the
   /// limit is included.
   std::size_t bytes = limits::range_scan_bytes;
+  Detail detail = Detail::whole;
 };
 
 /// Whether a store accepts writes.
@@ -110,6 +117,26 @@ struct Compaction {
 /// room for only one copy.
 using CompactionTurn = std::shared_ptr<std::atomic<bool>>;
 
+enum class Encryption : std::uint8_t {
+  off,
+  converting,  ///< new values are encrypted with the current key, and old ones are being rewritten
+  on,
+};
+
+[[nodiscard]] inline std::string_view name(Encryption state) {
+  return state == Encryption::off ? "off" : state == Encryption::on ? "on" : "converting";
+}
+
+/// What the cluster says about the form in which a store keeps values.
+struct PackingRules {
+  using CompressionOf = std::function<Compression(Space space, BytesView key)>;
+
+  /// If this is empty, nothing is compressed.
+  CompressionOf compression_of = {};
+  /// True if large values may lie in files of their own, which older builds cannot open.
+  bool allows_value_files = false;
+};
+
 struct StoreStatus {
   StoreState state = StoreState::healthy;
   std::string reason;  // explains `state` to the operator; empty while healthy
@@ -131,6 +158,16 @@ struct StoreStatus {
   std::uint64_t file_bytes = 0;         // the size of the table's file
   std::uint64_t reclaimable_bytes = 0;  // an estimate of how much of it a compaction frees
   Compaction compaction{};
+  // The large values, which are not part of `map_bytes`, and the space of dead ones that has not
+  // yet been given back.
+  std::uint64_t value_bytes = 0;
+  std::uint64_t dead_value_bytes = 0;
+  Encryption encryption = Encryption::off;
+  /// Why collecting dead values or encrypting old ones fails. Empty if both work.
+  std::string value_trouble{};
+
+  /// The size of all checkpointed data.
+  [[nodiscard]] std::uint64_t data_bytes() const { return map_bytes + value_bytes; }
 };
 
 /// The data of one shard. All methods are called on the shard's loop, and none of them waits for a
@@ -150,8 +187,13 @@ class Store {
     /// valid until the next call on the store or the end of the loop's turn.
     std::optional<BytesView> value;
     LogPosition rests_on;
+    bool is_outline = false;
   };
   [[nodiscard]] virtual Result<Stored> read(Space space, BytesView key) const = 0;
+  /// Reads a record with Detail::outline.
+  [[nodiscard]] virtual Result<Stored> read_outline(BytesView key) const {
+    return read(Space::records, key);
+  }
   /// Like read(), but returns a copy of the value and no log position. Do not use it to answer a
   /// request: the caller needs that position to hold the answer back until the value is durable.
   [[nodiscard]] Result<std::optional<Bytes>> get(Space space, BytesView key) const {
@@ -187,7 +229,7 @@ class Store {
   /// limits::interval_sync. All requests of one turn share one sync.
   virtual void request_sync() = 0;
   /// `handler` is called on the loop whenever written(), synced() or the state in status() has
-  /// changed.
+  /// changed, and when `encryption` or `value_trouble` has.
   virtual void set_progress_handler(std::function<void()> handler) = 0;
 
   using Visitor = std::function<bool(BytesView key, BytesView value)>;
@@ -196,6 +238,14 @@ class Store {
   /// limits::scan_page_records records per call.
   [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
                                           const Visitor& visit) const = 0;
+  /// Scans records with Detail::outline.
+  [[nodiscard]] virtual Result<void> scan_outlines(BytesView from, BytesView to,
+                                                   const Visitor& visit) const {
+    return scan(Space::records, from, to, visit);
+  }
+
+  /// Applies to later writes.
+  virtual void set_packing(const PackingRules& /*rules*/) {}
 
   /// Returns the Merkle tree of one of this shard's partitions, or null if no record has been
   /// written to the partition yet.

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -18,6 +19,14 @@ class File {
   virtual ~File() = default;
   /// Returns `size` bytes from `offset`, or fewer if the file ends earlier.
   [[nodiscard]] virtual Result<Bytes> read_at(std::uint64_t offset, std::size_t size) const = 0;
+  /// Like read_at(), but reuses the memory of `out`.
+  [[nodiscard]] virtual Result<void> read_into(std::uint64_t offset, std::size_t size,
+                                               Bytes& out) const {
+    auto bytes = read_at(offset, size);
+    if (!bytes) return std::unexpected(std::move(bytes).error());
+    out = *std::move(bytes);
+    return {};
+  }
   /// Writes all of `bytes` or returns an error. The file grows as needed. Errors: read_only if the
   /// disk is full, else io with the system's message.
   [[nodiscard]] virtual Result<void> write_at(std::uint64_t offset, BytesView bytes) = 0;
@@ -26,7 +35,12 @@ class File {
   /// Makes the file at least `size` bytes long and reserves the space, so that later writes need no
   /// new space. New bytes read as zero.
   [[nodiscard]] virtual Result<void> preallocate(std::uint64_t size) = 0;
+  /// Gives the space of a range back to the file system. Its bytes then read as zero, and the file
+  /// keeps its size. Errors: refused if the file system cannot do that, read_only, io.
+  [[nodiscard]] virtual Result<void> punch(std::uint64_t offset, std::uint64_t size) = 0;
   [[nodiscard]] virtual Result<std::uint64_t> size() const = 0;
+  /// Returns how many names the file has (see FileSystem::link()).
+  [[nodiscard]] virtual Result<std::uint64_t> names() const = 0;
 };
 
 /// The files below one node's data directory. Paths are relative to it and separated by '/'.
@@ -45,6 +59,8 @@ class FileSystem {
   /// Renames a file, and replaces `to` if it exists. The change is durable only after
   /// sync_directory().
   [[nodiscard]] virtual Result<void> rename(const std::string& from, const std::string& to) = 0;
+  /// Gives the file `from` a further name, which must not exist yet (a hard link).
+  [[nodiscard]] virtual Result<void> link(const std::string& from, const std::string& to) = 0;
   /// Makes creations, renames and removals in this directory durable.
   [[nodiscard]] virtual Result<void> sync_directory(const std::string& path) = 0;
   [[nodiscard]] virtual Result<std::uint64_t> free_bytes() const = 0;

@@ -83,7 +83,16 @@ class TimedTable final : public Table {
                     const Store::Visitor& visit) const override {
     return table_.scan(space, from, to, visit);
   }
-  bool touch(Wanted& wanted) const override { return table_.touch(wanted); }
+  Result<void> scan_apart(Space space, BytesView from, BytesView to,
+                          const Store::Visitor& visit) const override {
+    return table_.scan_apart(space, from, to, visit);
+  }
+  Result<void> look_up_apart(std::span<const Entry> entries, const OnFound& found) const override {
+    return table_.look_up_apart(entries, found);
+  }
+  bool touch(Wanted& wanted, const OnTouched& on_touched) const override {
+    return table_.touch(wanted, on_touched);
+  }
   void end_read() override { table_.end_read(); }
   std::uint64_t used_bytes() const override { return table_.used_bytes(); }
   std::uint64_t free_bytes() const override { return table_.free_bytes(); }

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/packing/key_file.h"
 #include "base/security_modes.h"
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 #include "ring/bucket.h"
@@ -79,6 +80,11 @@ struct Config {
     TlsVersion oldest_version = TlsVersion::v1_3;
     TlsMode mode = TlsMode::require;
   } tls;
+  struct Storage {
+    std::string key_file;
+    /// The content of that file. main() reads it once, because it may be a pipe.
+    std::vector<SecretKey> keys;
+  } storage;
   struct Accounts {
     AccountsMode mode = AccountsMode::off;
   } accounts;

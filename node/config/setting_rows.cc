@@ -27,6 +27,10 @@ void add_security_rows(std::vector<Setting>& out) {
       "With `require`, a node with a certificate refuses plain traffic. For an upgrade, `accept` "
       "and `send` take both kinds; only `send` encrypts what goes to other nodes.",
       {"accept", "send", "require"}, [](auto& c) -> auto& { return c.tls.mode; }));
+  out.push_back(path_row(
+      "storage", "key_file",
+      "The file with the key for encryption at rest. If it is empty, the data is not encrypted.",
+      [](auto& c) -> auto& { return c.storage.key_file; }));
   out.push_back(choice_row(
       "accounts", "mode",
       "Whether clients log in: `off`, `required`, or for an upgrade `optional`.",

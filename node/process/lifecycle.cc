@@ -93,6 +93,7 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   ShardLifecycle::Options out;
   out.partitions = epoch.partitions();
   out.has_lost_all = control_.recovery().has_value();
+  out.store.encryption.keys = config.storage.keys;
   out.shard.node = options_.identity.node;
   out.shard.run = options_.run;
   out.shard.shard = shard;

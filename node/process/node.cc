@@ -14,6 +14,7 @@
 #include "base/tls_limits.h"
 #include "node/common/cluster_name.h"
 #include "node/process/node_tls.h"
+#include "node/process/storage_keys.h"
 
 namespace coterie {
 namespace {
@@ -57,6 +58,7 @@ Result<std::unique_ptr<Node>> Node::open(Config config, Ports ports, Log& log, P
   }
   auto tls = load_node_tls(config, &log);
   if (!tls) return std::unexpected(tls.error());
+  warn_of_key_file(config, log);
   auto files = open_data_directory(config);
   if (!files) return std::unexpected(files.error());
   auto lock = DirectoryLock::take(config.node.data_directory);

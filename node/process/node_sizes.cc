@@ -7,7 +7,7 @@ namespace coterie {
 ShardSizes measure(const Shard& shard, bool with_partitions) {
   const auto status = shard.status();
   ShardSizes out{.records = {},
-                 .bytes = status.store.map_bytes + status.store.overlay_bytes,
+                 .bytes = status.store.data_bytes() + status.store.overlay_bytes,
                  .stream_bytes_a_second = status.streams.bytes_a_second_measured};
   if (with_partitions) out.records = shard.partition_records();
   return out;

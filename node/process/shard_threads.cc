@@ -9,6 +9,7 @@ namespace coterie {
 void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened opened) {
   const std::uint64_t map_bytes = limits::map_bytes_a_node / options.shard.shards;
   options.shard.coordinator.functions = functions_;
+  options.store.compaction_turn = compaction_turn_;
   threads_.push_back(std::make_unique<ShardThread>(
       ShardThread::Options{.shard = std::move(options),
                            .directory = data_directory_ + "/" + std::string(shard_prefix) +

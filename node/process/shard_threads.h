@@ -52,6 +52,7 @@ class ShardThreads final : public ShardLoops {
   std::span<const registers::Function> functions_;
   std::shared_ptr<Tls> tls_;
   Log& log_;
+  const CompactionTurn compaction_turn_ = std::make_shared<std::atomic<bool>>(false);
   std::size_t adopted_ = 0;
   std::vector<std::unique_ptr<ShardThread>> threads_;
 };

@@ -75,6 +75,17 @@ Result<Minted> restore(BytesView key, std::optional<BytesView> local, const Mint
 
 }  // namespace
 
+bool replaces_all(BytesView key, BytesView local, const MintRequest& request) {
+  if (request.is_restore) return false;
+  const Result<ClientContext> context = decode_context(key, request.context);
+  const Result<Record> before = decode_record(key, local);
+  if (!context || !before) return false;
+  return std::ranges::all_of(before->siblings, [&](const Sibling& sibling) {
+    const bool is_retry = !request.id.is_zero() && sibling.request == request.id;
+    return !is_retry && (request.resolver == Resolver::lww || context->seen.covers(sibling.dot));
+  });
+}
+
 Result<Minted> mint(PartitionCopy& copy, HybridClock& clock, BytesView key,
                     std::optional<BytesView> local, const MintRequest& request) {
   check(copy.state() == CopyState::full, "an unsure copy mints nothing");

@@ -53,6 +53,9 @@ struct Minted {
   bool is_known = false;
 };
 
+/// Returns true if mint() would keep none of the values of `local`. Its outline is then enough.
+[[nodiscard]] bool replaces_all(BytesView key, BytesView local, const MintRequest& request);
+
 /// Applies a client's put to the local record, using a new dot from `copy`. `local` is the encoded
 /// record, or empty if there is none. Call check_scope(Use::mint) first. Append the returned record
 /// to the store before minting or merging anything else for this key. If the append fails, send

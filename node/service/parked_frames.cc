@@ -21,13 +21,14 @@ std::size_t part_of(ParkedFrames::Whose whose) {
 }  // namespace
 
 Wanted page_of(PartitionId partition, std::uint32_t partitions, BytesView from, std::size_t records,
-               std::size_t bytes) {
+               std::size_t bytes, Detail detail) {
   if (partition.value >= partitions) return {};
   KeyRange range = range_of(partition, partitions);
   return {.key = Bytes(std::max<BytesView>(range.from, from)),
           .to = std::move(range.to),
           .records = records + 1,
-          .bytes = bytes};
+          .bytes = bytes,
+          .detail = detail};
 }
 
 Error ParkedFrames::no_room() {

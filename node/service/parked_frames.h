@@ -23,7 +23,7 @@ namespace coterie {
 /// Describes the records to fetch for one page of a scan, starting at the key `from`. It asks for
 /// `records` + 1 records: the extra one shows whether another page follows.
 [[nodiscard]] Wanted page_of(PartitionId partition, std::uint32_t partitions, BytesView from,
-                             std::size_t records, std::size_t bytes);
+                             std::size_t records, std::size_t bytes, Detail detail);
 
 /// Holds requests while other threads read their records from disk. Both the number of requests and
 /// their total size are limited, and part of this capacity is reserved for requests from other

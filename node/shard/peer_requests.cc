@@ -24,8 +24,10 @@ Bytes error_frame(const Error& error, const wire::Envelope& envelope) {
                       envelope);
 }
 
-Wanted range_wanted(BytesView from, BytesView to, std::size_t records, std::size_t bytes) {
-  return {.key = Bytes(from), .to = Bytes(to), .records = records, .bytes = bytes};
+Wanted range_wanted(BytesView from, BytesView to, std::size_t records, std::size_t bytes,
+                    Detail detail = Detail::whole) {
+  return {
+      .key = Bytes(from), .to = Bytes(to), .records = records, .bytes = bytes, .detail = detail};
 }
 
 template <class Entries>
@@ -48,7 +50,8 @@ WantedRecords wanted_by(const wire::ReplicaWrite& message, std::uint32_t /*parti
 }
 WantedRecords wanted_by(const wire::ReplicaRead& message, std::uint32_t /*partitions*/) {
   if (message.stands_in) return {};
-  return {{.key = Bytes(message.key)}};
+  return {
+      {.key = Bytes(message.key), .detail = message.digest_only ? Detail::outline : Detail::whole}};
 }
 WantedRecords wanted_by(const wire::RegisterPrepare& message, std::uint32_t /*partitions*/) {
   return {{.key = Bytes(message.key)}};
@@ -65,22 +68,22 @@ WantedRecords wanted_by(const wire::ReplicaScan& message, std::uint32_t /*partit
 }
 WantedRecords wanted_by(const wire::RangeDigests& message, std::uint32_t /*partitions*/) {
   return {range_wanted(message.from, message.to, limits::range_scan_records + 1,
-                       limits::range_scan_bytes)};
+                       limits::range_scan_bytes, Detail::outline)};
 }
 WantedRecords wanted_by(const wire::RangePieces& message, std::uint32_t /*partitions*/) {
   return {range_wanted(message.from, message.to, limits::range_scan_records + 1,
-                       limits::range_scan_bytes)};
+                       limits::range_scan_bytes, Detail::outline)};
 }
 WantedRecords wanted_by(const wire::ReplicaRecords& message, std::uint32_t /*partitions*/) {
   return all_wanted(message.wanted);
 }
 WantedRecords wanted_by(const wire::StreamBatch& message, std::uint32_t partitions) {
   return {page_of(message.scope.partition, partitions, message.from, limits::stream_batch_records,
-                  limits::stream_batch_bytes)};
+                  limits::stream_batch_bytes, Detail::whole)};
 }
 WantedRecords wanted_by(const wire::PurgeList& message, std::uint32_t partitions) {
   return {page_of(message.scope.partition, partitions, message.from, limits::scan_page_records,
-                  limits::range_scan_bytes)};
+                  limits::range_scan_bytes, Detail::outline)};
 }
 WantedRecords wanted_by(const wire::PurgeApply& message, std::uint32_t /*partitions*/) {
   return all_wanted(message.entries);

@@ -6,6 +6,7 @@
 #include "base/wire/feature_bits.h"
 #include "node/service/retrying_client.h"
 #include "node/shard/copies/key_bucket.h"
+#include "node/shard/packing_rules.h"
 
 namespace coterie {
 
@@ -168,6 +169,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
     coordinator_.on_bucket_deleted();
   }
   view_ = std::move(view);
+  env_.store.set_packing(packing_rules(*view_));
   clock_.set_bounds(view_->clock);
   links_.set_view(view_);
   placements_.set_view(view_);
@@ -252,15 +254,8 @@ void Shard::on_answer(ConnectionId connection, const wire::FrameHeader& header, 
 
 void Shard::on_store_progress() {
   const auto status = env_.store.status();
-  if (status.state != reported_state_) {
-    reported_state_ = status.state;
+  if (store_news_.tell(status, options_.shard, env_.log)) {
     upkeep_.purge().set_disk_full(status.state == StoreState::read_only);
-    const std::string which = "shard " + std::to_string(options_.shard.value);
-    if (status.state == StoreState::healthy) {
-      env_.log.info("storage", which + " accepts writes again");
-    } else {
-      env_.log.error("storage", which + ": " + status.reason);
-    }
   }
   gate_.release();
   if (status.state == StoreState::stopped) {

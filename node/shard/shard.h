@@ -35,6 +35,7 @@
 #include "node/shard/inspections.h"
 #include "node/shard/peer_requests.h"
 #include "node/shard/shard_status.h"
+#include "node/shard/store_news.h"
 #include "node/shard/upkeep/upkeep.h"
 #include "storage/store.h"
 
@@ -193,7 +194,7 @@ class Shard final : public TransportHandler {
   PeerRequests peer_requests_;
   Drain drain_;
   Alarm wakeup_;
-  StoreState reported_state_ = StoreState::healthy;
+  StoreNews store_news_;
   std::uint64_t frames_undecodable_ = 0;
   BroadcastHandler on_broadcast_;
   std::vector<std::unique_ptr<PortServer>> servers_;

@@ -15,6 +15,7 @@ Result<std::unique_ptr<ShardLifecycle>> ShardLifecycle::open(Parts parts, Option
 }
 
 Result<void> ShardLifecycle::open_store() {
+  if (auto fits = LogStore::check_key(parts_.table, options_.store); !fits) return fits;
   const auto position = parts_.table.position();
   if (!position) return std::unexpected(position.error());
   const auto doubt = begin_run(

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <map>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -42,6 +44,7 @@ std::uint32_t CheckpointParts::partition_of(BytesView key) const {
 
 void CheckpointParts::begin(const Table& table) {
   has_begun_ = true;
+  if (values_->is_allowed()) choose_kept();
   const bool is_sparse = frozen_->overlay.records() < 2 * (table.used_bytes() / table_page_bytes);
   if (is_sparse) options_.part_entries = std::max<std::size_t>(1, options_.part_entries / 2);
   next_.record = frozen_->overlay.entries(Space::records).begin();
@@ -49,9 +52,36 @@ void CheckpointParts::begin(const Table& table) {
   next_.other = frozen_->overlay.entries(other_spaces.front()).begin();
 }
 
-void CheckpointParts::Part::add(const Table::Entry& entry) {
-  entries.push_back(entry);
-  bytes += entry.key.size() + (entry.value ? entry.value->size() : 0);
+/// Decides which large values stay in the log's segments. A segment stays only if values that are
+/// still current fill a quarter of it. The few values of any other segment are copied.
+void CheckpointParts::choose_kept() {
+  if (logged_.empty()) return;
+  std::map<std::pair<ValueName, LogPosition>, const LoggedValue*> places;
+  for (const LoggedValue& value : logged_) {
+    places[{{.space = value.space, .key = value.key}, value.position}] = &value;
+  }
+  std::map<std::string_view, std::uint64_t> live_bytes;
+  for (const Space space : {Space::records, Space::hints}) {
+    for (auto at = frozen_->overlay.entries(space).begin(); const auto* entry = at.entry();
+         at.advance()) {
+      if (entry->value().value_or("").size() < values_->options().large_bytes) continue;
+      const ValueName name{.space = space, .key = entry->key()};
+      const auto place = places.find({name, entry->position()});
+      if (place == places.end()) continue;
+      kept_.emplace(name, place->second);
+      live_bytes[place->second->segment] += place->second->size;
+    }
+  }
+  std::erase_if(kept_, [&](const auto& kept) {
+    const LoggedValue& value = *kept.second;
+    return live_bytes[value.segment] < value.segment_bytes / 4 && !values_->has_kept(value.segment);
+  });
+}
+
+void CheckpointParts::add(Part& part, const Table::Entry& entry) const {
+  part.entries.push_back(entry);
+  const bool is_written = entry.value && !kept_.contains({.space = entry.space, .key = entry.key});
+  part.bytes += entry.key.size() + (is_written ? entry.value->size() : 0);
 }
 
 bool CheckpointParts::is_full(const Part& part) const {
@@ -70,7 +100,7 @@ void CheckpointParts::add_partition(Part& part) {
     partition = std::min(partition, leaves_[next_.leaf].partition.value);
   for (; const auto* entry = next_.record.entry(); next_.record.advance()) {
     if (partition_of(entry->key()) != partition) break;
-    part.add({.space = Space::records, .key = entry->key(), .value = entry->value()});
+    add(part, {.space = Space::records, .key = entry->key(), .value = entry->value()});
   }
   for (; next_.leaf < leaves_.size() && leaves_[next_.leaf].partition.value == partition;
        ++next_.leaf) {
@@ -89,7 +119,7 @@ void CheckpointParts::add_others(Part& part) {
     for (; const auto* entry = next_.other.entry(); next_.other.advance()) {
       if (is_full(part)) return;
       part.pieces += 1;
-      part.add({.space = space, .key = entry->key(), .value = entry->value()});
+      add(part, {.space = space, .key = entry->key(), .value = entry->value()});
     }
     next_.other_space += 1;
     if (next_.other_space < other_spaces.size()) {
@@ -117,11 +147,15 @@ Result<void> CheckpointParts::commit_next(Table& table) {
   next_.moved += part.entries.size();
   const auto leaves = std::exchange(part.leaves, {});
   for (const auto& leaf : leaves) {
-    part.add({.space = Space::trees, .key = leaf.key, .value = leaf.value});
+    add(part, {.space = Space::trees, .key = leaf.key, .value = leaf.value});
   }
   if (!has_more() && left_out_) add_others(part);
   const bool is_last = !has_more() && next_.other_space == other_spaces.size();
-  auto done = table.commit(part.entries, is_last ? std::optional(frozen_->position) : std::nullopt);
+  auto done =
+      values_->commit({.entries = part.entries,
+                       .position = is_last ? std::optional(frozen_->position) : std::nullopt,
+                       .kept = &kept_,
+                       .is_trusted = true});
   if (done && is_last) is_done_ = true;
   if (done || done.error().code != ErrorCode::read_only || options_.is_one_part) return done;
   if (part.pieces > 1) {

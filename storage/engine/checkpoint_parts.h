@@ -13,6 +13,7 @@
 #include "storage/engine/shard_trees.h"
 #include "storage/overlay/overlay.h"
 #include "storage/table/table.h"
+#include "storage/values/value_files.h"
 
 namespace coterie {
 
@@ -54,8 +55,13 @@ class CheckpointParts {
     /// True if everything must go into one transaction, whatever its size.
     bool is_one_part = false;
   };
-  CheckpointParts(std::shared_ptr<const Frozen> frozen, const Options& options)
-      : frozen_(std::move(frozen)), options_(options) {}
+  /// `logged` has the large values that may stay in the log's segments.
+  CheckpointParts(std::shared_ptr<const Frozen> frozen, std::shared_ptr<ValueFiles> values,
+                  std::vector<LoggedValue> logged, const Options& options)
+      : frozen_(std::move(frozen)),
+        values_(std::move(values)),
+        logged_(std::move(logged)),
+        options_(options) {}
 
   /// Commits the next part of the checkpoint's data. Returns the table's error if that fails.
   [[nodiscard]] Result<void> commit_next(Table& table);
@@ -73,18 +79,21 @@ class CheckpointParts {
     std::vector<Table::Entry> entries;
     std::vector<LeafBytes> leaves;
     std::size_t pieces = 0;  // the number of partitions, plus that of the other entries
-    std::size_t bytes = 0;   // size of all keys and values in `entries`
-
-    void add(const Table::Entry& entry);
+    std::size_t bytes = 0;   // of the keys and values in `entries` that must be written
   };
 
   void begin(const Table& table);
+  void choose_kept();
+  void add(Part& part, const Table::Entry& entry) const;
   [[nodiscard]] bool is_full(const Part& part) const;
   void add_partition(Part& part);
   void add_others(Part& part);
   [[nodiscard]] std::uint32_t partition_of(BytesView key) const;
 
   std::shared_ptr<const Frozen> frozen_;
+  std::shared_ptr<ValueFiles> values_;
+  std::vector<LoggedValue> logged_;
+  ValueFiles::Kept kept_;
   Options options_;
   bool has_begun_ = false;
   bool is_done_ = false;

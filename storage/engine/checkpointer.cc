@@ -54,7 +54,9 @@ void Checkpointer::begin(bool in_one_part) {
   progress_ = 0;
   auto options = options_.parts;
   options.is_one_part = in_one_part;
-  submit(std::make_shared<CheckpointParts>(frozen_, options));
+  // A value may stay in the log only if it is synced there.
+  auto logged = in_one_part ? std::vector<LoggedValue>() : options_.logged_values();
+  submit(std::make_shared<CheckpointParts>(frozen_, options_.values, std::move(logged), options));
 }
 
 void Checkpointer::submit(std::shared_ptr<CheckpointParts> parts) {

@@ -24,6 +24,9 @@ class Checkpointer {
   struct Options {
     Duration full_retry{};
     CheckpointParts::Options parts;
+    std::shared_ptr<ValueFiles> values;
+    /// See Committer::large_values().
+    std::function<std::vector<LoggedValue>()> logged_values;
   };
   Checkpointer(Table& table, Worker& worker, Timers& timers, const Options& options,
                Handler on_progress);

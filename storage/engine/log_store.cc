@@ -21,15 +21,19 @@ LogStoreOptions bounded(LogStoreOptions options) {
 
 }  // namespace
 
-LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options)
+LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, const DataKeys& keys)
     : parts_(parts),
       options_(bounded(options)),
+      values_(parts.files, options_, keys),
+      value_upkeep_(parts, options_, keys, upkeep_hooks()),
       checkpointer_(
           parts.table, parts.checkpoint, parts.timers,
           {.full_retry = options.full_retry,
-           .parts = {.partitions = options.partitions, .part_entries = options.checkpoint_part}},
+           .parts = {.partitions = options.partitions, .part_entries = options.checkpoint_part},
+           .values = value_upkeep_.files(),
+           .logged_values = [this] { return committer_->large_values(); }},
           [this]() { on_progress(); }),
-      data_(parts.table, checkpointer_, parts.checkpoint, options.partitions),
+      data_(parts.table, checkpointer_, parts.checkpoint, values_, options.partitions),
       schedule_(data_, checkpointer_, parts.timers,
                 {.overlay_bytes = options_.overlay_bytes,
                  .overlay_records = options_.overlay_records,
@@ -39,10 +43,10 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options)
       deepening_(
           data_.trees(),
           [this](BytesView from, BytesView to, const Visitor& visit) {
-            return scan(Space::records, from, to, visit);
+            return scan_outlines(from, to, visit);
           },
           parts.pages, parts.clock, parts.timers),
-      health_(parts, data_, options_),
+      health_(parts, data_, *value_upkeep_.files(), options_),
       room_(parts.table, parts.checkpoint, options.delete_room_bytes),
       compactor_({.table = parts.table,
                   .checkpoint = parts.checkpoint,
@@ -58,6 +62,7 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options)
                   [this]() {
                     room_.renew();
                     schedule_.make_due();
+                    value_upkeep_.wake();
                     on_progress();
                   }),
       close_timer_(parts.timers, [this]() { continue_close(); }) {}
@@ -66,14 +71,41 @@ LogStore::~LogStore() = default;
 
 Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreParts& parts,
                                                  const LogStoreOptions& options) {
-  std::unique_ptr<LogStore> store(new LogStore(parts, options));
-  auto log = recover_log(parts, options, store->data_);
+  const auto keys = unlock_keys(parts.table, options.encryption);
+  if (!keys) return std::unexpected(keys.error());
+  std::unique_ptr<LogStore> store(new LogStore(parts, options, keys->keys));
+  auto log = recover_log(parts, options, *keys, store->data_);
   if (!log) return std::unexpected(std::move(log).error());
+  if (auto done = store->value_upkeep_.open(log->new_format, log->writer->written()); !done) {
+    return std::unexpected(std::move(done).error());
+  }
+  if (parts.pages != nullptr) {
+    parts.pages->set_on_touched(value_toucher(parts.files, options.values_directory));
+  }
   if (auto done = store->damaged_.load(store->data_); !done) {
     return std::unexpected(std::move(done).error());
   }
   store->begin(*std::move(log));
   return store;
+}
+
+Result<void> LogStore::check_key(const Table& table, const LogStoreOptions& options) {
+  if (auto keys = unlock_keys(table, options.encryption); !keys) {
+    return std::unexpected(std::move(keys).error());
+  }
+  return {};
+}
+
+ValueUpkeep::Hooks LogStore::upkeep_hooks() {
+  return {.state = [this] { return health_.state(); },
+          .is_in_table =
+              [this](LogPosition position) {
+                return checkpointer_.committed() >= position || data_.overlay_records() == 0;
+              },
+          .close_file = [this](std::uint64_t file) { values_.close_file(file); },
+          .compaction = [this] { return compactor_.status(); },
+          .compact = [this] { compact(options_.compaction_turn); },
+          .on_step = [this] { on_progress(); }};
 }
 
 void LogStore::begin(RecoveredLog log) {
@@ -84,7 +116,8 @@ void LogStore::begin(RecoveredLog log) {
       Committer::Options{
           .batches = {.writes = options_.batch_writes,
                       .bytes = options_.batch_bytes,
-                      .partitions = options_.partitions},
+                      .partitions = options_.partitions,
+                      .large_bytes = options_.large_value_bytes},
           .slow_writes = {.slow_write = options_.slow_write, .pause = options_.slow_pause},
           .segments = {.full_retry = options_.full_retry,
                        .fill_bytes = options_.fill_bytes,
@@ -104,7 +137,15 @@ void LogStore::begin(RecoveredLog log) {
 }
 
 Result<Store::Stored> LogStore::read(Space space, BytesView key) const {
-  auto stored = data_.read(space, key);
+  return read(space, key, Detail::whole);
+}
+
+Result<Store::Stored> LogStore::read_outline(BytesView key) const {
+  return read(Space::records, key, Detail::outline);
+}
+
+Result<Store::Stored> LogStore::read(Space space, BytesView key, Detail detail) const {
+  auto stored = data_.read(space, key, detail);
   const bool is_from_overlay = stored && stored->rests_on != LogPosition{};
   if (is_from_overlay) return stored;
   // Check whether this read waited for the disk. If so, worker threads can load the data for the
@@ -129,6 +170,16 @@ Result<void> LogStore::scan(Space space, BytesView from, BytesView to, const Vis
   return data_.scan(space, from, to, visit);
 }
 
+Result<void> LogStore::scan_outlines(BytesView from, BytesView to, const Visitor& visit) const {
+  arm_turn_end();
+  return data_.scan(Space::records, from, to, visit, Detail::outline);
+}
+
+void LogStore::set_packing(const PackingRules& rules) {
+  values_.set_compression(rules.compression_of);
+  if (rules.allows_value_files) value_upkeep_.files()->allow();
+}
+
 Result<void> LogStore::check_writes(std::span<const Write> writes) {
   if (is_closing_) return fail(ErrorCode::closed, "the store is closing");
   if (health_.state() == StoreState::stopped) return fail(ErrorCode::closed, health_.reason());
@@ -145,8 +196,9 @@ Result<LogPosition> LogStore::append(std::span<Write> writes) {
 }
 
 LogPosition LogStore::take(std::span<const Write> writes) {
-  const auto position = committer_->add(writes);
-  for (const auto& write : writes) data_.apply(position, write);
+  const auto stored = values_.pack(writes);
+  const auto position = committer_->add(stored, stored.data() != writes.data());
+  for (const auto& write : stored) data_.apply(position, write);
   arm_turn_end();
   schedule_.on_write();
   deepening_.on_change();
@@ -204,7 +256,11 @@ StoreStatus LogStore::status() const {
           .damaged = damaged_.all(),
           .file_bytes = sizes.file_bytes,
           .reclaimable_bytes = sizes.reclaimable_bytes,
-          .compaction = compactor_.status()};
+          .compaction = compactor_.status(),
+          .value_bytes = value_upkeep_.live_bytes(),
+          .dead_value_bytes = value_upkeep_.dead_bytes(),
+          .encryption = value_upkeep_.encryption(),
+          .value_trouble = value_upkeep_.trouble()};
 }
 
 Backlog LogStore::backlog() const {
@@ -276,6 +332,7 @@ void LogStore::recycle_log() {
   recycled_ = checkpointer_.committed();
   room_.renew();
   committer_->recycle(recycled_);
+  value_upkeep_.wake();
   if (recycled_ == last() && !is_closing_) data_.memory().release(options_.at_rest);
 }
 
@@ -308,7 +365,11 @@ bool LogStore::prepare_compaction() {
 }
 
 LogStore::News LogStore::news() const {
-  return {.written = written(), .synced = synced(), .state = health_.state()};
+  return {.written = written(),
+          .synced = synced(),
+          .state = health_.state(),
+          .encryption = value_upkeep_.encryption(),
+          .has_value_trouble = !value_upkeep_.trouble().empty()};
 }
 
 void LogStore::close(std::move_only_function<void()> done) {
@@ -316,6 +377,7 @@ void LogStore::close(std::move_only_function<void()> done) {
   is_closing_ = true;
   schedule_.stop_holding();
   compactor_.cancel();
+  value_upkeep_.stop();
   close_done_ = std::move(done);
   close_timer_.start(Duration::zero());
 }

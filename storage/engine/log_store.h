@@ -17,6 +17,7 @@
 #include "storage/engine/store_recovery.h"
 #include "storage/engine/table_room.h"
 #include "storage/engine/tree_deepening.h"
+#include "storage/engine/value_upkeep.h"
 #include "storage/log/committer.h"
 #include "storage/single_timer.h"
 #include "storage/store.h"
@@ -32,14 +33,18 @@ class LogStore final : public Store {
  public:
   /// Opens the store, and blocks until its data has been recovered from the table and the log.
   /// Errors: corrupt (the table and the log do not belong together), unsupported_version,
-  /// invalid_argument (the partition or shard settings have changed), io, read_only.
+  /// invalid_argument (the partition or shard settings have changed, or the key is wrong), io,
+  /// read_only.
   [[nodiscard]] static Result<std::unique_ptr<LogStore>> open(const LogStoreParts& parts,
                                                               const LogStoreOptions& options);
+  /// Returns the error that open() would return for a wrong or missing key. Changes nothing.
+  [[nodiscard]] static Result<void> check_key(const Table& table, const LogStoreOptions& options);
   /// Destroying the store without calling close() is like a crash: appends that have not been
   /// written to the log are lost.
   ~LogStore() override;
 
   [[nodiscard]] Result<Stored> read(Space space, BytesView key) const override;
+  [[nodiscard]] Result<Stored> read_outline(BytesView key) const override;
   [[nodiscard]] bool is_at_hand(Space space, BytesView key) const override;
   [[nodiscard]] bool fetch(std::vector<Wanted> wanted, Instant until,
                            std::move_only_function<void()> done) override;
@@ -53,6 +58,9 @@ class LogStore final : public Store {
   void set_progress_handler(std::function<void()> handler) override;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Visitor& visit) const override;
+  [[nodiscard]] Result<void> scan_outlines(BytesView from, BytesView to,
+                                           const Visitor& visit) const override;
+  void set_packing(const PackingRules& rules) override;
   [[nodiscard]] const PartitionTree* tree(PartitionId partition) const override;
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
                                const TreeCell& cell) override;
@@ -76,9 +84,10 @@ class LogStore final : public Store {
   [[nodiscard]] const std::string& recovery_note() const { return recovery_note_; }
 
  private:
-  LogStore(const LogStoreParts& parts, const LogStoreOptions& options);
+  LogStore(const LogStoreParts& parts, const LogStoreOptions& options, const DataKeys& keys);
 
   void begin(RecoveredLog log);
+  [[nodiscard]] Result<Stored> read(Space space, BytesView key, Detail detail) const;
   [[nodiscard]] Result<void> check_writes(std::span<const Write> writes);
   LogPosition take(std::span<const Write> writes);
   /// Starts a timer that flushes this turn's appends right after the turn, in case nobody calls
@@ -90,6 +99,7 @@ class LogStore final : public Store {
   void recycle_log();
   void update_health();
   [[nodiscard]] bool prepare_compaction();
+  [[nodiscard]] ValueUpkeep::Hooks upkeep_hooks();
   void continue_close();
 
   /// The log positions and the health of the store. The store calls the progress handler whenever
@@ -98,12 +108,16 @@ class LogStore final : public Store {
     LogPosition written;
     LogPosition synced;
     StoreState state = StoreState::healthy;
+    Encryption encryption = Encryption::off;
+    bool has_value_trouble = false;
     bool operator==(const News&) const = default;
   };
   [[nodiscard]] News news() const;
 
   LogStoreParts parts_;
   const LogStoreOptions options_;
+  ShardValues values_;
+  ValueUpkeep value_upkeep_;
   Checkpointer checkpointer_;
   ShardData data_;
   CheckpointSchedule schedule_;

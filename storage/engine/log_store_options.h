@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "storage/table/prefetch_pool.h"
 #include "storage/table/table.h"
+#include "storage/values/data_keys.h"
 
 namespace coterie {
 
@@ -39,6 +40,8 @@ struct LogStoreOptions {
   std::uint16_t shards = 1;
   /// The directory for log segments, relative to the FileSystem's root. Created if missing.
   std::string directory = "log";
+  /// The directory for large values, on the same file system. Created when it is needed.
+  std::string values_directory = "values";
   /// A random number that becomes the log's id if open() creates the log. Otherwise unused.
   std::uint64_t new_log_id = 0;
   /// True if the shard has lost all its data, so every partition must be marked as damaged. Used
@@ -74,6 +77,11 @@ struct LogStoreOptions {
   std::uint64_t delete_room_bytes = 0;
   /// Begins the message of a write that is refused for lack of room, and names the node.
   std::string refusal_prefix{};
+  std::size_t large_value_bytes = limits::large_value_bytes;
+  EncryptionOptions encryption{};
+  /// The store waits for this turn if it compacts by itself, which it does after a change of the
+  /// key.
+  CompactionTurn compaction_turn = std::make_shared<std::atomic<bool>>(false);
 
   /// Sets the sizes of the log and of the room for deletes. `disk_bytes` is this shard's share of
   /// the disk's capacity.

@@ -5,9 +5,10 @@
 namespace coterie {
 
 ShardData::ShardData(const Table& table, const Checkpointer& checkpointer, Worker& worker,
-                     std::uint32_t partitions)
+                     ShardValues& values, std::uint32_t partitions)
     : table_(table),
       checkpointer_(checkpointer),
+      values_(values),
       memory_(worker),
       active_(memory_.make_overlay()),
       trees_(partitions) {}
@@ -18,18 +19,49 @@ const OverlayEntry* ShardData::find(Space space, BytesView key) const {
   return frozen != nullptr ? frozen->find(space, key) : nullptr;
 }
 
-Result<Store::Stored> ShardData::read(Space space, BytesView key) const {
-  if (const auto* entry = find(space, key)) {
-    return Store::Stored{.value = entry->value(), .rests_on = entry->position()};
+Result<Store::Stored> ShardData::read(Space space, BytesView key, Detail detail) const {
+  buffers_.release();
+  Store::Stored out;
+  const auto* entry = find(space, key);
+  if (entry != nullptr) {
+    out = {.value = entry->value(), .rests_on = entry->position()};
+  } else {
+    auto value = table_.get(space, key);
+    if (!value) return std::unexpected(std::move(value).error());
+    out.value = *value;
   }
-  auto value = table_.get(space, key);
-  if (!value) return std::unexpected(std::move(value).error());
-  return Store::Stored{.value = *value, .rests_on = {}};
+  if (!out.value) return out;
+  const auto source = entry != nullptr ? ShardValues::Source::memory : ShardValues::Source::table;
+  auto loaded = values_.load({.space = space, .key = key}, *out.value, source, detail, buffers_);
+  if (!loaded) return std::unexpected(std::move(loaded).error());
+  out.value = loaded->value;
+  out.is_outline = loaded->is_outline;
+  return out;
 }
 
-Result<void> ShardData::scan(Space space, BytesView from, BytesView to,
-                             const Store::Visitor& visit) const {
-  return scan_merged(active_.get(), checkpointer_.frozen(), table_, space, from, to, visit);
+Result<void> ShardData::scan(Space space, BytesView from, BytesView to, const Store::Visitor& visit,
+                             Detail detail) const {
+  ShardValues::Buffers buffers;
+  Result<void> read;
+  const auto load = [&](BytesView key, BytesView stored) {
+    buffers.release();
+    auto loaded = values_.load({.space = space, .key = key}, stored, ShardValues::Source::table,
+                               detail, buffers);
+    if (loaded) return visit(key, loaded->value);
+    read = std::unexpected(std::move(loaded).error());
+    return false;
+  };
+  auto scanned =
+      scan_merged(active_.get(), checkpointer_.frozen(), table_, space, from, to, std::cref(load));
+  return scanned ? read : scanned;
+}
+
+std::uint64_t ShardData::leaf_hash_of(const Write& write) const {
+  if (!write.value) return 0;
+  ShardValues::Buffers buffers;
+  const auto loaded = values_.load({.space = write.space, .key = write.key}, *write.value,
+                                   ShardValues::Source::table, Detail::outline, buffers);
+  return loaded ? stored_leaf_hash(write.key, loaded->value) : 0;
 }
 
 void ShardData::apply(LogPosition position, const Write& write) {
@@ -46,7 +78,7 @@ void ShardData::apply(LogPosition position, const Write& write) {
 /// necessary, but misses no difference.
 void ShardData::recount(BytesView key) {
   (void)trees_.recount(key, [this](BytesView from, BytesView to, const Store::Visitor& visit) {
-    return scan(Space::records, from, to, visit);
+    return scan(Space::records, from, to, visit, Detail::outline);
   });
 }
 

@@ -6,6 +6,7 @@
 
 #include "storage/engine/checkpointer.h"
 #include "storage/engine/shard_trees.h"
+#include "storage/engine/shard_values.h"
 #include "storage/overlay/overlay.h"
 #include "storage/overlay/overlay_memory.h"
 #include "storage/store.h"
@@ -21,22 +22,26 @@ class ShardData {
   /// `checkpointer` holds the previous overlay until a checkpoint has moved it to the table.
   /// `worker` is the checkpoint thread.
   ShardData(const Table& table, const Checkpointer& checkpointer, Worker& worker,
-            std::uint32_t partitions);
+            ShardValues& values, std::uint32_t partitions);
 
   /// These functions read one key or scan a range of keys, as Store::read() and Store::scan() do.
   /// If they need the table, they begin a read transaction, which stays open until
   /// Table::end_read().
-  [[nodiscard]] Result<Store::Stored> read(Space space, BytesView key) const;
+  [[nodiscard]] Result<Store::Stored> read(Space space, BytesView key,
+                                           Detail detail = Detail::whole) const;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
-                                  const Store::Visitor& visit) const;
+                                  const Store::Visitor& visit, Detail detail = Detail::whole) const;
   /// Returns true if one of the overlays has an entry for the key, so that read() does not need the
   /// table.
   [[nodiscard]] bool is_in_memory(Space space, BytesView key) const {
     return find(space, key) != nullptr;
   }
 
-  /// Applies a write to the active overlay and to the trees. `position` is the position of its
-  /// append in the log.
+  /// Returns the leaf hash of a record that the log has in its stored form.
+  [[nodiscard]] std::uint64_t leaf_hash_of(const Write& write) const;
+
+  /// Applies a write in its stored form to the active overlay and to the trees. `position` is the
+  /// position of its append in the log.
   void apply(LogPosition position, const Write& write);
   /// Returns what a checkpoint up to `position` must store: the active overlay and the changed
   /// Merkle tree leaves. Later writes go to a new overlay.
@@ -56,6 +61,8 @@ class ShardData {
 
   const Table& table_;
   const Checkpointer& checkpointer_;
+  ShardValues& values_;
+  mutable ShardValues::Buffers buffers_;  // of the last read()
   OverlayMemory memory_;
   std::unique_ptr<Overlay> active_;
   ShardTrees trees_;

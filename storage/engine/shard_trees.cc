@@ -186,8 +186,10 @@ bool ShardTrees::wants_deepening() const {
 std::optional<Wanted> ShardTrees::next_page() {
   if (!deepening_) begin_deepening();
   if (!deepening_) return std::nullopt;
-  return Wanted{
-      .key = deepening_->next, .to = deepening_->end, .records = limits::scan_page_records};
+  return Wanted{.key = deepening_->next,
+                .to = deepening_->end,
+                .records = limits::scan_page_records,
+                .detail = Detail::outline};
 }
 
 Result<void> ShardTrees::deepen(const Scan& scan) {

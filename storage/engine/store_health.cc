@@ -87,7 +87,7 @@ bool StoreHealth::is_table_nearly_full() const {
   const auto free = table_.free_bytes();
   // An eighth of the table's capacity (used plus free bytes). Dividing before adding avoids an
   // overflow.
-  const auto whole = free / part + table_.used_bytes() / part;
+  const auto whole = free / part + (table_.used_bytes() + values_.live_bytes()) / part;
   // The store counts as full before it must refuse values of a usual size.
   const auto reserve = std::max(std::min(options_.table_reserve_bytes, whole),
                                 promised_bytes(options_.delete_room_bytes / 16));

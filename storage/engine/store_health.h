@@ -18,8 +18,9 @@ namespace coterie {
 class StoreHealth {
  public:
   /// The arguments must outlive this object.
-  StoreHealth(const LogStoreParts& parts, const ShardData& data, const LogStoreOptions& options)
-      : files_(parts.files), table_(parts.table), data_(data), options_(options) {}
+  StoreHealth(const LogStoreParts& parts, const ShardData& data, const ValueFiles& values,
+              const LogStoreOptions& options)
+      : files_(parts.files), table_(parts.table), data_(data), values_(values), options_(options) {}
 
   /// Updates state() and reason(). Call this regularly while the store is read_only. The store
   /// attempts no writes then, so only this call notices that there is free space again.
@@ -52,6 +53,7 @@ class StoreHealth {
   const FileSystem& files_;
   const Table& table_;
   const ShardData& data_;
+  const ValueFiles& values_;
   const LogStoreOptions& options_;
   StoreState state_ = StoreState::healthy;
   std::string reason_;

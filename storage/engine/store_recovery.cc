@@ -1,6 +1,7 @@
 #include "storage/engine/store_recovery.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <span>
 #include <utility>
@@ -9,18 +10,22 @@
 #include "base/codec.h"
 #include "storage/engine/damaged_partitions.h"
 #include "storage/engine/shard_trees.h"
+#include "storage/file_names.h"
 #include "storage/log/log_reader.h"
+#include "storage/values/resealer.h"
 
 namespace coterie {
 
 namespace {
 
 constexpr BytesView identity_key = "store/log";
-constexpr std::uint16_t identity_format = 1;
+/// The store gets format 2 with its first value that is not plain.
+constexpr std::uint16_t identity_format = 2;
 
 /// Stored in the table to identify its shard's data: the id of the log, the shard's index, and the
 /// partition and shard counts with which the data was written.
 struct Identity {
+  std::uint16_t format = 1;
   std::uint64_t log_id = 0;
   std::uint32_t partitions = 0;
   std::uint16_t shard = 0;
@@ -29,7 +34,7 @@ struct Identity {
   [[nodiscard]] Bytes encode() const {
     Bytes bytes;
     ByteWriter writer(bytes);
-    writer.u16(identity_format);
+    writer.u16(format);
     writer.u64(log_id);
     writer.u32(partitions);
     writer.u16(shard);
@@ -46,13 +51,22 @@ struct Identity {
                       std::to_string(format) + "; this version knows " +
                       std::to_string(identity_format) + "); use that version or a later one");
     }
-    Identity identity{.log_id = reader.u64(),
+    Identity identity{.format = format,
+                      .log_id = reader.u64(),
                       .partitions = reader.u32(),
                       .shard = reader.u16(),
                       .shards = reader.u16()};
     if (!reader.finished())
       return fail(ErrorCode::corrupt, "the description of the log in the LMDB table is malformed");
     return identity;
+  }
+
+  /// Returns the entry that raises the format, or nullopt if it is the newest.
+  [[nodiscard]] std::optional<ValueFiles::Note> raised() const {
+    if (format == identity_format) return std::nullopt;
+    Identity newest = *this;
+    newest.format = identity_format;
+    return ValueFiles::Note{Bytes(identity_key), newest.encode()};
   }
 };
 
@@ -66,20 +80,6 @@ Result<void> check_identity(const Identity& identity, const LogStoreOptions& opt
                   " partitions, not to shard " + std::to_string(options.shard.value) + " of " +
                   std::to_string(options.shards) + " with " + std::to_string(options.partitions) +
                   "; both numbers cannot change after the data directory was made");
-}
-
-/// Makes a directory and its parents, durably.
-Result<void> make_directories(FileSystem& files, const std::string& path) {
-  std::string parent;
-  for (std::size_t from = 0; from <= path.size();) {
-    const auto end = std::min(path.find('/', from), path.size());
-    const auto directory = path.substr(0, end);
-    if (auto done = files.make_directory(directory); !done) return done;
-    if (auto done = files.sync_directory(parent); !done) return done;
-    parent = directory;
-    from = end + 1;
-  }
-  return {};
 }
 
 /// Returns all partitions of the shard.
@@ -125,7 +125,8 @@ Result<std::unique_ptr<LogWriter>> begin_run(const LogStoreParts& parts,
 
 /// Creates the log first, and then stores its id in the table. Because of this order, an id without
 /// a log always means that the log was lost.
-Result<RecoveredLog> create(const LogStoreParts& parts, const LogStoreOptions& options) {
+Result<RecoveredLog> create(const LogStoreParts& parts, const LogStoreOptions& options,
+                            const DataKeys& keys) {
   auto position = parts.table.position();
   if (!position) return std::unexpected(std::move(position).error());
   if (position->value != 0) return fail(ErrorCode::corrupt, "the LMDB table does not name its log");
@@ -141,30 +142,36 @@ Result<RecoveredLog> create(const LogStoreParts& parts, const LogStoreOptions& o
   const auto run = replay->end.run;
   auto writer = begin_run(parts, options, std::move(replay->end));
   if (!writer) return std::unexpected(std::move(writer).error());
-  const auto identity = Identity{.log_id = options.new_log_id,
-                                 .partitions = options.partitions,
-                                 .shard = options.shard.value,
-                                 .shards = options.shards}
-                            .encode();
+  const bool is_encrypted = !keys.by_number.empty();
+  const Identity identity{.format = is_encrypted ? identity_format : Identity{}.format,
+                          .log_id = options.new_log_id,
+                          .partitions = options.partitions,
+                          .shard = options.shard.value,
+                          .shards = options.shards};
+  const Bytes encoded = identity.encode();
+  const Bytes wrapped = is_encrypted ? keys.newest_only().wrapped(options.encryption) : "";
   const auto damaged =
       options.has_lost_all ? all_partitions(options) : std::vector<std::uint32_t>();
-  const auto keys = damage_keys(damaged, run);
-  auto entries = damage_entries(keys, "the node was started without its data");
-  entries.push_back({.space = Space::meta, .key = identity_key, .value = identity});
+  const auto marks = damage_keys(damaged, run);
+  auto entries = damage_entries(marks, "the node was started without its data");
+  if (is_encrypted) {
+    entries.push_back({.space = Space::meta, .key = DataKeys::meta_key, .value = wrapped});
+  }
+  entries.push_back({.space = Space::meta, .key = identity_key, .value = encoded});
   if (auto done = parts.table.commit(entries, LogPosition{}); !done) {
     return std::unexpected(std::move(done).error());
   }
-  return RecoveredLog{.writer = *std::move(writer), .note = {}};
+  return RecoveredLog{.writer = *std::move(writer), .note = {}, .new_format = identity.raised()};
 }
 
 /// Applies the writes of one append from the log to `data`.
 Result<void> apply(ShardData& data, LogPosition position, std::vector<Write> writes) {
   for (auto& write : writes) {
     if (write.space == Space::records) {
-      const auto old = data.read(write.space, write.key);
+      const auto old = data.read(write.space, write.key, Detail::outline);
       if (!old) return std::unexpected(old.error());
       write.old_leaf_hash = stored_leaf_hash(write.key, old->value);
-      write.new_leaf_hash = stored_leaf_hash(write.key, write.value);
+      write.new_leaf_hash = data.leaf_hash_of(write);
       write.replaces_damaged = old->value.has_value() && write.old_leaf_hash == 0;
     }
     data.apply(position, write);
@@ -213,25 +220,51 @@ Result<RecoveredLog> recover(const LogStoreParts& parts, const LogStoreOptions& 
     if (!note) return std::unexpected(std::move(note).error());
     log.note = *std::move(note);
   }
+  const auto resealing = parts.table.get(Space::meta, Resealer::meta_key);
+  if (!resealing) return std::unexpected(resealing.error());
+  for (auto* segments : {&replayed->end.live, &replayed->end.spares}) {
+    for (LogSegment& segment : *segments) segment.is_outdated = resealing->has_value();
+  }
   auto writer = begin_run(parts, options, std::move(replayed->end));
   if (!writer) return std::unexpected(std::move(writer).error());
   log.writer = *std::move(writer);
   return log;
 }
 
+/// Stores new keys, and notes that all values must be encrypted with them.
+Result<void> change_keys(Table& table, const LogStoreOptions& options, const DataKeys& keys,
+                         Identity& identity) {
+  identity.format = identity_format;
+  const Bytes wrapped = keys.wrapped(options.encryption);
+  const Bytes encoded = identity.encode();
+  const auto progress = Resealer::beginning();
+  const std::array<Table::Entry, 3> entries = {
+      {{.space = Space::meta, .key = DataKeys::meta_key, .value = wrapped},
+       {.space = Space::meta, .key = identity_key, .value = encoded},
+       {.space = Space::meta, .key = progress.key, .value = progress.value}}};
+  return table.commit(entries, std::nullopt);
+}
+
 }  // namespace
 
 Result<RecoveredLog> recover_log(const LogStoreParts& parts, const LogStoreOptions& options,
-                                 ShardData& data) {
+                                 const UnlockedKeys& keys, ShardData& data) {
   const auto known = parts.table.get(Space::meta, identity_key);
   if (!known) return std::unexpected(known.error());
-  if (!*known) return create(parts, options);
-  const auto identity = Identity::decode(**known);
+  if (!*known) return create(parts, options, keys.keys);
+  auto identity = Identity::decode(**known);
   if (!identity) return std::unexpected(identity.error());
   if (auto same = check_identity(*identity, options); !same) {
     return std::unexpected(std::move(same).error());
   }
-  return recover(parts, options, identity->log_id, data);
+  if (keys.has_changed) {
+    if (auto done = change_keys(parts.table, options, keys.keys, *identity); !done) {
+      return std::unexpected(std::move(done).error());
+    }
+  }
+  auto log = recover(parts, options, identity->log_id, data);
+  if (log) log->new_format = identity->raised();
+  return log;
 }
 
 }  // namespace coterie

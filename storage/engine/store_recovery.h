@@ -15,12 +15,16 @@ struct RecoveredLog {
   std::unique_ptr<LogWriter> writer;
   /// The problems that were found, for the node's log. Empty if there were none.
   std::string note;
+  /// See ValueFiles::open().
+  std::optional<ValueFiles::Note> new_format = {};
 };
 
 /// Opens or creates the table's log and prepares it for new writes. Loads the Merkle trees, replays
 /// into `data` the writes that the table lacks, and records in the table which partitions are
-/// damaged. This call blocks. Errors: those of LogStore::open().
+/// damaged. Stores the keys if they have changed. This call blocks. Errors: those of
+/// LogStore::open().
 [[nodiscard]] Result<RecoveredLog> recover_log(const LogStoreParts& parts,
-                                               const LogStoreOptions& options, ShardData& data);
+                                               const LogStoreOptions& options,
+                                               const UnlockedKeys& keys, ShardData& data);
 
 }  // namespace coterie

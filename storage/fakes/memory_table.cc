@@ -73,6 +73,16 @@ Result<void> MemoryTable::scan(Space space, BytesView from, BytesView to,
   return {};
 }
 
+Result<void> MemoryTable::look_up_apart(std::span<const Entry> entries,
+                                        const OnFound& found) const {
+  const std::scoped_lock lock(mutex_);
+  for (const Entry& entry : entries) {
+    const auto& map = maps_[index_of(entry.space)];
+    if (const auto place = map.find(entry.key); place != map.end()) found(entry, place->second);
+  }
+  return {};
+}
+
 std::uint64_t MemoryTable::used_bytes() const {
   const std::scoped_lock lock(mutex_);
   return used_bytes_;

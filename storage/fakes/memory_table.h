@@ -26,7 +26,13 @@ class MemoryTable final : public Table {
   [[nodiscard]] Result<std::optional<BytesView>> get(Space space, BytesView key) const override;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit) const override;
-  bool touch(Wanted& /*wanted*/) const override { return false; }
+  [[nodiscard]] Result<void> scan_apart(Space space, BytesView from, BytesView to,
+                                        const Store::Visitor& visit) const override {
+    return scan(space, from, to, visit);
+  }
+  [[nodiscard]] Result<void> look_up_apart(std::span<const Entry> entries,
+                                           const OnFound& found) const override;
+  bool touch(Wanted& /*wanted*/, const OnTouched& /*on_touched*/) const override { return false; }
   void end_read() override {}
   [[nodiscard]] std::uint64_t used_bytes() const override;
   [[nodiscard]] std::uint64_t free_bytes() const override;

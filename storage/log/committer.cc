@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <iterator>
 #include <utility>
 
 namespace coterie {
@@ -59,8 +60,8 @@ Committer::~Committer() {
   if (sync_timer_) timers_.cancel(*sync_timer_);
 }
 
-LogPosition Committer::add(std::span<const Write> writes) {
-  const auto position = batches_.add(writes);
+LogPosition Committer::add(std::span<const Write> writes, bool has_packed) {
+  const auto position = batches_.add(writes, has_packed);
   start_sync_timer();
   if (batches_.is_full()) flush();
   return position;
@@ -112,6 +113,12 @@ void Committer::write_here() {
 void Committer::note_written(LogBatch& batch) {
   written_.value = batch.first.value + batch.appends - 1;
   batches_.reuse(std::move(batch.bytes));
+  std::ranges::move(batch.large, std::back_inserter(large_));
+}
+
+std::vector<LoggedValue> Committer::large_values() const {
+  if (!segments_.may_give_segments()) return {};
+  return {large_.begin(), large_.end()};
 }
 
 /// Starts a timer that syncs the log every `interval_sync`, even if nobody asks for a sync. Once
@@ -144,6 +151,7 @@ void Committer::note_sync() {
 }
 
 void Committer::recycle(LogPosition position) {
+  while (!large_.empty() && large_.front().position <= position) large_.pop_front();
   const bool is_at_rest = position == last();
   if (is_at_rest) batches_.free_buffer();
   segments_.recycle(position, is_at_rest ? LogWriter::spares_at_rest : LogWriter::spares_most);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "base/env/clock.h"
 #include "base/env/timers.h"
@@ -51,8 +52,9 @@ class Committer {
   Committer& operator=(const Committer&) = delete;
 
   /// Adds `writes` to the current log batch as one atomic group (an append), and returns the
-  /// append's log position. A batch that is full may be written at once.
-  LogPosition add(std::span<const Write> writes);
+  /// append's log position. A batch that is full may be written at once. For `has_packed`, see
+  /// LogBatches::add().
+  LogPosition add(std::span<const Write> writes, bool has_packed);
   /// Makes the next flush() begin a sync of everything added so far.
   void request_sync();
   /// Writes the pending batches, and starts a sync if request_sync() was called. If another sync is
@@ -62,6 +64,9 @@ class Committer {
   /// Frees the log segments that have no appends after `position`. Call this once everything up to
   /// `position` has been checkpointed.
   void recycle(LogPosition position);
+  /// Returns the places of the large values that are written but not checkpointed. Returns none if
+  /// the log cannot do without their segments.
+  [[nodiscard]] std::vector<LoggedValue> large_values() const;
 
   [[nodiscard]] LogPosition last() const { return batches_.last(); }
   [[nodiscard]] LogPosition written() const { return written_; }
@@ -102,6 +107,7 @@ class Committer {
   const Options options_;
   const std::function<void()> on_progress_;
   LogBatches batches_;
+  std::deque<LoggedValue> large_;
   SlowWrites slow_writes_;
   SegmentUpkeep segments_;
   LogPosition written_;

@@ -16,10 +16,18 @@ const LogBatch& LogBatches::open() {
   return batch;
 }
 
-LogPosition LogBatches::add(std::span<const Write> writes) {
+LogPosition LogBatches::add(std::span<const Write> writes, bool has_packed) {
   if (batches_.empty() || is_full()) open();
   auto& batch = batches_.back();
-  log_format::write_append(batch.bytes, writes);
+  batch.has_packed = batch.has_packed || has_packed;
+  log_format::write_append(batch.bytes, writes, [&](const Write& write, std::size_t offset) {
+    if (write.value->size() < options_.large_bytes) return;
+    batch.large.push_back({.position = {last_.value + 1},
+                           .space = write.space,
+                           .key = write.key,
+                           .offset = offset,
+                           .size = write.value->size()});
+  });
   for (const auto& write : writes) {
     // Each batch of the log lists the partitions that would be damaged if the batch were lost.
     // Hints do not count, because they concern other nodes' copies.

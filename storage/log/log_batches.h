@@ -21,14 +21,16 @@ class LogBatches {
     std::size_t bytes = 0;
     /// The number of partitions in the cluster.
     std::uint32_t partitions = 0;
+    /// A batch notes where its values of this size or more lie.
+    std::size_t large_bytes = SIZE_MAX;
   };
   /// `last` is the position of the log's last append.
   LogBatches(const Options& options, LogPosition last)
       : options_(options), last_(last), noted_(last) {}
 
   /// Adds `writes` as one append, and returns the append's log position. Starts a new batch if the
-  /// newest one is full.
-  LogPosition add(std::span<const Write> writes);
+  /// newest one is full. `has_packed` says whether any value is compressed or encrypted.
+  LogPosition add(std::span<const Write> writes, bool has_packed);
   /// Starts a new, empty batch. Later appends may go into it, but it can also be written empty.
   const LogBatch& open();
   /// Removes the newest batch, which must have no appends.

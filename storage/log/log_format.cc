@@ -120,14 +120,17 @@ std::optional<std::vector<std::uint32_t>> read_partitions(BytesView bytes, const
   return partitions;
 }
 
-void write_append(Bytes& payload, std::span<const Write> writes) {
+void write_append(Bytes& payload, std::span<const Write> writes,
+                  const std::function<void(const Write&, std::size_t offset)>& on_value) {
   ByteWriter writer(payload);
   writer.varint(writes.size());
   for (const auto& write : writes) {
     const auto space = static_cast<std::uint8_t>(write.space);
     writer.u8(write.value ? space : static_cast<std::uint8_t>(space | erase_bit));
     writer.sized(write.key);
-    if (write.value) writer.sized(*write.value);
+    if (!write.value) continue;
+    writer.sized(*write.value);
+    if (on_value) on_value(write, payload.size() - write.value->size());
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -18,12 +19,14 @@ namespace coterie::log_format {
 
 inline constexpr std::uint32_t magic = 0x474c5443;  // The first four bytes of every batch: "CTLG".
 inline constexpr BytesView magic_bytes = "CTLG";
-inline constexpr std::uint16_t version = 1;
+/// The newest format. Only a batch with packed values has it, so that older builds refuse these.
+inline constexpr std::uint16_t version = 2;
+inline constexpr std::uint16_t plain_version = 1;
 inline constexpr std::size_t header_bytes = 96;
 inline constexpr std::size_t alignment = 8;
 
 struct Header {
-  std::uint16_t version = log_format::version;
+  std::uint16_t version = plain_version;
   /// True for the first batch that a run of the process writes. If the run found the log damaged,
   /// positions may skip ahead between the previous batch and this one.
   bool is_opening = false;
@@ -72,8 +75,10 @@ void finish_batch(Bytes& batch, Header& header, std::span<const std::uint32_t> p
 /// Returns the payload of the batch at the beginning of `bytes`, or nullopt if it is damaged.
 [[nodiscard]] std::optional<BytesView> read_payload(BytesView bytes, const Header& header);
 
-/// Encodes a group of writes (an "append") at the end of a batch's payload.
-void write_append(Bytes& payload, std::span<const Write> writes);
+/// Encodes a group of writes (an "append") at the end of a batch's payload. Calls `on_value`, if it
+/// is set, with each write that has a value, and with the offset of that value in `payload`.
+void write_append(Bytes& payload, std::span<const Write> writes,
+                  const std::function<void(const Write&, std::size_t offset)>& on_value = {});
 /// Removes the next group of writes (an "append") from the front of `payload` and returns the
 /// writes. Their Merkle leaf hashes are not set. Errors: corrupt.
 [[nodiscard]] Result<std::vector<Write>> read_append(BytesView& payload);

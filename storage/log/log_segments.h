@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/env/file.h"
+#include "storage/file_names.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -22,11 +23,17 @@ struct LogSegment {
   /// The number of bytes at the end of the segment that have never been written. The first write to
   /// them also updates file system metadata, which makes its sync slower.
   std::uint64_t unfilled_bytes = 0;
+  /// True if the segment may hold values that are plain or have an old key. It is not reused.
+  bool is_outdated = false;
 };
 
 /// Returns the file name of a log segment, such as "segment-00000007".
-[[nodiscard]] std::string segment_name(std::uint64_t number);
+[[nodiscard]] inline std::string segment_name(std::uint64_t number) {
+  return numbered_name("segment-", number);
+}
 /// Parses the number from a segment's file name. Returns 0 if `name` is not such a name.
-[[nodiscard]] std::uint64_t segment_number(const std::string& name);
+[[nodiscard]] inline std::uint64_t segment_number(const std::string& name) {
+  return number_in_name("segment-", name);
+}
 
 }  // namespace coterie

@@ -116,14 +116,16 @@ Result<void> LogWriter::write(LogBatch& batch) {
 
 Result<void> LogWriter::write_at_end(LogBatch& batch, bool is_opening) {
   synced_ = std::max(synced_, batch.synced);
-  log_format::Header header{.is_opening = is_opening,
-                            .has_other_spaces = batch.has_other_spaces,
-                            .log_id = log_id_,
-                            .run = run_,
-                            .first = batch.first,
-                            .appends = batch.appends,
-                            .synced = synced_,
-                            .previous = previous_};
+  log_format::Header header{
+      .version = batch.has_packed ? log_format::version : log_format::plain_version,
+      .is_opening = is_opening,
+      .has_other_spaces = batch.has_other_spaces,
+      .log_id = log_id_,
+      .run = run_,
+      .first = batch.first,
+      .appends = batch.appends,
+      .synced = synced_,
+      .previous = previous_};
   check(batch.first.value == written().value + 1, "batches are written in order");
   const std::size_t unfinished = batch.bytes.size();
   log_format::finish_batch(batch.bytes, header, batch.partitions);
@@ -146,10 +148,22 @@ Result<void> LogWriter::write_at_end(LogBatch& batch, bool is_opening) {
     return fail(is_full ? ErrorCode::read_only : ErrorCode::io,
                 "writing " + current_.name + ": " + done.error().message);
   }
+  place_large_values(batch);
   offset_ = end;
+  if (offset_ >= current_.size_bytes / 16) takes_large_values_ = large_bytes_ >= offset_ / 4;
   written_ = header.last();
   previous_ = header.checksum;
   return {};
+}
+
+/// Completes the places of a batch that has just been written at `offset_`.
+void LogWriter::place_large_values(LogBatch& batch) {
+  for (LoggedValue& value : batch.large) {
+    value.offset += offset_;
+    value.segment = options_.directory + "/" + current_.name;
+    value.segment_bytes = current_.size_bytes;
+    large_bytes_ += value.size;
+  }
 }
 
 Result<LogPosition> LogWriter::sync() {
@@ -180,6 +194,7 @@ Result<void> LogWriter::rotate(std::uint64_t room_bytes) {
   current_.unfilled_bytes = 0;
   full_.push_back(std::exchange(current_, std::move(*next)));
   offset_ = 0;
+  large_bytes_ = 0;
   return {};
 }
 
@@ -213,13 +228,28 @@ Result<LogSegment> LogWriter::create_segment(std::uint64_t size_bytes) {
   return segment;
 }
 
+/// A segment with a second name has become a value file, so it must not be overwritten.
+bool LogWriter::is_reusable(const LogSegment& segment) const {
+  if (segment.size_bytes != options_.segment_bytes || segment.is_outdated) return false;
+#ifdef COTERIE_PLANT_REUSED_VALUES  // a bug planted on purpose, which a test must find
+  return true;
+#endif
+  return segment.file->names().value_or(0) == 1;
+}
+
 /// Recycles full segments whose data has all been checkpointed, but keeps at least `kept` full
 /// segments.
 Result<void> LogWriter::recycle_full(std::size_t kept) {
   while (full_.size() > kept && full_.front().last <= table_) {
+    const bool is_reused = is_reusable(full_.front());
+    // If the only later segment lost its first batch in a power loss, the log would seem to end
+    // before the table.
+    if (!is_reused && full_.size() == 1) {
+      if (auto synced = sync(); !synced) return std::unexpected(std::move(synced).error());
+    }
     auto segment = std::move(full_.front());
     full_.pop_front();
-    if (segment.size_bytes == options_.segment_bytes) {
+    if (is_reused) {
       // Prefer this segment to spares that were never used, because overwriting a file's blocks is
       // faster than writing them for the first time.
       spares_.push_front(std::move(segment));
@@ -233,6 +263,7 @@ Result<void> LogWriter::recycle_full(std::size_t kept) {
 Result<void> LogWriter::recycle(LogPosition position, std::size_t most) {
   table_ = std::max(table_, position);
   if (auto done = recycle_full(has_begun_ ? 0 : 1); !done) return done;
+  if (takes_large_values_) most = std::max(most, spares_for_values);
   while (spares_.size() > most) {
     auto segment = std::move(spares_.back());
     spares_.pop_back();
@@ -246,13 +277,12 @@ Result<void> LogWriter::remove(LogSegment& segment) {
   return files_.remove(options_.directory + "/" + segment.name);
 }
 
-/// Removes spare segments that exceed the limit spares_most or do not have the configured size.
-/// These can be left over from a crash during segment creation, a changed setting, or an oversized
-/// batch.
+/// Removes spare segments that exceed the limit spares_most or cannot be reused. A wrong size can
+/// be left over from a crash during segment creation, a changed setting, or an oversized batch.
 Result<void> LogWriter::drop_odd_spares() {
   std::deque<LogSegment> kept;
   for (auto& spare : spares_) {
-    if (spare.size_bytes == options_.segment_bytes && kept.size() < spares_most) {
+    if (is_reusable(spare) && kept.size() < spares_most) {
       kept.push_back(std::move(spare));
       continue;
     }
@@ -273,7 +303,17 @@ Result<void> LogWriter::replenish() {
     if (!created) return std::unexpected(std::move(created).error());
     spares_.push_back(std::move(*created));
   }
+  while (wants_spare_for_values()) {
+    auto created = create_segment(options_.segment_bytes);
+    if (!created) break;
+    spares_.push_back(std::move(*created));
+  }
   return {};
+}
+
+bool LogWriter::wants_spare_for_values() const {
+  return takes_large_values_ && spares_.size() < spares_for_values &&
+         files_.free_bytes().value_or(0) >= 4 * options_.segment_bytes;
 }
 
 Result<void> LogWriter::fill(std::size_t bytes) {
@@ -294,7 +334,11 @@ Result<void> LogWriter::fill(std::size_t bytes) {
 
 SegmentState LogWriter::state() const {
   SegmentState state{.is_low = spares_.size() < reserve_segments,
-                     .has_unfilled = std::ranges::any_of(spares_, &LogSegment::unfilled_bytes),
+                     .wants_spare = spares_.size() < reserve_segments || wants_spare_for_values(),
+                     .may_give_segments = spares_.size() >= spares_for_values - 1,
+                     // Zeros in a segment that is used only once would double the bytes written.
+                     .has_unfilled = !takes_large_values_ &&
+                                     std::ranges::any_of(spares_, &LogSegment::unfilled_bytes),
                      .log_bytes = current_.size_bytes};
   for (const auto& segment : full_) state.log_bytes += segment.size_bytes;
   for (const auto& segment : spares_) state.log_bytes += segment.size_bytes;

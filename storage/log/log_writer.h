@@ -11,6 +11,7 @@
 #include "base/env/file.h"
 #include "base/error.h"
 #include "storage/log/log_segments.h"
+#include "storage/logged_value.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -25,6 +26,8 @@ struct LogBatch {
   // Partitions that the appends change, in any order, with duplicates.
   std::vector<std::uint32_t> partitions;
   bool has_other_spaces = false;
+  bool has_packed = false;
+  std::vector<LoggedValue> large;
 };
 
 /// The end of a log, as found when the log was read at startup. A LogWriter appends from there.
@@ -43,6 +46,9 @@ struct SegmentState {
   /// True if fewer than LogWriter::reserve_segments spare segments are left. Callers should then
   /// write nothing but erasures.
   bool is_low = false;
+  bool wants_spare = false;  // the log should make another spare segment
+  /// True if the log has enough spares to go on without its current segments, even on a full disk.
+  bool may_give_segments = false;
   bool has_unfilled = false;  // a spare segment has bytes that were never written
   std::uint64_t log_bytes = 0;
 };
@@ -65,6 +71,9 @@ class LogWriter {
   /// all logged writes are in the table, the lower limit spares_at_rest applies.
   static constexpr std::size_t spares_most = 4;
   static constexpr std::size_t spares_at_rest = 2;
+  /// The number of spares while the log takes mostly large values, so that its segments become
+  /// value files. On a full disk, deletes need two segments that can take turns.
+  static constexpr std::size_t spares_for_values = 3;
 
   LogWriter(FileSystem& files, Options options, LogEnd end);
 
@@ -90,9 +99,9 @@ class LogWriter {
   /// Returns the position of the last append that was written. The loop and the commit thread may
   /// call this.
   [[nodiscard]] LogPosition written() const { return written_; }
-  /// Turns segments into spares if they hold no appends after `position`. Keeps at most `most`
-  /// spares and removes the rest. All appends up to and including `position` must already be in the
-  /// table. Errors: io.
+  /// Turns segments into spares if they hold no appends after `position`, unless they have become
+  /// value files. Keeps at most `most` spares and removes the rest. All appends up to and including
+  /// `position` must already be in the table. Errors: io.
   [[nodiscard]] Result<void> recycle(LogPosition position, std::size_t most = spares_most);
   /// Makes new spare segments until there are reserve_segments of them. Errors: read_only, io.
   [[nodiscard]] Result<void> replenish();
@@ -110,6 +119,9 @@ class LogWriter {
   [[nodiscard]] std::uint64_t room_for(const LogBatch& batch) const;
   [[nodiscard]] Result<void> write_at_end(LogBatch& batch, bool is_opening);
   [[nodiscard]] Result<LogSegment> take_first_segment();
+  void place_large_values(LogBatch& batch);
+  [[nodiscard]] bool is_reusable(const LogSegment& segment) const;
+  [[nodiscard]] bool wants_spare_for_values() const;
   [[nodiscard]] Result<void> recycle_full(std::size_t kept);
   [[nodiscard]] Result<void> remove(LogSegment& segment);
   [[nodiscard]] Result<void> drop_odd_spares();
@@ -126,6 +138,8 @@ class LogWriter {
   LogPosition synced_;
   std::uint64_t previous_;
   std::uint64_t offset_ = 0;
+  std::uint64_t large_bytes_ = 0;  // of the large values in the current segment
+  std::atomic<bool> takes_large_values_ = false;
   bool has_begun_ = false;
   LogPosition table_;
   // Only the commit thread may use the fields below, except that the event loop may read current_

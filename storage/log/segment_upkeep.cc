@@ -54,7 +54,7 @@ void SegmentUpkeep::recycle(LogPosition position, std::size_t spares_most) {
 }
 
 void SegmentUpkeep::replenish() {
-  if (state_.is_low && !is_recycling_ && !retry_timer_) recycle({}, LogWriter::spares_most);
+  if (state_.wants_spare && !is_recycling_ && !retry_timer_) recycle({}, LogWriter::spares_most);
 }
 
 void SegmentUpkeep::submit(const std::shared_ptr<Job>& job) {
@@ -75,7 +75,7 @@ void SegmentUpkeep::finish(const Job& job) {
 /// Fills new spare segments with zeros, in small chunks, so that log syncs are only delayed
 /// briefly.
 void SegmentUpkeep::fill_later() {
-  if (fill_timer_) return;
+  if (fill_timer_ || !*alive_) return;
   fill_timer_ = timers_.start(options_.fill_pause, [this]() {
     fill_timer_.reset();
     auto job = std::make_shared<Job>();

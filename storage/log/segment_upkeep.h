@@ -47,7 +47,10 @@ class SegmentUpkeep {
 
   /// Updates the cached state of the segments. Call this when the commit thread finishes a job that
   /// another class submitted, such as a log write.
-  void learn(const SegmentState& state) { state_ = state; }
+  void learn(const SegmentState& state) {
+    state_ = state;
+    if (state_.has_unfilled) fill_later();
+  }
   /// Records that a write to the log failed because the disk is full, and starts the retry timer.
   /// Do not retry the write while waits_for_room() is true.
   void on_no_room(const Error& why);
@@ -61,6 +64,7 @@ class SegmentUpkeep {
   /// Returns the disk's error while the disk is too full for a new segment or a log write.
   /// Otherwise returns nullopt.
   [[nodiscard]] const std::optional<Error>& full() const { return full_; }
+  [[nodiscard]] bool may_give_segments() const { return state_.may_give_segments; }
   [[nodiscard]] std::uint64_t log_bytes() const { return state_.log_bytes; }
 
  private:

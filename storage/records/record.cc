@@ -183,6 +183,16 @@ bool read_content(ByteReader& reader, Sibling& sibling) {
   return reader.ok() && flags_of(sibling) == flags;
 }
 
+bool read_record(BytesView body, Record& record) {
+  ByteReader reader(body);
+  ByteReader version(reader.sized());
+  bool ok = reader.ok() && read_context(version, record) &&
+            read_dots(version, reader.left(), record) && read_fields(version, record) &&
+            version.finished();
+  for (Sibling& sibling : record.siblings) ok = ok && read_content(reader, sibling);
+  return ok && reader.finished();
+}
+
 /// Validates a stored record, and returns its body: the bytes after the record's kind and before
 /// its checksum.
 Result<BytesView> open(BytesView key, BytesView bytes) {
@@ -247,18 +257,22 @@ Bytes encode_record(BytesView key, const Record& record) {
 [[gnu::flatten]] Result<Record> decode_record(BytesView key, BytesView bytes) {
   const Result<BytesView> rest = open(key, bytes);
   if (!rest) return std::unexpected(rest.error());
-  ByteReader reader(*rest);
-  ByteReader version(reader.sized());
   Result<Record> out;
-  Record& record = *out;
-  bool ok = reader.ok() && read_context(version, record) &&
-            read_dots(version, reader.left(), record) && read_fields(version, record) &&
-            version.finished();
-  for (Sibling& sibling : record.siblings) ok = ok && read_content(reader, sibling);
-  if (!ok || !reader.finished()) {
+  if (!read_record(*rest, *out)) {
     return fail(ErrorCode::corrupt, "the record is malformed although its checksum is right");
   }
   return out;
+}
+
+Bytes outline_of(BytesView key, BytesView bytes) {
+  ByteReader reader(bytes);
+  const bool has_siblings = reader.u8() == record_format &&
+                            reader.u8() == std::to_underlying(RecordKind::versions) &&
+                            reader.left() >= checksum_bytes;
+  Record record;
+  if (!has_siblings || !read_record(reader.raw(reader.left() - checksum_bytes), record)) return {};
+  for (Sibling& sibling : record.siblings) sibling.value = {};
+  return encode_record(key, record);
 }
 
 std::uint64_t digest(const Record& record) {

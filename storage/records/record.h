@@ -60,6 +60,11 @@ inline constexpr std::uint8_t record_format = 1;
 /// `bytes`. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<Record> decode_record(BytesView key, BytesView bytes);
 
+/// Returns the *outline* of an encoded record: the same record with empty values. It has the same
+/// digest and a valid checksum. Returns nothing for a register. Does not verify the checksum of
+/// `bytes`, so that it need not read the values.
+[[nodiscard]] Bytes outline_of(BytesView key, BytesView bytes);
+
 /// What a stored record contains. The enum's values are stored on disk, so do not change them.
 enum class RecordKind : std::uint8_t {
   versions = 0,  ///< siblings and their context, as in Record

@@ -8,6 +8,29 @@
 #include "storage/table/lmdb_calls.h"
 
 namespace coterie {
+namespace {
+
+/// Returns 0, or an error code of LMDB.
+int scan_database(MDB_txn* transaction, MDB_dbi database, BytesView from, BytesView to,
+                  const Store::Visitor& visit) {
+  MDB_cursor* opened = nullptr;
+  if (const int code = mdb_cursor_open(transaction, database, &opened); code != 0) return code;
+  const lmdb::Cursor cursor(opened);
+  auto key = lmdb::borrow(from);
+  MDB_val data{};
+  const auto move = [&](MDB_cursor_op where) {
+    return lmdb::guarded([&] { return mdb_cursor_get(cursor.get(), &key, &data, where); });
+  };
+  int code = move(from.empty() ? MDB_FIRST : MDB_SET_RANGE);
+  while (code == 0) {
+    if (!to.empty() && lmdb::view(key) >= to) return 0;
+    if (!visit(lmdb::view(key), lmdb::view(data))) return 0;
+    code = move(MDB_NEXT);
+  }
+  return code == MDB_NOTFOUND ? 0 : code;
+}
+
+}  // namespace
 
 LmdbTable::~LmdbTable() {
   drop_reader();
@@ -227,7 +250,7 @@ std::unexpected<Error> LmdbTable::refuse_read(int code, const char* doing) const
   return lmdb::refuse(code, std::string(doing) + " in " + options_.directory + why);
 }
 
-bool LmdbTable::touch(Wanted& wanted) const {
+bool LmdbTable::touch(Wanted& wanted, const OnTouched& on_touched) const {
   const auto file = current_file();
   auto transaction = lmdb::begin(file->environment(), MDB_RDONLY);
   if (!transaction) return false;
@@ -248,8 +271,10 @@ bool LmdbTable::touch(Wanted& wanted) const {
       return true;
     }
     lmdb::touch_pages(lmdb::view(data));
-    wanted.bytes -= std::min(data.mv_size, wanted.bytes);
-    part -= std::min(data.mv_size, part);
+    const std::size_t bytes =
+        data.mv_size + (on_touched ? on_touched(wanted, lmdb::view(key), lmdb::view(data)) : 0);
+    wanted.bytes -= std::min(bytes, wanted.bytes);
+    part -= std::min(bytes, part);
     if (!is_range || --wanted.records == 0 || wanted.bytes == 0) return false;
     is_there = move(MDB_NEXT);
   }
@@ -284,22 +309,37 @@ Result<void> LmdbTable::scan(Space space, BytesView from, BytesView to,
                              const Store::Visitor& visit) const {
   auto transaction = reader();
   if (!transaction) return std::unexpected(std::move(transaction).error());
-  auto cursor = lmdb::open_cursor(*transaction, read_file_->database(space));
-  if (!cursor) return std::unexpected(std::move(cursor).error());
-  auto key = lmdb::borrow(from);
-  MDB_val data{};
-  const auto move = [&](MDB_cursor_op where) {
-    return lmdb::guarded([&] { return mdb_cursor_get(cursor->get(), &key, &data, where); });
-  };
-  int code = move(from.empty() ? MDB_FIRST : MDB_SET_RANGE);
-  while (code == 0) {
-    if (!to.empty() && lmdb::view(key) >= to) return {};
-    if (!visit(lmdb::view(key), lmdb::view(data))) return {};
-    code = move(MDB_NEXT);
+  const int code = scan_database(*transaction, read_file_->database(space), from, to, visit);
+  if (code != 0) return refuse_read(code, "cannot scan the LMDB table");
+  return {};
+}
+
+Result<void> LmdbTable::scan_apart(Space space, BytesView from, BytesView to,
+                                   const Store::Visitor& visit) const {
+  const auto file = current_file();
+  auto transaction = lmdb::begin(file->environment(), MDB_RDONLY);
+  if (!transaction) return std::unexpected(std::move(transaction).error());
+  const int code = scan_database(transaction->get(), file->database(space), from, to, visit);
+  if (code != 0) return lmdb::refuse(code, "cannot scan the LMDB table in " + options_.directory);
+  return {};
+}
+
+Result<void> LmdbTable::look_up_apart(std::span<const Entry> entries, const OnFound& found) const {
+  const auto file = current_file();
+  auto transaction = lmdb::begin(file->environment(), MDB_RDONLY);
+  if (!transaction) return std::unexpected(std::move(transaction).error());
+  for (const Entry& entry : entries) {
+    auto key = lmdb::borrow(entry.key);
+    MDB_val data{};
+    const int code = lmdb::guarded(
+        [&] { return mdb_get(transaction->get(), file->database(entry.space), &key, &data); });
+    if (code == 0) {
+      found(entry, lmdb::view(data));
+    } else if (code != MDB_NOTFOUND) {
+      return lmdb::refuse(code, "cannot read the LMDB table in " + options_.directory);
+    }
   }
-  if (code == MDB_NOTFOUND) return {};
-  cursor->reset();
-  return refuse_read(code, "cannot scan the LMDB table");
+  return {};
 }
 
 }  // namespace coterie

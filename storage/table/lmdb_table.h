@@ -44,7 +44,11 @@ class LmdbTable final : public Table {
   [[nodiscard]] Result<std::optional<BytesView>> get(Space space, BytesView key) const override;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Store::Visitor& visit) const override;
-  [[nodiscard]] bool touch(Wanted& wanted) const override;
+  [[nodiscard]] Result<void> scan_apart(Space space, BytesView from, BytesView to,
+                                        const Store::Visitor& visit) const override;
+  [[nodiscard]] Result<void> look_up_apart(std::span<const Entry> entries,
+                                           const OnFound& found) const override;
+  [[nodiscard]] bool touch(Wanted& wanted, const OnTouched& on_touched) const override;
   void end_read() override;
   [[nodiscard]] std::uint64_t used_bytes() const override;
   [[nodiscard]] std::uint64_t free_bytes() const override { return free_bytes_for(0); }

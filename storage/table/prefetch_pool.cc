@@ -44,6 +44,7 @@ bool PrefetchPool::fetch(std::vector<Wanted> wanted, Instant until,
   job->wanted = std::move(wanted);
   job->until = until;
   job->done = std::move(done);
+  job->on_touched = on_touched_;
   job->is_range = is_range;
   (is_range ? ranges_ : singles_).push_back(std::move(job));
   begin(now);
@@ -99,7 +100,7 @@ void PrefetchPool::Job::read_part(const Table& table) {
   std::size_t part = limits::fetch_reader_bytes;
   for (std::size_t i = 0; i < limits::fetch_reader_records && part > 0 && !is_done(); ++i) {
     const std::size_t allowed = wanted[next].bytes;
-    if (table.touch(wanted[next])) return;
+    if (table.touch(wanted[next], *on_touched)) return;
     const std::size_t left = wanted[next].bytes;
     part -= std::min(allowed - left, part);
     ++next;

@@ -49,6 +49,10 @@ class PrefetchPool {
   /// `until`. See Store::fetch().
   [[nodiscard]] bool fetch(std::vector<Wanted> wanted, Instant until,
                            std::move_only_function<void()> done);
+  /// Sets what later fetches do with each value that they have read.
+  void set_on_touched(Table::OnTouched on_touched) {
+    on_touched_ = std::make_shared<const Table::OnTouched>(std::move(on_touched));
+  }
   /// Returns the total number of fetches so far.
   [[nodiscard]] std::uint64_t fetches() const { return fetches_; }
   /// Returns the number of fetches that are queued or in progress.
@@ -59,6 +63,7 @@ class PrefetchPool {
     std::vector<Wanted> wanted;
     Instant until;
     std::move_only_function<void()> done;
+    std::shared_ptr<const Table::OnTouched> on_touched;
     bool is_range = false;
     std::size_t next = 0;  // the index of the first entry of `wanted` that is not fully read
     bool has_waited = false;
@@ -83,6 +88,7 @@ class PrefetchPool {
 
   const Parts parts_;
   std::shared_ptr<std::atomic<bool>> is_over_ = std::make_shared<std::atomic<bool>>(false);
+  std::shared_ptr<const Table::OnTouched> on_touched_ = std::make_shared<Table::OnTouched>();
   std::uint64_t known_faults_;
   bool is_cold_ = false;
   Instant cold_until_;

@@ -38,10 +38,22 @@ class Table {
   [[nodiscard]] virtual Result<std::optional<BytesView>> get(Space space, BytesView key) const = 0;
   [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
                                           const Store::Visitor& visit) const = 0;
+  /// Like scan(), but any thread may call it at any time. The visitor must not call the table.
+  [[nodiscard]] virtual Result<void> scan_apart(Space space, BytesView from, BytesView to,
+                                                const Store::Visitor& visit) const = 0;
+  /// Calls `found` with the stored value of each entry whose key is in the table. Ignores the
+  /// entries' own values. The rules of scan_apart() apply.
+  using OnFound = std::function<void(const Entry& entry, BytesView stored)>;
+  [[nodiscard]] virtual Result<void> look_up_apart(std::span<const Entry> entries,
+                                                   const OnFound& found) const = 0;
+  /// Prefetches what a value refers to, and returns its size.
+  using OnTouched =
+      std::function<std::size_t(const Wanted& wanted, BytesView key, BytesView value)>;
   /// Prefetches the data that `wanted` describes into memory. If a range is too long for one read
   /// transaction, reads only part of it, sets `wanted` to the rest and returns true. Subtracts the
   /// bytes read from `wanted.bytes`. Ignores errors. Any thread may call this at any time.
-  [[nodiscard]] virtual bool touch(Wanted& wanted) const = 0;
+  /// `on_touched` may be empty.
+  [[nodiscard]] virtual bool touch(Wanted& wanted, const OnTouched& on_touched) const = 0;
   /// Ends the read transaction that get() and scan() keep open between calls. The loop calls this
   /// at the end of each turn, because an open transaction prevents the reuse of free LMDB pages and
   /// so makes the table grow.

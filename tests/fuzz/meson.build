@@ -30,6 +30,7 @@ fuzz_targets = [
   ['redis_rdb', [redis_dump]],
   ['redis_values', [redis_commands, lua, values_counted]],
   ['register', [registers]],
+  ['stored_value', [storage]],
   ['tls', [tls_files]],
   ['wire_header', [wire]],
   ['wire_message', [wire_reencode]],

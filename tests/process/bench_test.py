@@ -203,6 +203,14 @@ class SideBySide(unittest.TestCase):
             self.assertGreater(ours, 0, name)
             self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
 
+    def test_costs_measures_requests_and_compression(self):
+        rows = self.rows("costs", "--duration", "0.2", "--records", "1000", "--parts", "requests",
+                         "compression")
+        self.assertGreater(float(rows["native put, 16 in progress"][0]), 0)
+        plain, packed = (float(rows[f"JSON documents, `{method}`"][0])
+                         for method in ("none", "zstd"))
+        self.assertLess(packed, plain)
+
     def test_transactions_measures_both_systems(self):
         rows = self.rows("transactions", "--duration", "0.2", "--parts", "contention")
         for rate, fewest, most in zip(*(map(float, rows[name][:2]) for name in (

@@ -48,7 +48,7 @@ foreach name, suites : {
     'growth': ['process'],
     'daily': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
-    'backup': ['process'],
+    'backup': ['process'], 'values': ['process'],
     'redis_server': ['process', 'tsan'],
     'activity': ['process'], 'monitoring': ['process'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],

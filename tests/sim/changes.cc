@@ -84,6 +84,7 @@ Cluster::Settings Changes::draw_cluster() {
   if (seed_ >= first_with_resize) draw_resize(settings);
   settings.shards =
       random_.chance(0.5) ? std::vector<std::uint16_t>{1} : std::vector<std::uint16_t>{2, 1, 3};
+  settings.vary_values(seed_);
   settings.store.segment_bytes = std::size_t{32768} << random_.below(4);
   settings.store.overlay_records = static_cast<std::size_t>(5 + random_.below(500));
   settings.store.checkpoint_part = settings.store.overlay_records / 8 + 1;

@@ -91,6 +91,7 @@ class Simulation {
     // In some runs, nodes scrub their records all the time while there are faults.
     if (options_.seed % 4 == 1) settings.scrub = {.interval_s = 2, .bytes_a_second = 100'000};
     settings.has_cold_reads = options_.seed % 3 == 0;
+    settings.vary_values(options_.seed);
     auto& store = settings.store;
     store.segment_bytes = std::size_t{16384} << random_.below(5);
     store.batch_writes = static_cast<std::size_t>(1 + random_.below(100));

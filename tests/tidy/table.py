@@ -42,7 +42,9 @@ ARROWS = {
     "storage/log": (*SEAMS, *STORE),
     "storage/table": (*SEAMS, "base/env/posix", *STORE),
     "storage/overlay": (*SEAMS, *STORE, "storage/table"),
-    "storage/engine": (*SEAMS, *STORE, "storage/log", "storage/overlay", "storage/table"),
+    "storage/values": (*SEAMS, "base/packing", *STORE, "storage/table"),
+    "storage/engine": (*SEAMS, *STORE, "storage/log", "storage/overlay", "storage/table",
+                       "storage/values"),
     "storage/fakes": (*SEAMS, *STORE, "storage/engine", "storage/table"),
 
     # Only main.cc, which puts the program together.
@@ -54,7 +56,7 @@ ARROWS = {
     "node/admin/http": (*MACHINE, "node/accounts", "node/admin/api", "node/config"),
     "node/admin/metrics": ADMIN,
     "node/common": (*MACHINE, "ring/*", "gossip"),
-    "node/config": (*MACHINE, "ring/*", "node/transfer/anti_entropy"),
+    "node/config": (*MACHINE, "base/packing", "ring/*", "node/transfer/anti_entropy"),
     "node/control": (*CONTROL, "base/env/posix"),
     "node/control/epochs": CONTROL,
     "node/control/members": CONTROL,

@@ -44,19 +44,29 @@ class PosixFile final : public File {
   PosixFile(std::string path, FileDescriptor fd) : path_(std::move(path)), fd_(std::move(fd)) {}
 
   [[nodiscard]] Result<Bytes> read_at(std::uint64_t offset, std::size_t size) const override {
-    Bytes bytes(size, '\0');
-    std::size_t have = 0;
-    while (have < size) {
-      const ssize_t got = uninterrupted([&] {
-        return ::pread(fd_.get(), bytes.data() + have, size - have,
-                       static_cast<off_t>(offset + have));
-      });
-      if (got < 0) return refuse(errno, "read", path_);
-      if (got == 0) break;
-      have += static_cast<std::size_t>(got);
-    }
-    bytes.resize(have);
+    Bytes bytes;
+    if (auto done = read_into(offset, size, bytes); !done) return std::unexpected(done.error());
     return bytes;
+  }
+
+  [[nodiscard]] Result<void> read_into(std::uint64_t offset, std::size_t size,
+                                       Bytes& out) const override {
+    int error = 0;
+    out.clear();
+    out.resize_and_overwrite(size, [&](char* begin, std::size_t) {
+      std::size_t have = 0;
+      while (have < size) {
+        const ssize_t got = uninterrupted([&] {
+          return ::pread(fd_.get(), begin + have, size - have, static_cast<off_t>(offset + have));
+        });
+        if (got < 0) error = errno;
+        if (got <= 0) break;
+        have += static_cast<std::size_t>(got);
+      }
+      return have;
+    });
+    if (error != 0) return refuse(error, "read", path_);
+    return {};
   }
 
   [[nodiscard]] Result<void> write_at(std::uint64_t offset, BytesView bytes) override {
@@ -102,6 +112,22 @@ class PosixFile final : public File {
     struct stat status {};
     if (::fstat(fd_.get(), &status) < 0) return refuse(errno, "read the size of", path_);
     return static_cast<std::uint64_t>(status.st_size);
+  }
+
+  [[nodiscard]] Result<std::uint64_t> names() const override {
+    struct stat status {};
+    if (::fstat(fd_.get(), &status) < 0) return refuse(errno, "count the names of", path_);
+    return status.st_nlink;
+  }
+
+  [[nodiscard]] Result<void> punch(std::uint64_t offset, std::uint64_t size) override {
+    const int done = uninterrupted([&] {
+      return ::fallocate(fd_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                         static_cast<off_t>(offset), static_cast<off_t>(size));
+    });
+    if (done == 0) return {};
+    if (errno != EOPNOTSUPP && errno != ENOSYS) return refuse(errno, "free a part of", path_);
+    return fail(ErrorCode::refused, "the file system cannot free a part of '" + path_ + "'");
   }
 
  private:
@@ -228,6 +254,13 @@ Result<void> PosixFileSystem::rename(const std::string& from, const std::string&
   check_relative(to);
   if (::renameat(directory_.get(), from.c_str(), directory_.get(), to.c_str()) == 0) return {};
   return refuse(errno, "rename to '" + to + "'", root_ + "/" + from);
+}
+
+Result<void> PosixFileSystem::link(const std::string& from, const std::string& to) {
+  check_relative(from);
+  check_relative(to);
+  if (::linkat(directory_.get(), from.c_str(), directory_.get(), to.c_str(), 0) == 0) return {};
+  return refuse(errno, "give the name '" + to + "' to", root_ + "/" + from);
 }
 
 Result<void> PosixFileSystem::sync_directory(const std::string& path) {

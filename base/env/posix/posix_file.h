@@ -24,6 +24,7 @@ class PosixFileSystem final : public FileSystem {
   /// Removes a file or an empty directory.
   [[nodiscard]] Result<void> remove(const std::string& path) override;
   [[nodiscard]] Result<void> rename(const std::string& from, const std::string& to) override;
+  [[nodiscard]] Result<void> link(const std::string& from, const std::string& to) override;
   [[nodiscard]] Result<void> sync_directory(const std::string& path) override;
   [[nodiscard]] Result<std::uint64_t> free_bytes() const override;
 

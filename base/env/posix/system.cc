@@ -110,7 +110,7 @@ thread_local int broken_pipe_guards = 0;
 std::uint64_t pages_waited_for() {
   rusage usage{};
   check(::getrusage(RUSAGE_THREAD, &usage) == 0, "a thread may know what it used");
-  return static_cast<std::uint64_t>(usage.ru_majflt);
+  return static_cast<std::uint64_t>(usage.ru_majflt + usage.ru_inblock);
 }
 
 NoBrokenPipes::NoBrokenPipes() {

@@ -42,8 +42,8 @@ void make_thread_nicer(int by);
 /// Returns the resident set size of this process, or 0 if it is unknown.
 [[nodiscard]] std::uint64_t resident_bytes();
 
-/// Returns how often this thread had to wait because a page of a file was not in memory (major page
-/// faults).
+/// Returns a number that grows whenever this thread waits because a page of a file is not in
+/// memory. It counts major page faults and blocks read from a disk.
 [[nodiscard]] std::uint64_t pages_waited_for();
 
 /// Blocks SIGPIPE on this thread for the lifetime of the object, so that writing to a closed pipe

@@ -42,7 +42,9 @@ std::string key_label(const Json& entry) {
 /// Parses the "report" field of a /v1/status response into `node`.
 void read_report(const Json& report, ExaminedNode& node) {
   const std::uint64_t shards = report.at("shards").size();
-  node.data = {number(report, "disk_used_bytes"), limits::map_bytes_a_node};
+  node.large_value_bytes = report.value("large_value_bytes", std::uint64_t{0});
+  node.data = {number(report, "disk_used_bytes") - node.large_value_bytes,
+               limits::map_bytes_a_node};
   node.connections = {number(report, "connections"), shards * limits::connections_a_shard};
   node.hints = {number(report, "hints_waiting"), shards * limits::hints_a_shard};
   if (!report.contains("certificates")) return;

@@ -50,7 +50,8 @@ struct ExaminedNode {
   /// The seconds until each certificate expires, by its kind: node, authority, client_authority.
   std::map<std::string, std::int64_t> certificates_left_s{};
   Usage disk{};  ///< the use of the node's disk, including the files of other programs
-  Usage data{};
+  Usage data{};  ///< without large values, which count towards no limit
+  std::uint64_t large_value_bytes = 0;
   Usage reclaimable{};  ///< the part of the tables' files that a compaction would free
   std::uint64_t shards = 0;
   Usage memory{};

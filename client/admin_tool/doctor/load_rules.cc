@@ -210,7 +210,8 @@ void check_balance(const Examination& cluster, Diagnosis& out) {
     if (!node.work) return;
     if (node.partitions == 0) continue;
     const std::uint64_t free_bytes = node.disk.most - node.disk.used;
-    disks.push_back({&node, Usage{node.data.used, node.data.used + free_bytes}.share()});
+    const std::uint64_t used_bytes = node.data.used + node.large_value_bytes;
+    disks.push_back({&node, Usage{used_bytes, used_bytes + free_bytes}.share()});
     cpus.push_back({&node, node.work->cpu_share});
   }
   if (disks.empty()) return;

@@ -315,6 +315,23 @@ std::string node_table(const Json& status, bool use_color) {
   return table.text(use_color);
 }
 
+/// Returns a line on encryption at rest, if any node uses it.
+std::string encryption_line(const Json& status) {
+  std::map<std::string, std::string> nodes_in;
+  for (const auto& node : status.at("nodes")) {
+    const auto& report = node.at("report");
+    if (report.is_null()) continue;
+    std::string& names = nodes_in[report.value("encryption", "off")];
+    names += (names.empty() ? "" : ", ") + node_name_of(node);
+  }
+  if (!nodes_in.contains("on") && !nodes_in.contains("converting")) return {};
+  std::string out = nodes_in.contains("on") ? "; on at " + nodes_in["on"] : "";
+  if (nodes_in.contains("converting"))
+    out += "; old data is being encrypted at " + nodes_in["converting"];
+  if (nodes_in.contains("off")) out += "; off at " + nodes_in["off"];
+  return "encryption at rest:" + out.substr(1) + "\n";
+}
+
 std::string silent_doors(const Json& status) {
   std::string out;
   for (const auto& node : status.at("nodes")) {
@@ -333,8 +350,8 @@ Result<Rendered> status_view(const std::string& document, bool use_color) {
   return read_document<Json>(document, [&](const Json& status) {
     Rendered out{.is_well = status.at("verdict").at("level") == "ok"};
     out.text = headline(status, use_color) + "\n" + cluster_lines(status) +
-               background_lines(status) + contention_line(status) + tls_lines(status) + "\n" +
-               node_table(status, use_color);
+               background_lines(status) + contention_line(status) + tls_lines(status) +
+               encryption_line(status) + "\n" + node_table(status, use_color);
     const std::string silent = silent_doors(status);
     if (!silent.empty()) out.text += "\n" + silent;
     return out;

@@ -75,7 +75,7 @@ void add_resources(Json& out, const NodeStatus& status, const Totals& totals) {
   out["memory"] = {{"resident_bytes", status.resident_bytes},
                    {"anonymous_bytes", process.anonymous_bytes},
                    {"limit_bytes", process.memory_limit_bytes}};
-  out["disk"] = {{"data_bytes", totals.map_bytes + totals.log_bytes},
+  out["disk"] = {{"data_bytes", totals.data_bytes + totals.log_bytes},
                  {"free_bytes", status.disk_free_bytes},
                  {"total_bytes", status.disk_total_bytes},
                  {"read_bytes", process.disk_read_bytes},

@@ -94,7 +94,9 @@ Totals totals_of(const std::vector<ShardStatus>& shards) {
   for (const auto& shard : shards) {
     out.records += shard.store.records;
     out.log_bytes += shard.store.log_bytes;
-    out.map_bytes += shard.store.map_bytes;
+    out.data_bytes += shard.store.data_bytes() + shard.store.dead_value_bytes;
+    out.value_bytes += shard.store.value_bytes + shard.store.dead_value_bytes;
+    if (out.encryption != Encryption::converting) out.encryption = shard.store.encryption;
     out.overlay_bytes += shard.store.overlay_bytes;
     out.connections += shard.connections;
     out.operations += shard.operations;

@@ -15,7 +15,9 @@ namespace coterie::admin {
 struct Totals {
   std::uint64_t records = 0;
   std::uint64_t log_bytes = 0;
-  std::uint64_t map_bytes = 0;
+  std::uint64_t data_bytes = 0;
+  std::uint64_t value_bytes = 0;  // the part of `data_bytes` that lies in value files
+  Encryption encryption = Encryption::off;
   std::uint64_t overlay_bytes = 0;
   std::size_t connections = 0;
   std::size_t operations = 0;

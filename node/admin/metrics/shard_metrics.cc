@@ -285,6 +285,14 @@ void write_store(Page& page, const NodeStatus& status) {
          [](const S& s) { return s.store.log_bytes; });
   gauges(page, status, "store_map_bytes", "Space that the shard's LMDB database uses, in bytes.",
          [](const S& s) { return s.store.map_bytes; });
+  gauges(page, status, "store_value_bytes", "Size of the large values in value files, in bytes.",
+         [](const S& s) { return s.store.value_bytes; });
+  gauges(page, status, "store_dead_value_bytes",
+         "Space in value files that is not used and has not yet been given back, in bytes.",
+         [](const S& s) { return s.store.dead_value_bytes; });
+  gauges(page, status, "store_encryption",
+         "Encryption at rest: 0 off, 1 old data is being encrypted with the current key, 2 on.",
+         [](const S& s) { return static_cast<std::uint64_t>(s.store.encryption); });
   gauges(page, status, "store_overlay_bytes",
          "Size of the records that are in memory and the log, but not yet in LMDB, in bytes.",
          [](const S& s) { return s.store.overlay_bytes; });

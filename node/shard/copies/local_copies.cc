@@ -21,10 +21,13 @@ Result<coordinator::LocalMinted> LocalCopies::mint(const wire::ReplicaScope& sco
   const auto found = held_.find(scope, replica::Use::mint);
   if (!found) return std::unexpected(found.error());
   auto& copy = **found;
-  auto stored = store_.read(Space::records, put.key);
+  const auto request = mint_request(put, minted_keys_.sequence(put.key, copy.actor()));
+  auto stored = store_.read_outline(put.key);
+  if (stored && stored->is_outline && !replica::replaces_all(put.key, *stored->value, request)) {
+    stored = store_.read(Space::records, put.key);
+  }
   if (!stored) return std::unexpected(stored.error());
-  auto minted = replica::mint(copy, hybrid_clock_, put.key, stored->value,
-                              mint_request(put, minted_keys_.sequence(put.key, copy.actor())));
+  auto minted = replica::mint(copy, hybrid_clock_, put.key, stored->value, request);
   if (!minted) return held_.damaged(copy, put.key, minted.error());
   LogPosition position = stored->rests_on;
   if (minted->is_known) {
@@ -72,10 +75,16 @@ Result<LogPosition> LocalCopies::take(replica::PartitionCopy& copy, Generation g
   if (auto adopted = held_.adopt_generation(copy, generation); !adopted) {
     return std::unexpected(adopted.error());
   }
-  auto stored = store_.read(Space::records, key);
+  const replica::MergeOptions options{.resolver = resolver, .replaces_damaged = replaces_damaged};
+  auto stored = store_.read_outline(key);
   if (!stored) return std::unexpected(stored.error());
-  auto merged = replica::merge(copy, key, stored->value, record,
-                               {.resolver = resolver, .replaces_damaged = replaces_damaged});
+  auto merged = replica::merge(copy, key, stored->value, record, options);
+  // The old values matter only if some of them stay.
+  if (stored->is_outline && !(merged && merged->outcome == replica::MergeOutcome::take_incoming)) {
+    stored = store_.read(Space::records, key);
+    if (!stored) return std::unexpected(stored.error());
+    merged = replica::merge(copy, key, stored->value, record, options);
+  }
   if (!merged) {
     if (merged.error().code == ErrorCode::unsure) return held_.damaged(copy, key, merged.error());
     ++counters_.refused_records;
@@ -164,7 +173,8 @@ Result<CopyRead> LocalCopies::read(const wire::ReplicaRead& message) {
   if (!found) return std::unexpected(found.error());
   auto& copy = **found;
   ++counters_.reads;
-  auto stored = store_.read(Space::records, message.key);
+  auto stored = message.digest_only ? store_.read_outline(message.key)
+                                    : store_.read(Space::records, message.key);
   if (!stored) return std::unexpected(stored.error());
   const auto digest = stored->value && is_register(*stored->value)
                           ? replica::vote_on_read(copy, message.key, *stored->value)

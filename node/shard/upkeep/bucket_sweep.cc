@@ -69,7 +69,11 @@ void BucketSweep::wake_after(Duration pause) {
 
 void BucketSweep::run() {
   parts_.parked.when_at_hand(
-      {.space = space(), .key = progress_.next_key, .records = limits::batch_writes}, [this] {
+      {.space = space(),
+       .key = progress_.next_key,
+       .records = limits::batch_writes,
+       .detail = Detail::outline},
+      [this] {
         if (progress_.phase == Phase::done) return;
         if (parts_.store.backlog() >= Backlog::clients_wait) return wake_after(sweep_yield_pause);
         if (!erase_batch()) return wake_after(limits::full_retry);
@@ -98,7 +102,10 @@ bool BucketSweep::erase_batch() {
     }
     return true;
   };
-  if (!parts_.store.scan(space(), progress_.next_key, {}, visit)) return false;
+  const auto scanned = space() == Space::records
+                           ? parts_.store.scan_outlines(progress_.next_key, {}, visit)
+                           : parts_.store.scan(space(), progress_.next_key, {}, visit);
+  if (!scanned) return false;
   for (const Bytes& hint : hints) {
     if (!parts_.handoff.discard(hint)) return false;
   }

@@ -58,7 +58,7 @@ void PurgePerformer::list(NodeId owner, PartitionId partition, BytesView from,
   }
   parts_.parked.when_at_hand(
       page_of(partition, view_->epoch->partitions(), from, limits::scan_page_records,
-              limits::range_scan_bytes),
+              limits::range_scan_bytes, Detail::outline),
       [this, partition, from = Bytes(from), done = std::move(done)]() mutable {
         list_here(partition, from, std::move(done));
       });

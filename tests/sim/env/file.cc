@@ -1,6 +1,7 @@
 #include "tests/sim/env/file.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -78,6 +79,16 @@ class SimFile final : public File {
   [[nodiscard]] Result<std::uint64_t> size() const override {
     if (auto usable = check_usable(); !usable) return std::unexpected(usable.error());
     return inode_->now.size();
+  }
+
+  [[nodiscard]] Result<std::uint64_t> names() const override {
+    if (auto usable = check_usable(); !usable) return std::unexpected(usable.error());
+    return system_.names_of(inode_);
+  }
+
+  /// The bytes become zeros, but keep their space.
+  [[nodiscard]] Result<void> punch(std::uint64_t offset, std::uint64_t size) override {
+    return write_at(offset, Bytes(size, '\0'));
   }
 
  private:
@@ -179,7 +190,7 @@ Result<void> SimFileSystem::remove(const std::string& path) {
       names_, [&path](const auto& entry) { return parent_of(entry.first) == path; });
   if (has_children) return fail(ErrorCode::io, "cannot remove '" + path + "': not empty");
   note("remove", path);
-  used_bytes_ -= inode->reserved;
+  if (names_of(inode) == 1) used_bytes_ -= inode->reserved;
   change_names(path, {.add = {}, .inode = {}, .remove = path});
   return {};
 }
@@ -194,6 +205,27 @@ Result<void> SimFileSystem::rename(const std::string& from, const std::string& t
   if (const InodePtr replaced = find(to)) used_bytes_ -= replaced->reserved;
   change_names(from, {.add = to, .inode = inode, .remove = from});
   return {};
+}
+
+Result<void> SimFileSystem::link(const std::string& from, const std::string& to) {
+  const InodePtr inode = find(from);
+  if (inode == nullptr) return fail(ErrorCode::not_found, "cannot link '" + from + "'");
+  check(find(to) == nullptr && find(parent_of(to)) != nullptr, "a link has a new name");
+  note("link", from + "\n" + to);
+  change_names(to, {.add = to, .inode = inode, .remove = {}});
+  return {};
+}
+
+std::uint64_t SimFileSystem::names_of(const InodePtr& inode) const {
+  return static_cast<std::uint64_t>(std::ranges::count(names_, inode, &Names::value_type::second));
+}
+
+void SimFileSystem::count_used_bytes() {
+  used_bytes_ = 0;
+  std::set<const Inode*> seen;
+  for (const auto& [path, inode] : names_) {
+    if (seen.insert(inode.get()).second) used_bytes_ += inode->reserved;
+  }
 }
 
 void SimFileSystem::change_names(const std::string& path, NameChange change) {
@@ -342,11 +374,10 @@ void SimFileSystem::drop_later() {
   }
   if (!is_any) return;
   names_ = durable_names_;
-  used_bytes_ = 0;
   for (const auto& [directory, changes] : pending_names_) {
     for (const NameChange& change : changes) apply(names_, change);
   }
-  for (const auto& [path, inode] : names_) used_bytes_ += inode->reserved;
+  count_used_bytes();
 }
 
 /// Keeps a random part of the changes that were not synced, in whole sectors. The result becomes
@@ -390,13 +421,12 @@ void SimFileSystem::lose_power() {
     return false;
   });
   names_ = durable_names_;
-  used_bytes_ = 0;
   for (const auto& [path, inode] : names_) {
     tear(*inode);
     inode->reserved = inode->now.size();
-    used_bytes_ += inode->reserved;
     note("left", path, 0, inode->now);
   }
+  count_used_bytes();
 }
 
 std::shared_ptr<const SimFileSystem::Snapshot> SimFileSystem::snapshot() const {

@@ -31,6 +31,7 @@ class SimFileSystem final : public FileSystem {
   [[nodiscard]] Result<void> remove(const std::string& path) override;
   /// Both names must be in the same directory.
   [[nodiscard]] Result<void> rename(const std::string& from, const std::string& to) override;
+  [[nodiscard]] Result<void> link(const std::string& from, const std::string& to) override;
   [[nodiscard]] Result<void> sync_directory(const std::string& path) override;
   [[nodiscard]] Result<std::uint64_t> free_bytes() const override;
 
@@ -39,6 +40,7 @@ class SimFileSystem final : public FileSystem {
   /// passed. If the node crashes earlier, the later steps of the task never happened.
   void begin_work();
   [[nodiscard]] Duration end_work();
+  [[nodiscard]] Instant work_now() const;
   /// For a worker's sync of other data on this disk. Takes the time of one sync, and returns when
   /// it ends.
   [[nodiscard]] Instant pass_sync_time();
@@ -50,6 +52,7 @@ class SimFileSystem final : public FileSystem {
   void restore(const Snapshot& snapshot);
   /// Flips one bit of a file for good. Returns false if there is no such byte.
   bool flip_bit(const std::string& path, std::uint64_t offset, unsigned bit);
+  [[nodiscard]] bool is_linked(const std::string& path) const { return names_of(find(path)) > 1; }
   /// Returns the current files and their sizes.
   [[nodiscard]] std::map<std::string, std::uint64_t> files() const;
 
@@ -93,7 +96,8 @@ class SimFileSystem final : public FileSystem {
   void change_names(const std::string& path, NameChange change);
   [[nodiscard]] InodePtr find(const std::string& path) const;
   [[nodiscard]] Result<void> claim(Inode& inode, std::uint64_t size);
-  [[nodiscard]] Instant work_now() const;
+  [[nodiscard]] std::uint64_t names_of(const InodePtr& inode) const;
+  void count_used_bytes();
   [[nodiscard]] Instant sync_end();
   Result<void> sync(Inode& inode);
   void note(std::string_view what, const std::string& path, std::uint64_t offset = 0,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "storage/values/value_reference.h"
 
 namespace coterie::sim {
 namespace {
@@ -480,7 +481,8 @@ std::set<KeyIndex> Nemesis::only_logged(SimNode& node, ShardIndex shard) const {
 }
 
 bool Nemesis::hit_record(FaultKind kind, SimNode& node) {
-  auto& table = node.table(ShardIndex{static_cast<std::uint16_t>(draws_.below(node.shards()))});
+  const ShardIndex shard{static_cast<std::uint16_t>(draws_.below(node.shards()))};
+  auto& table = node.table(shard);
   const auto keys = table.record_keys();
   const auto place = draws_.next();
   const auto bit = draws_.next();
@@ -494,6 +496,14 @@ bool Nemesis::hit_record(FaultKind kind, SimNode& node) {
   }
   note_damage(kind == FaultKind::lost_record, std::move(hit));
   if (kind == FaultKind::flipped_record) {
+    const Bytes stored(**table.get(Space::records, key));
+    const auto large = ValueReference::decode(key, stored);
+    if (large && bit % 3 != 0) {
+      return node.disk().flip_bit(
+          std::string(SimShards::values_prefix) + std::to_string(shard.value) + "/" +
+              value_file_name(large->file),
+          large->offset + bit / 8 % large->size, static_cast<unsigned>(bit % 8));
+    }
     table.flip(key, bit);
     return true;
   }
@@ -507,8 +517,9 @@ bool Nemesis::hit_record(FaultKind kind, SimNode& node) {
 bool Nemesis::flip_log(SimNode& node) {
   constexpr std::string_view prefix = "log-";  // followed by the number of the shard
   auto files = node.disk().files();
-  std::erase_if(files, [prefix](const auto& file) {
-    return !file.first.starts_with(prefix) || file.second == 0;
+  std::erase_if(files, [&](const auto& file) {
+    // hit_record() damages the segments that are value files, because it knows whose value it hits.
+    return !file.first.starts_with(prefix) || file.second == 0 || node.disk().is_linked(file.first);
   });
   const auto place = draws_.next();
   const auto offset = draws_.next();

@@ -76,6 +76,7 @@ void Cluster::make_node(NodeIndex index) {
   node.hints = settings_.hints;
   node.shards = settings_.shards[nodes_.size() % settings_.shards.size()];
   node.store = settings_.store;
+  node.changes_keys = settings_.changes_keys;
   node.has_cold_reads = settings_.has_cold_reads;
   nodes_.push_back(std::make_unique<SimNode>(network_, story_, index, std::move(node)));
 }

@@ -44,6 +44,13 @@ class Cluster {
     bool has_registers = false;   // whether there is a linearizable bucket
     bool has_cold_reads = false;  // sometimes a read must wait for the disk
     bool encrypts_gossip = false;
+    bool changes_keys = false;  // see SimNode::Settings
+
+    /// Lets some seeds keep most values in files, and some encrypt them.
+    void vary_values(std::uint64_t seed) {
+      if (seed % 2 == 0) store.large_value_bytes = 128;
+      changes_keys = seed % 5 < 2;
+    }
   };
 
   Cluster(std::uint64_t seed, const Settings& settings);

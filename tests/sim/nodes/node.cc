@@ -105,6 +105,14 @@ Result<void> SimNode::start() {
   auto identity = open_identity(disk_, settings_.shards, random_);
   if (!identity) return std::unexpected(identity.error());
   id_ = identity->node;
+  if (settings_.changes_keys && random_.below(3) != 0) {
+    auto& [keys, fill] = settings_.store.encryption;
+    fill = [this](std::span<unsigned char> bytes) {
+      for (unsigned char& byte : bytes) byte = static_cast<unsigned char>(random_.next());
+    };
+    // The earlier keys stay in the list, because an old copy of the disk may come back.
+    fill(*keys.emplace(keys.begin()));
+  }
   auto running = std::make_unique<Running>(*this, *identity);
   if (auto opened = running->lifecycle.control().open(); !opened) return opened;
   running_ = std::move(running);

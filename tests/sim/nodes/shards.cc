@@ -61,6 +61,7 @@ void SimShards::open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh,
   options.shard.upkeep.handoff.book = options_.hints;
   options.store = options_.store;
   options.store.directory = std::string(log_prefix) + std::to_string(shard.value);
+  options.store.values_directory = std::string(values_prefix) + std::to_string(shard.value);
   options.run_note = std::string(run_prefix) + std::to_string(shard.value);
   options.boot = options_.boot;
   auto life = ShardLifecycle::open({.clock = loop.clock,

@@ -60,6 +60,7 @@ class SimShards final : public ShardLoops {
 
   /// The names of the files on the node's disk begin with these.
   static constexpr std::string_view log_prefix = "log-";
+  static constexpr std::string_view values_prefix = "values-";
   static constexpr std::string_view run_prefix = "run-";
 
  private:

@@ -52,12 +52,13 @@ SimTable::~SimTable() {
 Result<void> SimTable::commit(std::span<const Entry> entries, std::optional<LogPosition> position) {
   Pending pending = undo_of(entries);
   if (auto done = inner_->commit(entries, position); !done) return done;
+  pending.begun_at = disk_.work_now();
   pending.durable_at = disk_.pass_sync_time();
   pending_ = std::move(pending);
   return {};
 }
 
-bool SimTable::touch(Wanted& /*wanted*/) const {
+bool SimTable::touch(Wanted& /*wanted*/, const OnTouched& /*on_touched*/) const {
   (void)disk_.pass_sync_time();
   return false;
 }
@@ -86,7 +87,9 @@ void SimTable::take_back(MemoryTable& table, const Pending& pending) {
 
 void SimTable::crash() {
   const auto pending = std::exchange(pending_, std::nullopt);
-  if (!pending || pending->durable_at <= world_.now() || random_.chance(0.5)) return;
+  if (!pending || pending->durable_at <= world_.now()) return;
+  // The commit has not begun while the worker's task is still in an earlier sync.
+  if (pending->begun_at <= world_.now() && random_.chance(0.5)) return;
   const bool was_full = inner_->free_bytes() == 0;
   take_back(*inner_, *pending);
   if (was_full) set_full(true);

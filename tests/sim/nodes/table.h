@@ -31,8 +31,16 @@ class SimTable final : public Table {
                                   const Store::Visitor& visit) const override {
     return inner_->scan(space, from, to, visit);
   }
+  [[nodiscard]] Result<void> scan_apart(Space space, BytesView from, BytesView to,
+                                        const Store::Visitor& visit) const override {
+    return inner_->scan_apart(space, from, to, visit);
+  }
+  [[nodiscard]] Result<void> look_up_apart(std::span<const Entry> entries,
+                                           const OnFound& found) const override {
+    return inner_->look_up_apart(entries, found);
+  }
   /// Takes as long as a read from a disk.
-  [[nodiscard]] bool touch(Wanted& wanted) const override;
+  [[nodiscard]] bool touch(Wanted& wanted, const OnTouched& on_touched) const override;
   void end_read() override {}
   [[nodiscard]] std::uint64_t used_bytes() const override { return inner_->used_bytes(); }
   [[nodiscard]] std::uint64_t free_bytes() const override { return inner_->free_bytes(); }
@@ -62,6 +70,7 @@ class SimTable final : public Table {
     std::optional<Bytes> value;
   };
   struct Pending {
+    Instant begun_at;
     Instant durable_at;
     LogPosition position;
     std::vector<Undo> undo;

@@ -1,6 +1,7 @@
 #include "tests/unit/storage/forgetful_disk.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace coterie {
@@ -25,6 +26,7 @@ class ForgetfulDisk::OpenFile final : public File {
     }
     inode_->current.replace(offset, bytes.size(), bytes);
     for (auto s = offset / sector_bytes; s * sector_bytes < end; ++s) inode_->dirty.insert(s);
+    disk_.written_bytes_ += bytes.size();
     if (disk_.reserves_nothing_) return fail(ErrorCode::read_only, "no space is left");
     return {};
   }
@@ -46,6 +48,20 @@ class ForgetfulDisk::OpenFile final : public File {
   }
 
   Result<std::uint64_t> size() const override { return inode_->current.size(); }
+
+  Result<std::uint64_t> names() const override {
+    return std::ranges::count(disk_.names_ | std::views::values, inode_);
+  }
+
+  Result<void> punch(std::uint64_t offset, std::uint64_t size) override {
+    if (disk_.is_simple_) return fail(ErrorCode::refused, "no holes");
+    inode_->current.replace(offset, size, size, '\0');
+    for (auto s = offset / sector_bytes; s * sector_bytes < offset + size; ++s) {
+      inode_->dirty.insert(s);
+      inode_->holes.insert(s);
+    }
+    return {};
+  }
 
  private:
   ForgetfulDisk& disk_;
@@ -136,6 +152,12 @@ Result<void> ForgetfulDisk::rename(const std::string& from, const std::string& t
   return {};
 }
 
+Result<void> ForgetfulDisk::link(const std::string& from, const std::string& to) {
+  if (!names_.contains(from)) return fail(ErrorCode::not_found, from);
+  if (is_simple_ || !names_.emplace(to, names_.at(from)).second) return fail(ErrorCode::io, to);
+  return {};
+}
+
 Result<void> ForgetfulDisk::sync_directory(const std::string& path) {
   const auto is_in = [&](const std::string& name) {
     const auto slash = name.rfind('/');
@@ -149,9 +171,18 @@ Result<void> ForgetfulDisk::sync_directory(const std::string& path) {
 }
 
 Result<std::uint64_t> ForgetfulDisk::free_bytes() const {
-  std::uint64_t used = 0;
-  for (const auto& [name, inode] : names_) used += inode->current.size();
+  const std::uint64_t used = used_bytes("");
   return capacity_ > used ? capacity_ - used : 0;
+}
+
+std::uint64_t ForgetfulDisk::used_bytes(const std::string& prefix) const {
+  std::set<const Inode*> seen;
+  std::uint64_t used = 0;
+  for (const auto& [name, inode] : names_) {
+    if (!name.starts_with(prefix) || !seen.insert(inode.get()).second) continue;
+    used += inode->current.size() - inode->holes.size() * sector_bytes;
+  }
+  return used;
 }
 
 }  // namespace coterie

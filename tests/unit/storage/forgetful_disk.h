@@ -29,9 +29,15 @@ class ForgetfulDisk final : public FileSystem {
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
   /// If set, every write fails after the first half of its bytes, even where space was reserved.
   void set_reserves_nothing(bool is_full) { reserves_nothing_ = is_full; }
+  /// If set, the disk has neither hard links nor holes.
+  void set_simple(bool is_simple) { is_simple_ = is_simple; }
   void set_sync_fails(bool fails) { sync_fails_ = fails; }
   void set_write_fails(bool fails) { write_fails_ = fails; }
   void set_on_write(std::function<void()> on_write) { on_write_ = std::move(on_write); }
+
+  /// Returns the space of the files whose paths begin with `prefix`.
+  [[nodiscard]] std::uint64_t used_bytes(const std::string& prefix) const;
+  [[nodiscard]] std::uint64_t written_bytes() const { return written_bytes_; }
 
   /// These return and replace the content of all files. Tests use them to cut, damage or compare
   /// files. Content that a test sets counts as synced.
@@ -43,6 +49,7 @@ class ForgetfulDisk final : public FileSystem {
   [[nodiscard]] Result<std::vector<std::string>> list(const std::string& directory) const override;
   [[nodiscard]] Result<void> remove(const std::string& path) override;
   [[nodiscard]] Result<void> rename(const std::string& from, const std::string& to) override;
+  [[nodiscard]] Result<void> link(const std::string& from, const std::string& to) override;
   [[nodiscard]] Result<void> sync_directory(const std::string& path) override;
   [[nodiscard]] Result<std::uint64_t> free_bytes() const override;
 
@@ -50,7 +57,8 @@ class ForgetfulDisk final : public FileSystem {
   struct Inode {
     Bytes current;
     Bytes durable;
-    std::set<std::size_t> dirty;  // sectors that were written since the last sync
+    std::set<std::size_t> dirty;       // sectors that were written since the last sync
+    std::set<std::size_t> holes = {};  // sectors that take no space
   };
   class OpenFile;
   using Names = std::map<std::string, std::shared_ptr<Inode>>;
@@ -62,6 +70,8 @@ class ForgetfulDisk final : public FileSystem {
   std::set<std::string> directories_;
   std::uint64_t capacity_ = UINT64_MAX;
   bool reserves_nothing_ = false;
+  std::uint64_t written_bytes_ = 0;
+  bool is_simple_ = false;
   bool sync_fails_ = false;
   bool write_fails_ = false;
   std::function<void()> on_write_;

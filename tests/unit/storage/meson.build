@@ -3,6 +3,8 @@ test('unit storage', executable('unit_storage',
   'engine/compaction_test.cc',
   'engine/log_damage_test.cc', 'engine/log_store_commit_test.cc', 'engine/log_store_crash_test.cc',
   'engine/log_store_full_test.cc', 'engine/log_store_open_test.cc', 'engine/log_store_test.cc',
+  'engine/encryption_test.cc', 'engine/large_values_test.cc', 'engine/value_crash_test.cc',
+  'values/packer_test.cc',
   'log/log_format_test.cc', 'log/log_writer_test.cc',
   'overlay/arena_test.cc', 'overlay/entry_tree_test.cc',
   'records/client_context_test.cc', 'records/key_test.cc', 'records/merkle_tree_test.cc',
@@ -29,3 +31,13 @@ test('unit storage sees a missing fdatasync', executable('unit_storage_no_fdatas
   implicit_include_directories: false, override_options: unit_options,
   dependencies: [unit_main, storage_fakes]),
   suite: 'planted', should_fail: true, timeout: 120)
+
+# The test must notice if large values are not synced, or if the log reuses a segment that holds some.
+foreach planted : [['unsynced', 'values/value_files.cc'], ['reused', 'log/log_writer.cc']]
+  test('unit storage sees ' + planted[0] + ' values', executable('unit_storage_' + planted[0] + '_values',
+    'forgetful_disk.cc', 'engine/value_crash_test.cc', 'rig.cc', files('../../../storage/' + planted[1]),
+    link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + planted[0].to_upper() + '_VALUES',
+    implicit_include_directories: false, override_options: unit_options,
+    dependencies: [unit_main, storage_fakes]),
+    suite: 'planted', should_fail: true, timeout: 120)
+endforeach

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/codec.h"
 #include "base/hash.h"
 #include "storage/records/key.h"
 #include "storage/records/record.h"
@@ -74,6 +75,23 @@ void check_trees(const Store& store) {
   CHECK(store.status().records == records);
 }
 
+std::string noise(std::uint64_t seed, std::size_t bytes) {
+  Random random(seed);
+  std::string out;
+  while (out.size() < bytes) ByteWriter(out).u64(random.next());
+  out.resize(bytes);
+  return out;
+}
+
+std::string value_at(const Store& store, std::uint64_t number) {
+  const Bytes key = record_key(number);
+  const auto stored = store.get(Space::records, key);
+  REQUIRE(stored);
+  if (!*stored) return "absent";
+  const auto record = decode_record(key, **stored);
+  return record ? std::string(record->siblings.front().value) : "damaged";
+}
+
 void copy_table(const Table& from, Table& to) {
   for (const auto space :
        {Space::records, Space::trees, Space::hints, Space::acceptors, Space::meta}) {
@@ -117,6 +135,22 @@ Result<void> Rig::try_open() {
 void Rig::open() {
   const auto opened = try_open();
   REQUIRE_MESSAGE(opened, (opened ? "" : opened.error().message));
+}
+
+void Rig::open_for_values() {
+  options.values_directory = "shard-0/values";
+  options.segment_bytes = 256U << 10;
+  options.batch_bytes = 32U << 10;
+  options.overlay_records = 64;
+  open();
+  store->set_packing({.allows_value_files = true});
+}
+
+void Rig::rest() {
+  for (int step = 0; step < 150; ++step) {
+    settle();
+    timers.advance(std::chrono::seconds(1));
+  }
 }
 
 void Rig::kill() {

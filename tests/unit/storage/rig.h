@@ -29,6 +29,11 @@ inline constexpr std::uint32_t rig_partitions = 16;
 /// Checks that the hash trees of the store match its records.
 void check_trees(const Store& store);
 
+/// Returns bytes that do not compress.
+[[nodiscard]] std::string noise(std::uint64_t seed, std::size_t bytes);
+/// Returns the value of the record with this number, "absent" or "damaged".
+[[nodiscard]] std::string value_at(const Store& store, std::uint64_t number);
+
 /// Copies all of `from` to `to`, which must be empty.
 void copy_table(const Table& from, Table& to);
 
@@ -45,6 +50,10 @@ struct Rig {
   std::unique_ptr<LogStore> store;
 
   [[nodiscard]] static LogStoreOptions small_options();
+  /// Opens the store with segments of 256 KiB, and allows value files.
+  void open_for_values();
+  /// Lets time pass, so that checkpoints and the work on values are done.
+  void rest();
   [[nodiscard]] Result<void> try_open();
   void open();
   /// Kills the process. All written data survives.

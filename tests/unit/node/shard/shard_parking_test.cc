@@ -215,7 +215,7 @@ TEST_CASE("the shard's own work goes on at once where it may not wait") {
   ParkedFrames parked(store, timers, clock);
   int done = 0;
   const auto then = [&done] { ++done; };
-  const Wanted page = page_of(PartitionId{1}, 16, {}, 10, 1000);
+  const Wanted page = page_of(PartitionId{1}, 16, {}, 10, 1000, Detail::whole);
   CHECK(page.records == 11);
   CHECK(page.key < page.to);
   parked.when_at_hand(page, then);

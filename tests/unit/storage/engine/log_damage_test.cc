@@ -446,7 +446,7 @@ TEST_CASE("data of other partitions or shards are refused, and so is a newer for
   rig.kill();
 
   Bytes note(**rig.memory_table.get(Space::meta, "store/log"));
-  note[0] = 2;
+  note[0] = 3;
   const Table::Entry newer{.space = Space::meta, .key = "store/log", .value = note};
   REQUIRE(rig.memory_table.commit({&newer, 1}, LogPosition{}));
   CHECK(rig.try_open().error().code == ErrorCode::unsupported_version);
@@ -459,7 +459,8 @@ TEST_CASE("data of other partitions or shards are refused, and so is a newer for
 TEST_CASE("a batch of a newer format is not taken for the log's end") {
   Rig rig;
   const auto written = write_log(rig);
-  log_format::Header header{.version = 2, .log_id = rig.options.new_log_id, .run = 1};
+  log_format::Header header{
+      .version = log_format::version + 1, .log_id = rig.options.new_log_id, .run = 1};
   Bytes batch(log_format::header_bytes, '\0');
   log_format::finish_batch(batch, header, {});
   auto contents = written.contents;

@@ -280,15 +280,22 @@ TEST_CASE(
   CHECK(everything(*rig.store, Space::records).size() == number);
 }
 
+/// Without a call of allow(), the result keeps all values in the table.
+std::shared_ptr<ValueFiles> no_value_files(FileSystem& disk, Table& table) {
+  return std::make_shared<ValueFiles>(disk, table, ValueFiles::Options{}, Packer({}, {}, 0));
+}
+
 TEST_CASE("a part of a checkpoint is half as large where its entries lie far apart") {
   MemoryTable table;
-  const auto parts_of = [&table](std::uint64_t position, std::string_view value) {
+  ForgetfulDisk disk;
+  const auto parts_of = [&](std::uint64_t position, std::string_view value) {
     auto frozen = std::make_shared<Frozen>(Frozen{.position = LogPosition{position}});
     for (int i = 0; i < 16; ++i) {
       const auto key = "key " + std::to_string(i);
       frozen->overlay.apply(frozen->position, Space::meta, key, value);
     }
-    CheckpointParts parts(std::move(frozen), {.partitions = rig_partitions, .part_entries = 8});
+    CheckpointParts parts(std::move(frozen), no_value_files(disk, table), {},
+                          {.partitions = rig_partitions, .part_entries = 8});
     int count = 0;
     for (; !parts.is_done(); ++count) CHECK(parts.commit_next(table));
     CHECK(table.position()->value == position);
@@ -303,13 +310,14 @@ TEST_CASE("a part of a checkpoint is half as large where its entries lie far apa
 
 TEST_CASE("a part of a checkpoint ends with few entries where they are large") {
   MemoryTable table;
+  ForgetfulDisk disk;
   auto frozen = std::make_shared<Frozen>(Frozen{.position = LogPosition{1}});
   const Bytes value(1000, 'v');
   for (int i = 0; i < 16; ++i) {
     frozen->overlay.apply(frozen->position, Space::meta, "key " + std::to_string(i), value);
   }
   CheckpointParts parts(
-      std::move(frozen),
+      std::move(frozen), no_value_files(disk, table), {},
       {.partitions = rig_partitions, .part_entries = 1000, .part_bytes = 5 * value.size()});
   int count = 0;
   for (; !parts.is_done(); ++count) CHECK(parts.commit_next(table));

@@ -38,7 +38,7 @@ struct PoolRig {
 /// for that.
 std::size_t touch_all(const Table& table, Wanted wanted) {
   std::size_t parts = 1;
-  while (table.touch(wanted)) ++parts;
+  while (table.touch(wanted, {})) ++parts;
   return parts;
 }
 
@@ -169,11 +169,11 @@ TEST_CASE("of a range of large values no more is touched than a page may have") 
     REQUIRE(table->commit(std::span(&entry, 1), LogPosition{i}));
   }
   Wanted wanted{.key = "key", .records = 1001, .bytes = (2U << 20) + 1};
-  CHECK(table->touch(wanted));
+  CHECK(table->touch(wanted, {}));
   CHECK(wanted.key == "key2");
-  CHECK(table->touch(wanted));
+  CHECK(table->touch(wanted, {}));
   CHECK(wanted.key == "key3");
-  CHECK_FALSE(table->touch(wanted));
+  CHECK_FALSE(table->touch(wanted, {}));
   CHECK(wanted.bytes == 0);
 }
 

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "storage/engine/log_store_options.h"
+#include "storage/store.h"
+#include "storage/values/packer.h"
+#include "storage/values/value_reader.h"
+
+namespace coterie {
+
+/// The event loop's way between values and their stored forms.
+class ShardValues {
+ public:
+  /// Holds what load() returns.
+  struct Buffers {
+    Bytes from_file;
+    Bytes unpacked;
+
+    /// Ends the life of the last value.
+    void release();
+  };
+  struct Loaded {
+    BytesView value;
+    bool is_outline = false;
+  };
+  enum class Source : std::uint8_t { memory, table };
+
+  ShardValues(FileSystem& files, const LogStoreOptions& options, const DataKeys& keys);
+
+  /// Returns the writes with their values in the stored form. They are valid until the next call.
+  [[nodiscard]] std::span<const Write> pack(std::span<const Write> writes);
+  /// Returns the value that `stored` stands for. In place of a damaged value it returns a record or
+  /// hint with a wrong checksum, so that all damage is noticed and repaired in one way. Errors: io.
+  [[nodiscard]] Result<Loaded> load(ValueName name, BytesView stored, Source source, Detail detail,
+                                    Buffers& buffers);
+
+  void set_compression(PackingRules::CompressionOf of) { compression_of_ = std::move(of); }
+  void close_file(std::uint64_t file) { reader_.close(file); }
+
+ private:
+  Packer packer_;
+  ValueReader reader_;
+  PackingRules::CompressionOf compression_of_;
+  std::vector<Write> packed_;
+  Bytes buffer_;
+};
+
+/// Returns a function that reads a large value into the kernel's cache, on any thread.
+[[nodiscard]] Table::OnTouched value_toucher(FileSystem& files, std::string directory);
+
+}  // namespace coterie

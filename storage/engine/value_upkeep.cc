@@ -1,0 +1,144 @@
+#include "storage/engine/value_upkeep.h"
+
+#include <utility>
+
+#include "base/limits.h"
+
+namespace coterie {
+
+ValueUpkeep::Shared::Shared(const LogStoreParts& parts, const LogStoreOptions& options,
+                            const DataKeys& keys)
+    : files(parts.files, parts.table,
+            {.directory = options.values_directory,
+             .large_bytes = options.large_value_bytes,
+             .file_bytes = options.segment_bytes},
+            Packer(keys, options.encryption.fill, options.large_value_bytes)),
+      collector(parts.files, parts.table, files),
+      resealer(parts.files, parts.table, files, keys, options.encryption) {}
+
+ValueUpkeep::ValueUpkeep(const LogStoreParts& parts, const LogStoreOptions& options,
+                         const DataKeys& keys, Hooks hooks)
+    : parts_(parts),
+      hooks_(std::move(hooks)),
+      retry_(options.full_retry),
+      is_encrypted_(!keys.by_number.empty()),
+      shared_(std::make_shared<Shared>(parts, options, keys)),
+      timer_(parts.timers, [this] { step(); }) {}
+
+Result<void> ValueUpkeep::open(std::optional<ValueFiles::Note> new_format,
+                               LogPosition earlier_writes) {
+  earlier_writes_ = earlier_writes;
+  if (auto opened = shared_->files.open(std::move(new_format)); !opened) return opened;
+  if (auto opened = shared_->resealer.open(); !opened) return opened;
+  phase_ = shared_->resealer.phase();
+  wake();
+  return {};
+}
+
+void ValueUpkeep::stop() {
+  *alive_ = false;
+  timer_.cancel();
+}
+
+Encryption ValueUpkeep::encryption() const {
+  if (!is_encrypted_) return Encryption::off;
+  return phase_ == Resealer::Phase::done ? Encryption::on : Encryption::converting;
+}
+
+void ValueUpkeep::wake() {
+  may_have_dead_ = dead_bytes() > 0;
+  if (!*alive_ || is_busy_ || (!may_have_dead_ && phase_ == Resealer::Phase::done)) return;
+  timer_.start(Duration::zero());
+}
+
+/// Runs `work` on the checkpoint thread, and `then` on the loop if the work has succeeded.
+template <class T>
+void ValueUpkeep::submit(std::function<Result<T>(Shared&)> work, std::function<void(T)> then) {
+  is_busy_ = true;
+  auto result = std::make_shared<Result<T>>();
+  parts_.checkpoint.submit(
+      [shared = shared_, work = std::move(work), result] { *result = work(*shared); },
+      [this, alive = alive_, then = std::move(then), result] {
+        if (!*alive) return;
+        is_busy_ = false;
+        trouble_ = *result ? "" : result->error().message;
+        if (*result) {
+          then(*std::move(*result));
+        } else {
+          may_have_dead_ = dead_bytes() > 0;
+          timer_.start(retry_);
+        }
+        hooks_.on_step();
+      });
+}
+
+void ValueUpkeep::step() {
+  if (hooks_.state() == StoreState::stopped) return;
+  if (!may_have_dead_ && !waits_for_log_) return reseal();
+  may_have_dead_ = waits_for_log_ = false;
+  collect();
+}
+
+void ValueUpkeep::collect() {
+  const bool is_short_of_room = hooks_.state() == StoreState::read_only;
+  submit<ValueCollector::Inspection>(
+      [is_short_of_room](Shared& shared) { return shared.collector.inspect(is_short_of_room); },
+      [this](ValueCollector::Inspection inspection) {
+        waits_for_log_ = inspection.waits_for_log;
+        if (!inspection.finding) return reseal();
+        hooks_.close_file(inspection.finding->file);
+        submit<bool>(
+            [finding = *std::move(inspection.finding)](Shared& shared) -> Result<bool> {
+              if (auto done = shared.collector.reclaim(finding); !done) {
+                return std::unexpected(std::move(done).error());
+              }
+              return true;
+            },
+            [this](bool) { wake(); });
+      });
+}
+
+/// Begins a compaction if one is needed. One that began earlier may have copied old values.
+bool ValueUpkeep::has_compacted() {
+  const Compaction compaction = hooks_.compaction();
+  using enum Compaction::State;
+  if (compaction.state == waiting || compaction.state == running) return false;
+  if (has_begun_compaction_ && compaction.state == done) {
+    compaction_failure_.clear();
+    return true;
+  }
+  if (std::exchange(has_begun_compaction_, false)) {
+    compaction_failure_ = compaction.failure;
+    compact_after_ = parts_.clock.now() + limits::reseal_compaction_retry;
+  }
+  if (parts_.clock.now() < compact_after_) return false;
+  has_begun_compaction_ = true;
+  hooks_.compact();
+  return false;
+}
+
+void ValueUpkeep::reseal() {
+  const bool is_due = phase_ != Resealer::Phase::done;
+  const bool may_go_on = is_due && hooks_.state() == StoreState::healthy &&
+                         hooks_.is_in_table(earlier_writes_) &&
+                         (phase_ != Resealer::Phase::compaction || has_compacted());
+  if (!may_go_on) {
+    if (may_have_dead_) return timer_.start(Duration::zero());
+    if (is_due || waits_for_log_) timer_.start(retry_);
+    return;
+  }
+  submit<Resealer::Phase>(
+      [](Shared& shared) -> Result<Resealer::Phase> {
+        if (auto done = shared.resealer.step(); !done) {
+          return std::unexpected(std::move(done).error());
+        }
+        return shared.resealer.phase();
+      },
+      [this](Resealer::Phase phase) {
+        phase_ = phase;
+        may_have_dead_ = dead_bytes() > 0;
+        timer_.start(limits::reseal_pause);
+      });
+}
+
+}  // namespace coterie

@@ -1,0 +1,154 @@
+#include "storage/values/value_collector.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace coterie {
+namespace {
+
+using Range = ValueCollector::Range;
+
+/// Returns the whole blocks of the file system in which no value lies.
+std::vector<Range> holes_between(std::vector<Range> values, std::uint64_t file_bytes) {
+  constexpr std::uint64_t block_bytes = 4096;
+  std::ranges::sort(values, {}, &Range::offset);
+  values.push_back({.offset = file_bytes});
+  std::vector<Range> holes;
+  std::uint64_t used_to = 0;
+  for (const Range& value : values) {
+    const std::uint64_t from = (used_to + block_bytes - 1) / block_bytes * block_bytes;
+    const std::uint64_t to = value.offset / block_bytes * block_bytes;
+    if (from < to) holes.push_back({.offset = from, .size = to - from});
+    used_to = std::max(used_to, value.offset + value.size);
+  }
+  return holes;
+}
+
+std::uint64_t bytes_in(const std::vector<Range>& ranges) {
+  std::uint64_t sum = 0;
+  for (const Range& range : ranges) sum += range.size;
+  return sum;
+}
+
+}  // namespace
+
+bool ValueCollector::is_worth_it(const value_ledger::Account& account,
+                                 bool is_short_of_room) const {
+  if (account.dead_bytes == 0) return false;
+  if (!can_punch_) return account.dead_bytes >= account.live_bytes;
+  return is_short_of_room || account.dead_bytes >= account.live_bytes / 8;
+}
+
+Result<ValueCollector::Inspection> ValueCollector::inspect(bool is_short_of_room) {
+  Inspection out;
+  for (const auto& [number, account] : values_.accounts()) {
+    if (!is_worth_it(account, is_short_of_room) || unknown_.contains(number)) continue;
+    const auto opened = files_.open(values_.path_of(number), FileSystem::Mode::read);
+    if (!opened && opened.error().code != ErrorCode::not_found) {
+      return std::unexpected(opened.error());
+    }
+    const auto names = opened ? (*opened)->names() : 0;
+    const auto size = opened ? (*opened)->size() : 0;
+    if (!names || !size) return std::unexpected(names ? size.error() : names.error());
+    if (*names > 1) {
+      out.waits_for_log = true;
+      continue;
+    }
+    const std::uint64_t file = number;
+    auto finding = inspect_file(file, *size, !is_short_of_room);
+    if (!finding && finding.error().code == ErrorCode::corrupt) unknown_.insert(file);
+    if (!finding) return std::unexpected(std::move(finding).error());
+    out.finding = *std::move(finding);
+    break;
+  }
+  return out;
+}
+
+Result<ValueCollector::Finding> ValueCollector::inspect_file(std::uint64_t file,
+                                                             std::uint64_t file_bytes,
+                                                             bool may_move) {
+  const auto lists = value_ledger::read_lists(table_, file);
+  if (!lists) return std::unexpected(lists.error());
+  std::vector<Table::Entry> listed;
+  for (const auto& [key, list] : *lists) {
+    const auto names = value_ledger::decode_list(list);
+    if (!names) return fail(ErrorCode::corrupt, names.error().message);
+    for (const ValueName& name : *names) listed.push_back({.space = name.space, .key = name.key});
+  }
+  const auto values = living(file, std::move(listed));
+  if (!values) return std::unexpected(values.error());
+  std::vector<Range> ranges;
+  for (const Living& value : *values) ranges.push_back(value.range);
+  Finding out{.file = file, .holes = holes_between(ranges, file_bytes), .is_empty = ranges.empty()};
+  const std::uint64_t live_bytes = bytes_in(ranges);
+  const std::uint64_t taken_bytes = file_bytes - (can_punch_ ? bytes_in(out.holes) : 0);
+  const bool is_wasteful =
+      taken_bytes > live_bytes + live_bytes / 2 || live_bytes < values_.options().file_bytes / 16;
+  if (!out.is_empty && is_wasteful && may_move && !values_.is_collecting(file)) {
+    // If the values cannot be moved now, the holes still help.
+    out.is_empty = move_out(file, *values).has_value();
+  }
+  out.dead_bytes = values_.accounts().at(file).dead_bytes;
+  if (out.is_empty) {
+    for (const auto& [key, list] : *lists) out.erased_lists.push_back({key, std::nullopt});
+    // A checkpoint may come before reclaim(), and must add no values to a file that is about to go.
+    values_.stop_collecting(file);
+  }
+  return out;
+}
+
+/// Returns those of the listed values that the table still finds in the file, sorted by name.
+Result<std::vector<ValueCollector::Living>> ValueCollector::living(
+    std::uint64_t file, std::vector<Table::Entry> listed) const {
+  const auto name_of = [](const Table::Entry& entry) {
+    return ValueName{.space = entry.space, .key = entry.key};
+  };
+  std::ranges::sort(listed, {}, name_of);
+  listed.erase(std::ranges::unique(listed, {}, name_of).begin(), listed.end());
+  std::vector<Living> out;
+  auto done = table_.look_up_apart(listed, [&](const Table::Entry& entry, BytesView stored) {
+    const auto place = ValueReference::decode(entry.key, stored);
+    if (!place || place->file != file) return;
+    out.push_back(
+        {.name = name_of(entry), .range = {.offset = place->offset, .size = place->size}});
+  });
+  if (!done) return std::unexpected(std::move(done).error());
+  return out;
+}
+
+Result<void> ValueCollector::move_out(std::uint64_t file, const std::vector<Living>& values) {
+  ValueReader reader(files_, values_.options().directory);
+  std::vector<Bytes> stored(values.size());
+  std::vector<Table::Entry> entries;
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    const auto& [name, range] = values[i];
+    const auto read =
+        reader.read({.file = file, .offset = range.offset, .size = range.size}, stored[i]);
+    if (!read.value_or(false)) return fail(ErrorCode::io, "a value cannot be read");
+    entries.push_back({.space = name.space, .key = name.key, .value = stored[i]});
+  }
+  return values_.commit({.entries = entries});
+}
+
+Result<void> ValueCollector::reclaim(Finding finding) {
+  if (finding.is_empty) {
+    return values_.settle(finding.file, std::nullopt, std::move(finding.erased_lists));
+  }
+  if (can_punch_ && !finding.holes.empty()) {
+    const auto file = files_.open(values_.path_of(finding.file), FileSystem::Mode::read_write);
+    if (!file) return std::unexpected(file.error());
+    for (const Range& hole : finding.holes) {
+      auto punched = (*file)->punch(hole.offset, hole.size);
+      if (!punched && punched.error().code != ErrorCode::refused) return punched;
+      // The account stays as it is, so the file is inspected again, and its values may move.
+      can_punch_ = punched.has_value();
+      if (!can_punch_) return {};
+    }
+    if (auto synced = (*file)->sync(); !synced) return synced;
+  }
+  value_ledger::Account account = values_.accounts().at(finding.file);
+  account.dead_bytes -= std::min(account.dead_bytes, finding.dead_bytes);
+  return values_.settle(finding.file, account, {});
+}
+
+}  // namespace coterie

@@ -1,0 +1,67 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "storage/values/value_files.h"
+#include "storage/values/value_reader.h"
+
+namespace coterie {
+
+/// Gives the space of dead values back to the file system. It punches holes where they were, which
+/// writes no value again and works on a full disk. It moves the living values out of a file only if
+/// holes cannot free enough. It runs on the checkpoint thread.
+///
+/// The work on a file has two steps. The event loop must have a turn between them, because until
+/// then it may still follow a reference that a commit has replaced.
+class ValueCollector {
+ public:
+  struct Range {
+    std::uint64_t offset = 0;
+    std::uint64_t size = 0;
+  };
+  /// What can go.
+  struct Finding {
+    std::uint64_t file = 0;
+    std::uint64_t dead_bytes = 0;  // of the file's account, when it was inspected
+    std::vector<Range> holes = {};
+    bool is_empty = false;
+    std::vector<ValueFiles::Note> erased_lists = {};
+  };
+  struct Inspection {
+    std::optional<Finding> finding = {};
+    /// True if a file has dead space, but is still a segment of the log.
+    bool waits_for_log = false;
+  };
+
+  ValueCollector(FileSystem& files, const Table& table, ValueFiles& values)
+      : files_(files), table_(table), values_(values) {}
+
+  /// Inspects one file that is worth it. If `is_short_of_room`, any dead value is worth it.
+  [[nodiscard]] Result<Inspection> inspect(bool is_short_of_room);
+  [[nodiscard]] Result<void> reclaim(Finding finding);
+
+ private:
+  struct Living {
+    ValueName name;
+    Range range;
+  };
+
+  [[nodiscard]] bool is_worth_it(const value_ledger::Account& account, bool is_short_of_room) const;
+  [[nodiscard]] Result<Finding> inspect_file(std::uint64_t file, std::uint64_t file_bytes,
+                                             bool may_move);
+  [[nodiscard]] Result<std::vector<Living>> living(std::uint64_t file,
+                                                   std::vector<Table::Entry> listed) const;
+  [[nodiscard]] Result<void> move_out(std::uint64_t file, const std::vector<Living>& values);
+
+  FileSystem& files_;
+  const Table& table_;
+  ValueFiles& values_;
+  bool can_punch_ = true;
+  /// Nobody knows which values of these files live, because a list of them is damaged.
+  std::set<std::uint64_t> unknown_;
+};
+
+}  // namespace coterie

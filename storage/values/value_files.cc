@@ -1,0 +1,216 @@
+#include "storage/values/value_files.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "storage/file_names.h"
+
+namespace coterie {
+
+using value_ledger::Account;
+
+/// A commit while its large values are being replaced by references.
+struct ValueFiles::Draft {
+  struct List {
+    std::uint64_t offset = 0;
+    std::vector<ValueName> names;
+  };
+
+  std::vector<Table::Entry> entries;
+  std::deque<Bytes> references;
+  value_ledger::Accounts accounts;  // the new accounts of the files that change
+  std::map<std::uint64_t, List> lists;
+  bool has_copied = false;
+
+  Account& account(const value_ledger::Accounts& known, std::uint64_t file) {
+    return accounts.try_emplace(file, known.at(file)).first->second;
+  }
+};
+
+ValueFiles::ValueFiles(FileSystem& files, Table& table, Options options, Packer packer)
+    : files_(files), table_(table), options_(std::move(options)), packer_(std::move(packer)) {}
+
+std::string ValueFiles::path_of(std::uint64_t file) const {
+  return options_.directory + "/" + value_file_name(file);
+}
+
+Result<void> ValueFiles::open(std::optional<Note> new_format) {
+  new_format_ = std::move(new_format);
+  if (!new_format_) allow();
+  const auto accounts = value_ledger::read_accounts(table_);
+  if (!accounts) return std::unexpected(accounts.error());
+  for (const auto& [file, account] : *accounts) {
+    set_account(file, account);
+    next_number_ = file + 1;
+  }
+  const auto names = files_.list(options_.directory);
+  if (!names && names.error().code == ErrorCode::not_found) return {};
+  if (!names) return std::unexpected(names.error());
+  for (const auto& name : *names) {
+    const std::uint64_t file = value_file_number(name);
+    if (file == 0 || accounts_.contains(file)) continue;
+    if (auto removed = files_.remove(path_of(file)); !removed) return removed;
+  }
+  return {};
+}
+
+void ValueFiles::set_account(std::uint64_t file, std::optional<Account> account) {
+  const Account before = std::exchange(accounts_[file], account.value_or(Account{}));
+  live_bytes_ += accounts_[file].live_bytes - before.live_bytes;
+  dead_bytes_ += accounts_[file].dead_bytes - before.dead_bytes;
+  if (!account) accounts_.erase(file);
+}
+
+bool ValueFiles::is_large(const Table::Entry& entry) const {
+  return is_allowed_ && holds_user_data(entry.space) && entry.value &&
+         entry.value->size() >= options_.large_bytes;
+}
+
+Result<void> ValueFiles::commit(Commit commit) {
+  Draft draft{.entries = {commit.entries.begin(), commit.entries.end()}};
+  if (auto done = count_deaths(draft); !done) return done;
+  if (auto done = place_values(commit, draft); !done) return done;
+  if (auto done = sync(draft); !done) return done;
+  auto& notes = commit.notes;
+  for (const auto& [file, account] : draft.accounts) {
+    notes.push_back({value_ledger::account_key(file), account.encode()});
+  }
+  for (const auto& [file, list] : draft.lists) {
+    notes.push_back(
+        {value_ledger::list_key(file, list.offset), value_ledger::encode_list(list.names)});
+  }
+  const bool is_new_format =
+      new_format_ && std::ranges::any_of(draft.entries, [](const Table::Entry& entry) {
+        return entry.value && !is_plain(entry.space, *entry.value);
+      });
+  if (is_new_format) notes.push_back(*new_format_);
+  for (const Note& note : notes) {
+    draft.entries.push_back({.space = Space::meta, .key = note.key, .value = note.value});
+  }
+  const auto meta = std::ranges::find(draft.entries, Space::meta, &Table::Entry::space);
+  std::ranges::sort(meta, draft.entries.end(), {}, &Table::Entry::key);
+  if (auto done = table_.commit(draft.entries, commit.position); !done) return done;
+  for (const auto& [file, account] : draft.accounts) set_account(file, account);
+  if (is_new_format) new_format_.reset();
+  return {};
+}
+
+/// Accounts for the large values that the commit replaces or erases.
+Result<void> ValueFiles::count_deaths(Draft& draft) const {
+  if (accounts_.empty()) return {};
+  return table_.look_up_apart(draft.entries, [&](const Table::Entry& entry, BytesView stored) {
+    if (!holds_user_data(entry.space)) return;
+    const auto old = ValueReference::decode(entry.key, stored);
+    if (old && accounts_.contains(old->file))
+      draft.account(accounts_, old->file).on_death(old->size);
+  });
+}
+
+Result<void> ValueFiles::place_values(const Commit& commit, Draft& draft) {
+  bool has_room = true;
+  Bytes outline;
+  for (Table::Entry& entry : draft.entries) {
+    if (!is_large(entry)) continue;
+    const ValueName name{.space = entry.space, .key = entry.key};
+    std::optional<ValueReference> place;
+    if (commit.kept != nullptr && commit.kept->contains(name)) {
+      place = keep(*commit.kept->at(name));
+    }
+    if (!place && has_room) {
+      const auto copied = copy(*entry.value, draft);
+      if (!copied && copied.error().code != ErrorCode::read_only) {
+        return std::unexpected(copied.error());
+      }
+      has_room = copied.has_value();
+      if (copied) place = *copied;
+    }
+    if (!place) continue;
+    // The file has counted these bytes as dead since they were written.
+    Account& account = draft.account(accounts_, place->file);
+    account.live_bytes += place->size;
+    account.dead_bytes -= std::min(account.dead_bytes, place->size);
+    auto& list = draft.lists[place->file];
+    list.offset = place->offset;
+    list.names.push_back(name);
+    place->outline = packer_.stored_outline(name, *entry.value, commit.is_trusted, outline);
+    entry.value = draft.references.emplace_back(place->encode(entry.key));
+  }
+  return {};
+}
+
+Result<void> ValueFiles::prepare_directory() {
+  if (has_directory_) return {};
+  auto made = make_directories(files_, options_.directory);
+  has_directory_ = made.has_value();
+  return made;
+}
+
+/// Returns nullopt if the segment cannot get a second name, as on a file system without hard links.
+std::optional<ValueReference> ValueFiles::keep(const LoggedValue& logged) {
+  auto known = linked_.find(logged.segment);
+  if (known == linked_.end()) {
+    if (!prepare_directory() || !files_.link(logged.segment, path_of(next_number_))) {
+      return std::nullopt;
+    }
+    has_unsynced_names_ = true;
+    known = linked_.emplace(logged.segment, next_number_++).first;
+    set_account(known->second, Account{.dead_bytes = logged.segment_bytes});
+  }
+  return ValueReference{.file = known->second, .offset = logged.offset, .size = logged.size};
+}
+
+Result<ValueReference> ValueFiles::copy(BytesView value, Draft& draft) {
+  if (collecting_.file == nullptr || collecting_.end >= options_.file_bytes) {
+    if (auto done = sync(draft); !done) return std::unexpected(std::move(done).error());
+    if (auto done = prepare_directory(); !done) return std::unexpected(std::move(done).error());
+    auto file = files_.open(path_of(next_number_), FileSystem::Mode::create);
+    if (!file) return std::unexpected(std::move(file).error());
+    has_unsynced_names_ = true;
+    collecting_ = {.number = next_number_++, .file = *std::move(file)};
+    set_account(collecting_.number, Account{});
+  }
+  const ValueReference place{
+      .file = collecting_.number, .offset = collecting_.end, .size = value.size()};
+  // The bytes count as dead until the commit succeeds. A write that fails may take space, too.
+  draft.account(accounts_, place.file).dead_bytes += place.size;
+  Account account = accounts_.at(place.file);
+  account.dead_bytes += place.size;
+  set_account(place.file, account);
+  if (auto done = collecting_.file->write_at(place.offset, value); !done) {
+    return std::unexpected(std::move(done).error());
+  }
+  collecting_.end += place.size;
+  draft.has_copied = true;
+  return place;
+}
+
+/// Makes the files and their names durable. No reference may reach the table before that.
+Result<void> ValueFiles::sync([[maybe_unused]] Draft& draft) {
+  Result<void> done;
+#ifndef COTERIE_PLANT_UNSYNCED_VALUES  // a bug planted on purpose, which a test must find
+  if (std::exchange(draft.has_copied, false)) done = collecting_.file->sync();
+#endif
+  if (done && has_unsynced_names_) done = files_.sync_directory(options_.directory);
+  // After a failed sync the content of the file is unknown, so this must not be tried again.
+  if (!done) return fail(ErrorCode::io, done.error().message);
+  has_unsynced_names_ = false;
+  return {};
+}
+
+Result<void> ValueFiles::settle(std::uint64_t file, std::optional<Account> account,
+                                std::vector<Note> notes) {
+  if (!account) {
+    std::erase_if(linked_, [&](const auto& link) { return link.second == file; });
+    // The file goes first, because the commit may need its space.
+    auto removed = files_.remove(path_of(file));
+    if (!removed && removed.error().code != ErrorCode::not_found) return removed;
+  }
+  notes.push_back(
+      {value_ledger::account_key(file), account ? std::optional(account->encode()) : std::nullopt});
+  if (auto done = commit({.notes = std::move(notes)}); !done) return done;
+  set_account(file, account);
+  return {};
+}
+
+}  // namespace coterie

@@ -1,0 +1,121 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/env/file.h"
+#include "storage/logged_value.h"
+#include "storage/table/table.h"
+#include "storage/values/packer.h"
+#include "storage/values/value_ledger.h"
+#include "storage/values/value_reference.h"
+
+namespace coterie {
+
+/// Commits entries to the table, and keeps the large values among them in files.
+///
+/// A large value usually stays where the log has written it: its segment gets a second name in the
+/// folder of value files, and the log does not reuse such a segment. Other large values are copied
+/// to the end of a *collecting file*. If the disk has no room for that, they go into the table.
+///
+/// Only the checkpoint thread uses this class after open(), except where a method says otherwise.
+class ValueFiles {
+ public:
+  struct Options {
+    std::string directory;
+    std::size_t large_bytes = 0;
+    /// A collecting file is closed at this size.
+    std::size_t file_bytes = 0;
+  };
+  /// An entry of the space `meta`.
+  struct Note {
+    Bytes key;
+    std::optional<Bytes> value;
+  };
+  /// The values that may stay in their segments of the log.
+  using Kept = std::map<ValueName, const LoggedValue*>;
+  struct Commit {
+    std::span<const Table::Entry> entries = {};
+    std::optional<LogPosition> position = {};
+    const Kept* kept = nullptr;
+    /// True if the values come from memory, so that they cannot be damaged.
+    bool is_trusted = false;
+    std::vector<Note> notes = {};
+  };
+
+  ValueFiles(FileSystem& files, Table& table, Options options, Packer packer);
+
+  /// Reads the accounts, and removes the files that a crash has left without one. `new_format` is
+  /// committed with the first value that older builds cannot read. Pass nullopt if the table has it
+  /// already.
+  [[nodiscard]] Result<void> open(std::optional<Note> new_format);
+  /// Until this is called, or the table has the new format, large values go into the table. Any
+  /// thread may call it.
+  void allow() { is_allowed_ = true; }
+  [[nodiscard]] bool is_allowed() const { return is_allowed_; }
+  /// Returns true if a segment of the log is a value file already.
+  [[nodiscard]] bool has_kept(const std::string& segment) const {
+    return linked_.contains(segment);
+  }
+  /// Errors: those of Table::commit().
+  [[nodiscard]] Result<void> commit(Commit commit);
+
+  /// Sets a file's account. If `account` is nullopt, removes the file and its account. `notes` are
+  /// committed with that.
+  [[nodiscard]] Result<void> settle(std::uint64_t file,
+                                    std::optional<value_ledger::Account> account,
+                                    std::vector<Note> notes);
+  [[nodiscard]] const value_ledger::Accounts& accounts() const { return accounts_; }
+  [[nodiscard]] bool is_collecting(std::uint64_t file) const { return collecting_.number == file; }
+  void stop_collecting(std::uint64_t file) {
+    if (is_collecting(file)) collecting_ = {};
+  }
+  [[nodiscard]] std::string path_of(std::uint64_t file) const;
+  [[nodiscard]] const Options& options() const { return options_; }
+  [[nodiscard]] Packer& packer() { return packer_; }
+
+  /// The sums of all accounts. Any thread may call these.
+  [[nodiscard]] std::uint64_t live_bytes() const { return live_bytes_; }
+  [[nodiscard]] std::uint64_t dead_bytes() const { return dead_bytes_; }
+
+ private:
+  struct Draft;
+  struct Collecting {
+    std::uint64_t number = 0;
+    std::unique_ptr<File> file;
+    std::uint64_t end = 0;
+  };
+
+  [[nodiscard]] bool is_large(const Table::Entry& entry) const;
+  [[nodiscard]] Result<void> count_deaths(Draft& draft) const;
+  [[nodiscard]] Result<void> place_values(const Commit& commit, Draft& draft);
+  [[nodiscard]] std::optional<ValueReference> keep(const LoggedValue& logged);
+  [[nodiscard]] Result<ValueReference> copy(BytesView value, Draft& draft);
+  [[nodiscard]] Result<void> prepare_directory();
+  [[nodiscard]] Result<void> sync(Draft& draft);
+  void set_account(std::uint64_t file, std::optional<value_ledger::Account> account);
+
+  FileSystem& files_;
+  Table& table_;
+  const Options options_;
+  Packer packer_;
+  std::optional<Note> new_format_;
+  std::atomic<bool> is_allowed_ = false;
+  value_ledger::Accounts accounts_;
+  std::atomic<std::uint64_t> live_bytes_ = 0;
+  std::atomic<std::uint64_t> dead_bytes_ = 0;
+  std::uint64_t next_number_ = 1;
+  /// The value files that the segments of this run have become, by the path of the segment.
+  std::map<std::string, std::uint64_t> linked_;
+  Collecting collecting_;
+  bool has_directory_ = false;
+  bool has_unsynced_names_ = false;
+};
+
+}  // namespace coterie

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "storage/table/table.h"
+#include "storage/values/packer.h"
+
+/// What the space `meta` says about value files (docs/reference/storage-formats.md). These entries
+/// are committed together with the references that they describe.
+namespace coterie::value_ledger {
+
+/// The use of one file. The figures only decide when the file is inspected. No byte is given up
+/// because of them.
+struct Account {
+  std::uint64_t live_bytes = 0;
+  std::uint64_t dead_bytes = 0;  // since the last inspection
+
+  void on_death(std::uint64_t bytes);
+  [[nodiscard]] Bytes encode() const;
+};
+using Accounts = std::map<std::uint64_t, Account>;
+
+[[nodiscard]] Bytes account_key(std::uint64_t file);
+[[nodiscard]] Result<Accounts> read_accounts(const Table& table);
+
+/// A list has the names of the values that one commit has put into a file. `offset` is that of any
+/// of them.
+[[nodiscard]] Bytes list_key(std::uint64_t file, std::uint64_t offset);
+[[nodiscard]] Bytes encode_list(const std::vector<ValueName>& names);
+/// The names point into `bytes`. Errors: corrupt, unsupported_version.
+[[nodiscard]] Result<std::vector<ValueName>> decode_list(BytesView bytes);
+/// Returns the keys and values of all lists of a file. Any thread may call this.
+[[nodiscard]] Result<std::vector<std::pair<Bytes, Bytes>>> read_lists(const Table& table,
+                                                                      std::uint64_t file);
+
+}  // namespace coterie::value_ledger

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/env/file.h"
+#include "base/limits.h"
+#include "storage/values/value_reference.h"
+
+namespace coterie {
+
+/// Reads from value files, and keeps some of them open. One thread at a time may use a reader.
+class ValueReader {
+ public:
+  ValueReader(FileSystem& files, std::string directory)
+      : files_(files), directory_(std::move(directory)) {}
+
+  /// Replaces `out` by the bytes that `reference` names. Returns false if the file is missing or
+  /// too short. Errors: io.
+  [[nodiscard]] Result<bool> read(const ValueReference& reference, Bytes& out);
+  /// Closes a file. An open file keeps its space, even if it is removed.
+  void close(std::uint64_t file);
+
+ private:
+  struct Slot {
+    std::uint64_t number = 0;
+    std::unique_ptr<File> file;
+  };
+
+  FileSystem& files_;
+  const std::string directory_;
+  std::array<Slot, limits::open_value_files> slots_;
+};
+
+}  // namespace coterie

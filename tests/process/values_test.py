@@ -1,0 +1,147 @@
+"""Large values and encryption at rest, with real nodes and files."""
+
+import base64
+import os
+import pathlib
+import random
+import unittest
+
+from cluster import ADMIN, COTERIE, NODE, Cluster, run, wait_until
+
+MARK = "plain-text-mark"
+MIB = 1 << 20
+
+
+def files_of(peer, pattern="**/*"):
+    return [path for path in pathlib.Path(peer.data).glob(pattern) if path.is_file()]
+
+
+def value_space(peer):
+    """Returns the space of the value files that are no longer part of the log."""
+    try:
+        stats = [path.stat() for path in files_of(peer, "shard-*/values/*")]
+    except FileNotFoundError:
+        return value_space(peer)
+    return sum(stat.st_blocks * 512 for stat in stats if stat.st_nlink == 1)
+
+
+class ValueCluster(Cluster):
+    def coterie(self, *words):
+        code, out, errors = run([COTERIE, *words, *self.seeds()])
+        if code != 0:
+            raise AssertionError(f"coterie {words} ended with {code}: {out}{errors}")
+        return out
+
+    def admin(self, *words):
+        return run([ADMIN, *words, "--node", self.peers[0].address("admin")])[1]
+
+    def fill(self, bucket, sizes):
+        """Imports one value of each size. Returns the lines that an export must give."""
+        noise = random.Random(len(sizes))
+        lines = [f"k{i}\t{MARK}{base64.b64encode(noise.randbytes(size * 3 // 4)).decode()}"
+                 for i, size in enumerate(sizes)]
+        pathlib.Path(self.path("in.tsv")).write_text("\n".join(lines) + "\n")
+        self.coterie("import", "--bucket", bucket, "--w", "all", self.path("in.tsv"))
+        return sorted(lines)
+
+    def lines(self, bucket="default"):
+        return sorted(self.coterie("export", "--bucket", bucket).splitlines())
+
+    def restart(self, peer):
+        """A clean stop makes a checkpoint."""
+        if peer.terminate() != 0:
+            raise AssertionError(peer.log_text())
+        peer.start()
+        self.wait_ready()
+        wait_until(lambda: self.states() == ["alive"] * len(self.peers), "all nodes alive")
+
+    def set_keys(self, peer, *keys):
+        path = pathlib.Path(self.path(peer.name + ".key"))
+        path.write_text("".join(key + "\n" for key in keys))
+        path.chmod(0o600)
+        config = pathlib.Path(peer.config)
+        plain = config.read_text().split("[storage]")[0]
+        config.write_text(plain + (f'[storage]\nkey_file = "{path}"\n' if keys else ""))
+
+
+class LargeValues(unittest.TestCase):
+    def test_they_survive_a_kill_and_their_space_returns(self):
+        with ValueCluster(peers=1) as cluster:
+            cluster.start()
+            peer = cluster.peers[0]
+            cluster.admin("bucket", "create", "files")
+            cluster.fill("files", [500_000] * 300)
+            kept = cluster.fill("default", [100, 5000, 900_000])
+            peer.kill()
+            peer.start()
+            cluster.wait_ready()
+            wait_until(lambda: peer.metric("coterie_store_value_bytes") > 140 * MIB, "a checkpoint")
+            self.assertLess(peer.metric("coterie_store_map_bytes"), 2 * MIB)
+            self.assertEqual(len(cluster.lines("files")), 300)
+
+            cluster.admin("bucket", "delete", "files", "--yes")
+            wait_until(lambda: peer.metric("coterie_store_records") == 3, "the sweep")
+            cluster.restart(peer)
+            wait_until(lambda: value_space(peer) < 2 * MIB, "the space returns")
+            self.assertEqual(cluster.lines(), kept)
+
+    def test_a_scrub_repairs_a_lost_file_from_the_other_owners(self):
+        with ValueCluster() as cluster:
+            cluster.start()
+            lines = cluster.fill("default", [50_000] * 20)
+            peer = cluster.peers[0]
+            self.assertEqual(peer.terminate(), 0)
+            lost = files_of(peer, "shard-*/values/*")
+            self.assertTrue(lost)
+            for path in lost:
+                path.unlink()
+            peer.start()
+            cluster.wait_ready()
+            cluster.admin("scrub")
+            wait_until(lambda: peer.metric("coterie_store_overlay_bytes") > 20 * 50_000, "repairs")
+            for other in cluster.peers[1:]:
+                other.kill()
+            for line in lines:
+                key, value = line.split("\t")
+                self.assertEqual(cluster.coterie("get", "--r", "1", key).strip(), value)
+
+
+class Encryption(unittest.TestCase):
+    def test_it_is_turned_on_and_its_key_changed_node_by_node(self):
+        old, new = os.urandom(32).hex(), base64.b64encode(os.urandom(32)).decode()
+        with ValueCluster(shards=2, partitions=16) as cluster:
+            cluster.start()
+            lines = cluster.fill("default", [50, 3000, 30_000] * 100)
+            for keys in ([old], [new, old]):
+                for peer in cluster.peers:
+                    cluster.set_keys(peer, *keys)
+                    cluster.restart(peer)
+                    self.assertIn("encryption at rest: ", cluster.admin("status"))
+                for peer in cluster.peers:
+                    wait_until(lambda: peer.metric("coterie_store_encryption") == 2 * 2, "all done")
+                    self.assertEqual([path for path in files_of(peer)
+                                      if MARK.encode() in path.read_bytes()], [])
+                self.assertEqual(cluster.lines(), lines)
+
+            peer = cluster.peers[0]
+            self.assertEqual(peer.terminate(), 0)
+            before = {path: path.read_bytes() for path in files_of(peer, "shard-*/**/*")}
+            for keys, words in (([old], "a key that is not in storage.key_file"),
+                                ([], "storage.key_file is not set"),
+                                (["my password"], "line 1 is not a key")):
+                cluster.set_keys(peer, *keys)
+                code, out, errors = run([NODE, "--config", peer.config])
+                self.assertNotEqual(code, 0)
+                self.assertIn(words, out + errors)
+            self.assertTrue(all(path.read_bytes() == data for path, data in before.items()))
+            cluster.set_keys(peer, new)
+            peer.start()
+            cluster.wait_ready()
+            for other in cluster.peers[1:]:
+                other.kill()
+            key, value = lines[-1].split("\t")
+            self.assertEqual(cluster.coterie("get", "--r", "1", key).strip(), value)
+
+
+if __name__ == "__main__":
+    unittest.main()
