@@ -108,6 +108,8 @@ inline constexpr std::size_t checkpoint_part_entries = 4096;
 inline constexpr std::size_t checkpoint_part_bytes = 8U << 20;
 // A stored value of this size or more lies in a file, and the table holds a reference to it.
 inline constexpr std::size_t large_value_bytes = 4096;
+// An overlay takes over the memory of a value of this size or more, and does not copy it.
+inline constexpr std::size_t adopted_value_bytes = 32U << 10;
 inline constexpr std::size_t open_value_files = 64;  // on each shard's event loop
 // A shard keeps its buffers for stored values if they are not larger than this.
 inline constexpr std::size_t value_buffer_bytes = 4U << 20;

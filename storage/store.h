@@ -19,6 +19,7 @@
 #include "base/instant.h"
 #include "base/limits.h"
 #include "base/policy.h"
+#include "base/spare_buffers.h"
 #include "storage/records/merkle_tree.h"
 
 namespace coterie {
@@ -188,6 +189,14 @@ class Store {
     std::optional<BytesView> value;
     LogPosition rests_on;
     bool is_outline = false;
+    /// If set, `value` is the content of this buffer, and the caller may move it away.
+    Bytes* buffer = nullptr;
+
+    /// Returns the value as bytes of the caller's own. Requires a value.
+    [[nodiscard]] Bytes take() const {
+      const bool moves = buffer != nullptr && buffer->size() > limits::spare_buffer_bytes;
+      return moves ? std::move(*buffer) : spare_copy(*value);
+    }
   };
   [[nodiscard]] virtual Result<Stored> read(Space space, BytesView key) const = 0;
   /// Reads a record with Detail::outline.
@@ -214,8 +223,8 @@ class Store {
                                    std::move_only_function<void()> done) = 0;
 
   /// Accepts all writes as one atomic batch. get() sees them at once. They are durable when
-  /// synced() reaches the returned position. Errors: read_only (nothing was accepted; see
-  /// StoreState), closed (the store has stopped).
+  /// synced() reaches the returned position. May move the values out of `writes`. Errors: read_only
+  /// (nothing was accepted; see StoreState), closed (the store has stopped).
   [[nodiscard]] virtual Result<LogPosition> append(std::span<Write> writes) = 0;
 
   /// The position of the last append. Even a request that ends up changing nothing must wait for

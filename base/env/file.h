@@ -27,6 +27,8 @@ class File {
     out = *std::move(bytes);
     return {};
   }
+  /// Brings a range into the kernel's cache, so that reading it will hardly wait for the disk.
+  virtual void prefetch(std::uint64_t /*offset*/, std::size_t /*size*/) const {}
   /// Writes all of `bytes` or returns an error. The file grows as needed. Errors: read_only if the
   /// disk is full, else io with the system's message.
   [[nodiscard]] virtual Result<void> write_at(std::uint64_t offset, BytesView bytes) = 0;

@@ -157,7 +157,11 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   }
   const auto client = admit(in, *place, put);
   if (!client) return;
-  if (!is_at_hand(in, *key)) return park(in, put, *client, {.key = *key});
+  if (!is_at_hand(in, *key)) {
+    // A put without a context may keep the old values as siblings.
+    const Detail detail = put.context.empty() ? Detail::whole : Detail::outline;
+    return park(in, put, *client, {.key = *key, .detail = detail});
+  }
   ++counters_.puts;
   parts_.coordinator.put({.client = *client,
                           .deadline = deadline_of(in.call),

@@ -46,7 +46,8 @@ WantedRecords all_wanted(const Entries& entries) {
 
 WantedRecords wanted_by(const wire::ReplicaWrite& message, std::uint32_t /*partitions*/) {
   if (!message.intended.is_zero()) return {};
-  return {{.key = Bytes(message.key)}};
+  return {
+      {.key = Bytes(message.key), .detail = message.is_repair ? Detail::whole : Detail::outline}};
 }
 WantedRecords wanted_by(const wire::ReplicaRead& message, std::uint32_t /*partitions*/) {
   if (message.stands_in) return {};

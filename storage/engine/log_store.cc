@@ -195,10 +195,10 @@ Result<LogPosition> LogStore::append(std::span<Write> writes) {
   return take(writes);
 }
 
-LogPosition LogStore::take(std::span<const Write> writes) {
+LogPosition LogStore::take(std::span<Write> writes) {
   const auto stored = values_.pack(writes);
   const auto position = committer_->add(stored, stored.data() != writes.data());
-  for (const auto& write : stored) data_.apply(position, write);
+  for (auto& write : stored) data_.apply(position, write);
   arm_turn_end();
   schedule_.on_write();
   deepening_.on_change();
@@ -272,7 +272,7 @@ Result<LogPosition> LogStore::clear_damage(PartitionId partition) {
     return fail(ErrorCode::closed, "the store has stopped");
   }
   arm_turn_end();
-  const auto erasures = damaged_.clear(data_, partition);
+  auto erasures = damaged_.clear(data_, partition);
   if (!erasures) return std::unexpected(erasures.error());
   return erasures->empty() ? last() : take(*erasures);
 }

@@ -89,7 +89,7 @@ class LogStore final : public Store {
   void begin(RecoveredLog log);
   [[nodiscard]] Result<Stored> read(Space space, BytesView key, Detail detail) const;
   [[nodiscard]] Result<void> check_writes(std::span<const Write> writes);
-  LogPosition take(std::span<const Write> writes);
+  LogPosition take(std::span<Write> writes);
   /// Starts a timer that flushes this turn's appends right after the turn, in case nobody calls
   /// flush().
   void arm_turn_end() const { turn_end_.start(Duration::zero()); }

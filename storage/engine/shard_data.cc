@@ -36,6 +36,9 @@ Result<Store::Stored> ShardData::read(Space space, BytesView key, Detail detail)
   if (!loaded) return std::unexpected(std::move(loaded).error());
   out.value = loaded->value;
   out.is_outline = loaded->is_outline;
+  for (Bytes* buffer : {&buffers_.from_file, &buffers_.unpacked}) {
+    if (buffer->data() == out.value->data()) out.buffer = buffer;
+  }
   return out;
 }
 
@@ -64,12 +67,12 @@ std::uint64_t ShardData::leaf_hash_of(const Write& write) const {
   return loaded ? stored_leaf_hash(write.key, loaded->value) : 0;
 }
 
-void ShardData::apply(LogPosition position, const Write& write) {
+void ShardData::apply(LogPosition position, Write& write) {
   const bool is_damaged = write.space == Space::records && write.replaces_damaged;
   if (write.space == Space::records && !is_damaged) {
     trees_.change(write.key, write.old_leaf_hash, write.new_leaf_hash);
   }
-  active_->apply(position, write.space, write.key, write.value);
+  active_->apply(position, write);
   if (is_damaged) recount(write.key);
 }
 

@@ -41,8 +41,8 @@ class ShardData {
   [[nodiscard]] std::uint64_t leaf_hash_of(const Write& write) const;
 
   /// Applies a write in its stored form to the active overlay and to the trees. `position` is the
-  /// position of its append in the log.
-  void apply(LogPosition position, const Write& write);
+  /// position of its append in the log. May move the value out of `write`.
+  void apply(LogPosition position, Write& write);
   /// Returns what a checkpoint up to `position` must store: the active overlay and the changed
   /// Merkle tree leaves. Later writes go to a new overlay.
   [[nodiscard]] Frozen freeze(LogPosition position);

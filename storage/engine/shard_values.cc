@@ -31,7 +31,7 @@ ShardValues::ShardValues(FileSystem& files, const LogStoreOptions& options, cons
     : packer_(keys, options.encryption.fill, options.large_value_bytes),
       reader_(files, options.values_directory) {}
 
-std::span<const Write> ShardValues::pack(std::span<const Write> writes) {
+std::span<Write> ShardValues::pack(std::span<Write> writes) {
   bool has_packed = false;
   for (std::size_t i = 0; i < writes.size(); ++i) {
     const Write& write = writes[i];
@@ -60,7 +60,7 @@ std::span<const Write> ShardValues::pack(std::span<const Write> writes) {
     if (!packed.value) packed.value.emplace();
     packed.value->swap(buffer_);
   }
-  return has_packed ? packed_ : writes;
+  return has_packed ? std::span(packed_) : writes;
 }
 
 Result<ShardValues::Loaded> ShardValues::load(ValueName name, BytesView stored, Source source,
@@ -94,8 +94,10 @@ Table::OnTouched value_toucher(FileSystem& files, std::string directory) {
     const auto reference = ValueReference::decode(key, stored);
     if (!holds_user_data(wanted.space) || !reference) return 0;
     if (wanted.detail == Detail::outline && !reference->outline.empty()) return 0;
-    Bytes ignored;
-    (void)ValueReader(files, directory).read(*reference, ignored);
+    const auto path = directory + "/" + value_file_name(reference->file);
+    if (const auto file = files.open(path, FileSystem::Mode::read)) {
+      (*file)->prefetch(reference->offset, reference->size);
+    }
     return reference->size;
   };
 }

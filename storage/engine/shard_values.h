@@ -31,7 +31,7 @@ class ShardValues {
   ShardValues(FileSystem& files, const LogStoreOptions& options, const DataKeys& keys);
 
   /// Returns the writes with their values in the stored form. They are valid until the next call.
-  [[nodiscard]] std::span<const Write> pack(std::span<const Write> writes);
+  [[nodiscard]] std::span<Write> pack(std::span<Write> writes);
   /// Returns the value that `stored` stands for. In place of a damaged value it returns a record or
   /// hint with a wrong checksum, so that all damage is noticed and repaired in one way. Errors: io.
   [[nodiscard]] Result<Loaded> load(ValueName name, BytesView stored, Source source, Detail detail,

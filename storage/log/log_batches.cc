@@ -55,7 +55,7 @@ LogBatch LogBatches::take_oldest(LogPosition synced) {
 }
 
 void LogBatches::reuse(Bytes buffer) {
-  if (buffer.capacity() <= 2 * options_.bytes) spare_ = std::move(buffer);
+  if (buffer.capacity() <= 4 * options_.bytes) spare_ = std::move(buffer);
 }
 
 }  // namespace coterie

@@ -1,5 +1,7 @@
 #include "storage/log/log_format.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/hash.h"
@@ -12,6 +14,7 @@ constexpr std::uint16_t flag_opening = 1;
 constexpr std::uint16_t flag_other_spaces = 2;
 constexpr std::size_t checksum_offset = header_bytes - 8;
 constexpr std::uint8_t erase_bit = 0x80;
+constexpr std::size_t padding_room_bytes = 8192;
 
 std::uint64_t round_up(std::uint64_t bytes) {
   return (bytes + alignment - 1) / alignment * alignment;
@@ -129,6 +132,11 @@ void write_append(Bytes& payload, std::span<const Write> writes,
     writer.u8(write.value ? space : static_cast<std::uint8_t>(space | erase_bit));
     writer.sized(write.key);
     if (!write.value) continue;
+    // Room for the batch's padding saves copying a large value once more.
+    if (const auto size = payload.size() + write.value->size() + padding_room_bytes;
+        size > payload.capacity()) {
+      payload.reserve(std::max(size, 2 * payload.capacity()));
+    }
     writer.sized(*write.value);
     if (on_value) on_value(write, payload.size() - write.value->size());
   }

@@ -95,6 +95,7 @@ Arena::~Arena() {
 void Arena::swap(Arena& other) noexcept {
   std::swap(spares_, other.spares_);
   std::swap(blocks_, other.blocks_);
+  std::swap(adopted_, other.adopted_);
   std::swap(next_, other.next_);
   std::swap(left_, other.left_);
   std::swap(used_bytes_, other.used_bytes_);
@@ -109,6 +110,11 @@ void* Arena::add_block(std::size_t bytes) {
     block = {.memory = is_large_page ? map_large_page() : map(bytes), .bytes = bytes};
   }
   return block.memory;
+}
+
+char* Arena::adopt(Bytes bytes) {
+  used_bytes_ += bytes.capacity();
+  return adopted_.emplace_back(std::make_unique<Bytes>(std::move(bytes)))->data();
 }
 
 void* Arena::allocate(std::size_t bytes) {

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
+
 namespace coterie {
 
 /// Size of the blocks from which an arena serves small allocations: one huge page.
@@ -56,6 +58,8 @@ class Arena {
 
   /// Returns uninitialized, pointer-aligned memory.
   [[nodiscard]] void* allocate(std::size_t bytes);
+  /// Keeps `bytes` for as long as the arena lives, and returns where they lie.
+  [[nodiscard]] char* adopt(Bytes bytes);
   [[nodiscard]] std::size_t used_bytes() const { return used_bytes_; }
 
  private:
@@ -64,6 +68,7 @@ class Arena {
 
   std::shared_ptr<SpareBlocks> spares_;
   std::vector<SpareBlocks::Block> blocks_;
+  std::vector<std::unique_ptr<Bytes>> adopted_;
   std::byte* next_ = nullptr;  // where the next small allocation begins
   std::size_t left_ = 0;
   std::size_t used_bytes_ = 0;

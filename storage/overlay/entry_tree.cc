@@ -47,6 +47,13 @@ void OverlayEntry::set(Arena& arena, LogPosition position, std::optional<BytesVi
   value_bytes_ = static_cast<std::uint32_t>(value->size());
 }
 
+void OverlayEntry::adopt(Arena& arena, LogPosition position, Bytes value) {
+  position_ = position;
+  has_value_ = true;
+  value_room_ = value_bytes_ = static_cast<std::uint32_t>(value.size());
+  value_ = arena.adopt(std::move(value));
+}
+
 /// A tree node, with its keys in sorted order. An inner node has one key per child: the child's
 /// smallest key at the time the child was created.
 struct EntryTree::Node {

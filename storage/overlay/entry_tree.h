@@ -26,6 +26,8 @@ class OverlayEntry {
   [[nodiscard]] LogPosition position() const { return position_; }
   /// Replaces the value. Reuses the old value's memory if the new one fits.
   void set(Arena& arena, LogPosition position, std::optional<BytesView> value);
+  /// Like set(), but does not copy the value.
+  void adopt(Arena& arena, LogPosition position, Bytes value);
 
  private:
   OverlayEntry() = default;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/limits.h"
 #include "storage/table/table.h"
 
 namespace coterie {
@@ -67,20 +68,28 @@ void Overlay::apply(LogPosition position, Space space, BytesView key,
                     std::optional<BytesView> value) {
   check(position >= last_, "an overlay is filled in the log's order");
   last_ = position;
-  put(position, index_of(space), key, value);
+  entry_for(index_of(space), key).set(arena_, position, value);
 }
 
-void Overlay::put(LogPosition position, std::size_t space, BytesView key,
-                  std::optional<BytesView> value) {
+void Overlay::apply(LogPosition position, Write& write) {
+  if (!write.value || write.value->size() < limits::adopted_value_bytes) {
+    return apply(position, write.space, write.key, write.value);
+  }
+  check(position >= last_, "an overlay is filled in the log's order");
+  last_ = position;
+  entry_for(index_of(write.space), write.key).adopt(arena_, position, std::move(*write.value));
+}
+
+OverlayEntry& Overlay::entry_for(std::size_t space, BytesView key) {
   const auto found = trees_[space].find_or_make(arena_, key);
-  found.entry->set(arena_, position, value);
-  if (!found.is_new) return;
+  if (!found.is_new) return *found.entry;
   records_ += 1;
   if (filter_ != nullptr) {
     note(hash64(key));
   } else if (records_ == filter_from_records) {
     make_filter();
   }
+  return *found.entry;
 }
 
 void Overlay::make_filter() {
@@ -100,7 +109,7 @@ void Overlay::merge(const Overlay& newer) {
   check(newer.is_empty() || newer.last_ >= last_, "overlays are merged in the log's order");
   for (std::size_t space = 0; space < spaces; ++space) {
     for (auto at = newer.trees_[space].begin(); const auto* entry = at.entry(); at.advance()) {
-      put(entry->position(), space, entry->key(), entry->value());
+      entry_for(space, entry->key()).set(arena_, entry->position(), entry->value());
     }
   }
   last_ = std::max(last_, newer.last_);

@@ -28,6 +28,8 @@ class Overlay {
   /// Sets the value of a key, or erases the key if `value` is nullopt. The key and the value are
   /// copied. `position` must not be lower than in earlier calls.
   void apply(LogPosition position, Space space, BytesView key, std::optional<BytesView> value);
+  /// Like the function above, but may move a very large value out of `write`.
+  void apply(LogPosition position, Write& write);
   /// Copies every entry of `newer` into this overlay. `newer` must have been filled after this one.
   void merge(const Overlay& newer);
 
@@ -45,7 +47,7 @@ class Overlay {
   /// and is fast to search.
   using Filter = std::array<std::uint64_t, std::size_t{1} << 16>;
 
-  void put(LogPosition position, std::size_t space, BytesView key, std::optional<BytesView> value);
+  [[nodiscard]] OverlayEntry& entry_for(std::size_t space, BytesView key);
   void make_filter();
   void note(std::uint64_t hash);
 

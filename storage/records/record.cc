@@ -264,15 +264,23 @@ Bytes encode_record(BytesView key, const Record& record) {
   return out;
 }
 
-Bytes outline_of(BytesView key, BytesView bytes) {
+[[gnu::flatten]] Result<Record> decode_checked_record(BytesView bytes) {
   ByteReader reader(bytes);
   const bool has_siblings = reader.u8() == record_format &&
                             reader.u8() == std::to_underlying(RecordKind::versions) &&
                             reader.left() >= checksum_bytes;
-  Record record;
-  if (!has_siblings || !read_record(reader.raw(reader.left() - checksum_bytes), record)) return {};
-  for (Sibling& sibling : record.siblings) sibling.value = {};
-  return encode_record(key, record);
+  Result<Record> out;
+  if (!has_siblings || !read_record(reader.raw(reader.left() - checksum_bytes), *out)) {
+    return fail(ErrorCode::corrupt, "the record is malformed, or is a register");
+  }
+  return out;
+}
+
+Bytes outline_of(BytesView key, BytesView bytes) {
+  Result<Record> record = decode_checked_record(bytes);
+  if (!record) return {};
+  for (Sibling& sibling : record->siblings) sibling.value = {};
+  return encode_record(key, *record);
 }
 
 std::uint64_t digest(const Record& record) {

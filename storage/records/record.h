@@ -60,6 +60,10 @@ inline constexpr std::uint8_t record_format = 1;
 /// `bytes`. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<Record> decode_record(BytesView key, BytesView bytes);
 
+/// Like decode_record(), but does not verify the checksum. Call this only for a record that this
+/// process has encoded or checked.
+[[nodiscard]] Result<Record> decode_checked_record(BytesView bytes);
+
 /// Returns the *outline* of an encoded record: the same record with empty values. It has the same
 /// digest and a valid checksum. Returns nothing for a register. Does not verify the checksum of
 /// `bytes`, so that it need not read the values.

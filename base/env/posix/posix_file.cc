@@ -69,6 +69,20 @@ class PosixFile final : public File {
     return {};
   }
 
+  void prefetch(std::uint64_t offset, std::size_t size) const override {
+    // The kernel may shorten a longer request.
+    constexpr std::size_t step = 128U << 10;
+    const std::uint64_t end = offset + size;
+    for (std::uint64_t at = offset; at < end; at += step) {
+      const auto bytes = static_cast<off_t>(std::min<std::uint64_t>(step, end - at));
+      ::posix_fadvise(fd_.get(), static_cast<off_t>(at), bytes, POSIX_FADV_WILLNEED);
+    }
+    // The advice only begins the reads. Reading the last byte of each step waits for them.
+    for (std::uint64_t at = offset; at < end; at += step) {
+      (void)read_at(std::min(at + step, end) - 1, 1);
+    }
+  }
+
   [[nodiscard]] Result<void> write_at(std::uint64_t offset, BytesView bytes) override {
     while (!bytes.empty()) {
       const ssize_t put = uninterrupted([&] {

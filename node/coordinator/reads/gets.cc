@@ -382,7 +382,7 @@ void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
   wire::GetReply reply{.weak = operation.is_weak};
   Bytes context;
   if (!operation.result.record.empty()) {
-    Result<Record> decoded = decode_record(operation.key, operation.result.record);
+    Result<Record> decoded = decode_checked_record(operation.result.record);
     if (!decoded) return fail(id, operation, ErrorCode::internal, decoded.error().message);
     record = std::move(*decoded);
     context = context_of(operation.key, record);

@@ -185,7 +185,7 @@ Result<CopyRead> LocalCopies::read(const wire::ReplicaRead& message) {
                          .durability = durability,
                          .generation = copy.generation(),
                          .purged = copy.purged()}};
-  if (stored->value && !message.digest_only) out.record = spare_copy(*stored->value);
+  if (stored->value && !message.digest_only) out.record = stored->take();
   return out;
 }
 

@@ -162,6 +162,21 @@ TEST_CASE("no value is given up because of a damaged list") {
   for (std::uint64_t n = 1; n < many; n += 2) CHECK(value_at(*rig.store, n) == noise(n + 1, large));
 }
 
+TEST_CASE("an overlay keeps a very large value that it has not copied") {
+  Rig rig;
+  rig.open_for_values();
+  rig.put(1, 1, noise(1, 100'000));
+  rig.put(2, 1, noise(2, 100'000));
+  rig.put(2, 2, "small");
+  CHECK(value_at(*rig.store, 1) == noise(1, 100'000));
+  CHECK(value_at(*rig.store, 2) == "small");
+  CHECK(rig.store->status().overlay_bytes > 200'000);
+  rig.rest();
+  CHECK(rig.store->read(Space::records, record_key(1))->take() ==
+        record_bytes(record_key(1), 1, noise(1, 100'000)));
+  CHECK(value_at(*rig.store, 1) == noise(1, 100'000));
+}
+
 TEST_CASE("compression follows the rules, and old values stay readable") {
   Rig rig;
   rig.open_for_values();
