@@ -86,9 +86,7 @@ Cluster::Settings Changes::draw_cluster() {
       random_.chance(0.5) ? std::vector<std::uint16_t>{1} : std::vector<std::uint16_t>{2, 1, 3};
   settings.vary_values(seed_);
   settings.store.segment_bytes = std::size_t{32768} << random_.below(4);
-  settings.store.overlay_records = static_cast<std::size_t>(5 + random_.below(500));
-  settings.store.checkpoint_part = settings.store.overlay_records / 8 + 1;
-  settings.store.overlay_age = draw(random_, 100ms, 5s);
+  settings.draw_checkpoints(random_);
   settings.sloppy = is_sloppy_;
   // Most runs have no anti-entropy. An owner that misses a write then never gets it later, so the
   // change itself must not lose it. Runs in which data is lost need anti-entropy.

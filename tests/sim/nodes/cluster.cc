@@ -57,6 +57,12 @@ Cluster::Cluster(std::uint64_t seed, const Settings& settings)
   }
 }
 
+void Cluster::Settings::draw_checkpoints(Random& random) {
+  store.overlay_records = static_cast<std::size_t>(5 + random.below(500));
+  store.checkpoint_part = store.overlay_records / 8 + 1;
+  store.overlay_age = draw(random, std::chrono::milliseconds(100), std::chrono::seconds(5));
+}
+
 void Cluster::make_node(NodeIndex index) {
   SimNode::Settings node;
   const std::string host = SimNetwork::host(index);

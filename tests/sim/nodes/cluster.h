@@ -46,6 +46,8 @@ class Cluster {
     bool encrypts_gossip = false;
     bool changes_keys = false;  // see SimNode::Settings
 
+    /// Makes checkpoints small and frequent.
+    void draw_checkpoints(Random& random);
     /// Lets some seeds keep most values in files, and some encrypt them.
     void vary_values(std::uint64_t seed) {
       if (seed % 2 == 0) store.large_value_bytes = 128;
