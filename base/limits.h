@@ -115,6 +115,8 @@ inline constexpr std::size_t open_value_files = 64;  // on each shard's event lo
 inline constexpr std::size_t value_buffer_bytes = 4U << 20;
 // No record or hint is larger, so a stored value that claims more is damaged.
 inline constexpr std::size_t unpacked_value_bytes = 1U << 30;
+// A value file whose inspection has failed is tried again after at most this many inspections.
+inline constexpr std::uint64_t inspections_before_retry = 1024;
 // After a change of the key, one step encrypts this many old values. A pause follows each step.
 inline constexpr std::size_t reseal_records = 2048;
 inline constexpr auto reseal_pause = 10ms;

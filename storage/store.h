@@ -69,8 +69,8 @@ inline bool needs_room(const Write& write) {
 }
 
 /// How much of a record a reader needs. With `outline`, a store may leave out the values of a large
-/// record (see outline_of()), which saves reading them.
-enum class Detail : std::uint8_t { whole, outline };
+/// record (see outline_of()), which saves reading them. With `key`, the value may be empty.
+enum class Detail : std::uint8_t { whole, outline, key };
 
 /// Describes data that a caller is about to read: either one key, or up to `records` records from
 /// the start of [key, to). An empty `to` means no upper bound.
@@ -247,10 +247,10 @@ class Store {
   /// limits::scan_page_records records per call.
   [[nodiscard]] virtual Result<void> scan(Space space, BytesView from, BytesView to,
                                           const Visitor& visit) const = 0;
-  /// Scans records with Detail::outline.
-  [[nodiscard]] virtual Result<void> scan_outlines(BytesView from, BytesView to,
-                                                   const Visitor& visit) const {
-    return scan(Space::records, from, to, visit);
+  /// Like scan(), for a reader that needs less than whole values.
+  [[nodiscard]] virtual Result<void> skim(Detail /*detail*/, Space space, BytesView from,
+                                          BytesView to, const Visitor& visit) const {
+    return scan(space, from, to, visit);
   }
 
   /// Applies to later writes.

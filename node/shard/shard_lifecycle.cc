@@ -58,6 +58,13 @@ void ShardLifecycle::begin(std::shared_ptr<const RingView> view) {
                                                       .on_evidence = options_.on_evidence},
                                    options_.shard, random_.fork(), std::move(view));
   shard_->attach(parts_.connect(*shard_));
+  if (const std::size_t missing = store_->missing_value_files(); missing > 0) {
+    parts_.log.error("storage", "shard " + std::to_string(options_.shard.shard.value) + " lacks " +
+                                    std::to_string(missing) +
+                                    " of its files in the folder `values`; a scrub now fetches "
+                                    "their values from the other owners");
+    (void)shard_->scrub().start();
+  }
 }
 
 void ShardLifecycle::close(std::function<void()> done) {

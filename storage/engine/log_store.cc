@@ -43,7 +43,7 @@ LogStore::LogStore(const LogStoreParts& parts, const LogStoreOptions& options, c
       deepening_(
           data_.trees(),
           [this](BytesView from, BytesView to, const Visitor& visit) {
-            return scan_outlines(from, to, visit);
+            return skim(Detail::outline, Space::records, from, to, visit);
           },
           parts.pages, parts.clock, parts.timers),
       health_(parts, data_, *value_upkeep_.files(), options_),
@@ -98,6 +98,7 @@ Result<void> LogStore::check_key(const Table& table, const LogStoreOptions& opti
 
 ValueUpkeep::Hooks LogStore::upkeep_hooks() {
   return {.state = [this] { return health_.state(); },
+          .has_room = [this](std::uint64_t bytes) { return !health_.is_table_nearly_full(bytes); },
           .is_in_table =
               [this](LogPosition position) {
                 return checkpointer_.committed() >= position || data_.overlay_records() == 0;
@@ -105,7 +106,11 @@ ValueUpkeep::Hooks LogStore::upkeep_hooks() {
           .close_file = [this](std::uint64_t file) { values_.close_file(file); },
           .compaction = [this] { return compactor_.status(); },
           .compact = [this] { compact(options_.compaction_turn); },
-          .on_step = [this] { on_progress(); }};
+          .on_step =
+              [this] {
+                if (value_upkeep_.encryption() == Encryption::on) values_.refuse_plain();
+                on_progress();
+              }};
 }
 
 void LogStore::begin(RecoveredLog log) {
@@ -170,9 +175,10 @@ Result<void> LogStore::scan(Space space, BytesView from, BytesView to, const Vis
   return data_.scan(space, from, to, visit);
 }
 
-Result<void> LogStore::scan_outlines(BytesView from, BytesView to, const Visitor& visit) const {
+Result<void> LogStore::skim(Detail detail, Space space, BytesView from, BytesView to,
+                            const Visitor& visit) const {
   arm_turn_end();
-  return data_.scan(Space::records, from, to, visit, Detail::outline);
+  return data_.scan(space, from, to, visit, detail);
 }
 
 void LogStore::set_packing(const PackingRules& rules) {

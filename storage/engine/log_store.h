@@ -58,8 +58,8 @@ class LogStore final : public Store {
   void set_progress_handler(std::function<void()> handler) override;
   [[nodiscard]] Result<void> scan(Space space, BytesView from, BytesView to,
                                   const Visitor& visit) const override;
-  [[nodiscard]] Result<void> scan_outlines(BytesView from, BytesView to,
-                                           const Visitor& visit) const override;
+  [[nodiscard]] Result<void> skim(Detail detail, Space space, BytesView from, BytesView to,
+                                  const Visitor& visit) const override;
   void set_packing(const PackingRules& rules) override;
   [[nodiscard]] const PartitionTree* tree(PartitionId partition) const override;
   [[nodiscard]] bool mend_leaf(PartitionId partition, unsigned depth, std::size_t leaf,
@@ -78,6 +78,11 @@ class LogStore final : public Store {
 
   /// Returns the log's id: a random number, chosen when the log was created.
   [[nodiscard]] std::uint64_t log_id() const { return committer_->log_id(); }
+
+  /// Returns how many value files were missing when the store opened.
+  [[nodiscard]] std::size_t missing_value_files() const {
+    return value_upkeep_.files()->missing_files();
+  }
 
   /// Returns a log message that describes the problems open() found, or an empty string if there
   /// were none.

@@ -66,6 +66,7 @@ std::span<Write> ShardValues::pack(std::span<Write> writes) {
 Result<ShardValues::Loaded> ShardValues::load(ValueName name, BytesView stored, Source source,
                                               Detail detail, Buffers& buffers) {
   if (!holds_user_data(name.space)) return Loaded{.value = stored};
+  if (detail == Detail::key) return Loaded{};
   const auto reference = ValueReference::decode(name.key, stored);
   // A plain record in the table may be damaged, which only its own checksum can tell.
   const bool may_outline = source == Source::memory || !is_plain(name.space, stored);

@@ -11,7 +11,7 @@
 
 namespace coterie {
 
-/// The event loop's way between values and their stored forms.
+/// Converts values to and from their stored forms, on the event loop.
 class ShardValues {
  public:
   /// Holds what load() returns.
@@ -19,7 +19,7 @@ class ShardValues {
     Bytes from_file;
     Bytes unpacked;
 
-    /// Ends the life of the last value.
+    /// Invalidates the view that load() has returned.
     void release();
   };
   struct Loaded {
@@ -38,6 +38,7 @@ class ShardValues {
                                     Buffers& buffers);
 
   void set_compression(PackingRules::CompressionOf of) { compression_of_ = std::move(of); }
+  void refuse_plain() { packer_.refuse_plain(); }
   void close_file(std::uint64_t file) { reader_.close(file); }
 
  private:

@@ -82,7 +82,7 @@ std::uint64_t StoreHealth::promised_bytes(std::size_t more_bytes) const {
   return options_.delete_room_bytes + (data_.overlay_bytes() + more_bytes) * 3 / 2;
 }
 
-bool StoreHealth::is_table_nearly_full() const {
+bool StoreHealth::is_table_nearly_full(std::uint64_t more_bytes) const {
   constexpr std::uint64_t part = 8;
   const auto free = table_.free_bytes();
   // An eighth of the table's capacity (used plus free bytes). Dividing before adding avoids an
@@ -93,7 +93,7 @@ bool StoreHealth::is_table_nearly_full() const {
                                 promised_bytes(options_.delete_room_bytes / 16));
   // Deleting small values frees hardly any page, but leaves gaps that new records can fill. These
   // may also land elsewhere, so the gaps stand in for only a third of the reserve.
-  return free < reserve - std::min(table_.sizes().gap_bytes, reserve / 3);
+  return free < more_bytes + reserve - std::min(table_.sizes().gap_bytes, reserve / 3);
 }
 
 }  // namespace coterie

@@ -31,6 +31,8 @@ class StoreHealth {
   /// Returns why a healthy store still has no room for the last large value that it has refused.
   /// Returns an empty string if there is no such value.
   [[nodiscard]] std::string lack_of_room() const;
+  /// Returns true if the store would refuse writes after `more_bytes` of the room were taken.
+  [[nodiscard]] bool is_table_nearly_full(std::uint64_t more_bytes = 0) const;
   /// Stops the store permanently.
   void stop(std::string reason) { enter(StoreState::stopped, std::move(reason)); }
 
@@ -45,7 +47,6 @@ class StoreHealth {
   };
 
   void enter(StoreState state, std::string reason);
-  [[nodiscard]] bool is_table_nearly_full() const;
   [[nodiscard]] bool has_room_for(Need need) const;
   [[nodiscard]] std::uint64_t promised_bytes(std::size_t more_bytes) const;
   [[nodiscard]] std::unexpected<Error> refuse(const std::string& why) const;

@@ -149,7 +149,7 @@ Result<RecoveredLog> create(const LogStoreParts& parts, const LogStoreOptions& o
                           .shard = options.shard.value,
                           .shards = options.shards};
   const Bytes encoded = identity.encode();
-  const Bytes wrapped = is_encrypted ? keys.newest_only().wrapped(options.encryption) : "";
+  const Bytes wrapped = is_encrypted ? keys.wrapped(options.encryption) : "";
   const auto damaged =
       options.has_lost_all ? all_partitions(options) : std::vector<std::uint32_t>();
   const auto marks = damage_keys(damaged, run);

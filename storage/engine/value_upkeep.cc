@@ -21,6 +21,7 @@ ValueUpkeep::ValueUpkeep(const LogStoreParts& parts, const LogStoreOptions& opti
     : parts_(parts),
       hooks_(std::move(hooks)),
       retry_(options.full_retry),
+      file_bytes_(options.segment_bytes),
       is_encrypted_(!keys.by_number.empty()),
       shared_(std::make_shared<Shared>(parts, options, keys)),
       timer_(parts.timers, [this] { step(); }) {}
@@ -98,8 +99,9 @@ void ValueUpkeep::collect() {
       });
 }
 
-/// Begins a compaction if one is needed. One that began earlier may have copied old values.
-bool ValueUpkeep::has_compacted() {
+/// Returns true once a compaction that this function has begun is done. One that began earlier may
+/// have copied old values.
+bool ValueUpkeep::ensure_compaction() {
   const Compaction compaction = hooks_.compaction();
   using enum Compaction::State;
   if (compaction.state == waiting || compaction.state == running) return false;
@@ -119,9 +121,15 @@ bool ValueUpkeep::has_compacted() {
 
 void ValueUpkeep::reseal() {
   const bool is_due = phase_ != Resealer::Phase::done;
-  const bool may_go_on = is_due && hooks_.state() == StoreState::healthy &&
-                         hooks_.is_in_table(earlier_writes_) &&
-                         (phase_ != Resealer::Phase::compaction || has_compacted());
+  // Old values hold their space until a whole file of them is rewritten.
+  const bool has_room =
+      is_due && hooks_.state() == StoreState::healthy && hooks_.has_room(2 * file_bytes_);
+  if (is_due && !has_room && trouble_.empty()) {
+    trouble_ = "the disk is too full";
+    hooks_.on_step();
+  }
+  const bool may_go_on = has_room && hooks_.is_in_table(earlier_writes_) &&
+                         (phase_ != Resealer::Phase::compaction || ensure_compaction());
   if (!may_go_on) {
     if (may_have_dead_) return timer_.start(Duration::zero());
     if (is_due || waits_for_log_) timer_.start(retry_);

@@ -19,6 +19,8 @@ class ValueUpkeep {
   /// What the upkeep needs from its store.
   struct Hooks {
     std::function<StoreState()> state;
+    /// Returns true if the store would still take writes with this much less room.
+    std::function<bool(std::uint64_t bytes)> has_room;
     /// Returns true once the table has the log through this position.
     std::function<bool(LogPosition)> is_in_table;
     std::function<void(std::uint64_t file)> close_file;
@@ -65,11 +67,12 @@ class ValueUpkeep {
   void step();
   void collect();
   void reseal();
-  [[nodiscard]] bool has_compacted();
+  [[nodiscard]] bool ensure_compaction();
 
   const LogStoreParts parts_;
   const Hooks hooks_;
   const Duration retry_;
+  const std::uint64_t file_bytes_;
   const bool is_encrypted_;
   const std::shared_ptr<Shared> shared_;
   Resealer::Phase phase_ = Resealer::Phase::done;

@@ -23,7 +23,8 @@ struct LogSegment {
   /// The number of bytes at the end of the segment that have never been written. The first write to
   /// them also updates file system metadata, which makes its sync slower.
   std::uint64_t unfilled_bytes = 0;
-  /// True if the segment may hold values that are plain or have an old key. It is not reused.
+  /// True if the segment may hold values that are plain or have an old key. It is wiped before it
+  /// is reused.
   bool is_outdated = false;
 };
 

@@ -79,8 +79,10 @@ Result<LogSegment> LogWriter::take_first_segment() {
   auto segment = take_segment(options_.segment_bytes);
   if (segment || segment.error().code != ErrorCode::read_only) return segment;
   // The disk has no room for a new segment. So also recycle the previous run's last segment, if its
-  // data is in the table.
-  if (auto done = recycle_full(0); !done) return std::unexpected(std::move(done).error());
+  // data is in the table. Removing a value file's second name would free nothing.
+  const bool is_value_file = !full_.empty() && full_.back().file->names().value_or(0) > 1;
+  if (auto done = recycle_full(is_value_file ? 1 : 0); !done)
+    return std::unexpected(std::move(done).error());
   segment = take_segment(options_.segment_bytes);
   if (segment || segment.error().code != ErrorCode::read_only) return segment;
   if (full_.size() > 1 && full_.back().last == full_[full_.size() - 2].last) {
@@ -230,11 +232,18 @@ Result<LogSegment> LogWriter::create_segment(std::uint64_t size_bytes) {
 
 /// A segment with a second name has become a value file, so it must not be overwritten.
 bool LogWriter::is_reusable(const LogSegment& segment) const {
-  if (segment.size_bytes != options_.segment_bytes || segment.is_outdated) return false;
+  if (segment.size_bytes != options_.segment_bytes) return false;
 #ifdef COTERIE_PLANT_REUSED_VALUES  // a bug planted on purpose, which a test must find
   return true;
 #endif
   return segment.file->names().value_or(0) == 1;
+}
+
+/// Overwrites an outdated segment with zeros. Returns false if that fails. Removing the segment
+/// would be simpler, but a full disk may have no room for a new one.
+bool LogWriter::wipe(LogSegment& segment) {
+  if (!std::exchange(segment.is_outdated, false)) return true;
+  return segment.file->write_at(0, Bytes(segment.size_bytes, '\0')) && segment.file->sync();
 }
 
 /// Recycles full segments whose data has all been checkpointed, but keeps at least `kept` full
@@ -244,12 +253,12 @@ Result<void> LogWriter::recycle_full(std::size_t kept) {
     const bool is_reused = is_reusable(full_.front());
     // If the only later segment lost its first batch in a power loss, the log would seem to end
     // before the table.
-    if (!is_reused && full_.size() == 1) {
+    if ((!is_reused || full_.front().is_outdated) && full_.size() == 1) {
       if (auto synced = sync(); !synced) return std::unexpected(std::move(synced).error());
     }
     auto segment = std::move(full_.front());
     full_.pop_front();
-    if (is_reused) {
+    if (is_reused && wipe(segment)) {
       // Prefer this segment to spares that were never used, because overwriting a file's blocks is
       // faster than writing them for the first time.
       spares_.push_front(std::move(segment));
@@ -282,7 +291,7 @@ Result<void> LogWriter::remove(LogSegment& segment) {
 Result<void> LogWriter::drop_odd_spares() {
   std::deque<LogSegment> kept;
   for (auto& spare : spares_) {
-    if (is_reusable(spare) && kept.size() < spares_most) {
+    if (is_reusable(spare) && kept.size() < spares_most && wipe(spare)) {
       kept.push_back(std::move(spare));
       continue;
     }

@@ -121,6 +121,7 @@ class LogWriter {
   [[nodiscard]] Result<LogSegment> take_first_segment();
   void place_large_values(LogBatch& batch);
   [[nodiscard]] bool is_reusable(const LogSegment& segment) const;
+  [[nodiscard]] static bool wipe(LogSegment& segment);
   [[nodiscard]] bool wants_spare_for_values() const;
   [[nodiscard]] Result<void> recycle_full(std::size_t kept);
   [[nodiscard]] Result<void> remove(LogSegment& segment);

@@ -53,7 +53,11 @@ Bytes DataKeys::wrapped(const EncryptionOptions& options) const {
 Result<UnlockedKeys> unlock_keys(const Table& table, const EncryptionOptions& options) {
   const auto stored = table.get(Space::meta, DataKeys::meta_key);
   if (!stored) return std::unexpected(stored.error());
-  if (!*stored) return options.keys.empty() ? UnlockedKeys{} : with_new_key({}, options.fill);
+  if (!*stored && options.keys.empty()) return UnlockedKeys{};
+  if (!*stored) {
+    const bool is_new_table = table.entries(Space::meta) == 0;
+    return with_new_key({.by_number = {}, .takes_plain = !is_new_table}, options.fill);
+  }
   if (options.keys.empty()) {
     return fail(ErrorCode::invalid_argument,
                 "the data is encrypted, but storage.key_file is not set; set it to the file with "

@@ -123,6 +123,7 @@ std::optional<BytesView> Packer::unpack_outline(BytesView key, BytesView stored,
 }
 
 bool Packer::reseal(ValueName name, BytesView stored, Bytes& out) {
+  if (ciphers_.empty()) return false;
   const auto old = Envelope::decode(stored);
   if (old && (old->flags & Envelope::sealed) != 0 && old->key_number == ciphers_.rbegin()->first) {
     return false;

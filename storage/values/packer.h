@@ -49,8 +49,10 @@ class Packer {
   [[nodiscard]] std::optional<BytesView> unpack_outline(BytesView key, BytesView stored,
                                                         Bytes& buffer);
   /// Replaces `out` by the same value under the newest key. Returns false if the value has this key
-  /// already, or if it cannot be decrypted.
+  /// already, if it cannot be decrypted, or if there is no key.
   [[nodiscard]] bool reseal(ValueName name, BytesView stored, Bytes& out);
+  /// Makes plain values count as damaged from now on.
+  void refuse_plain() { takes_plain_ = false; }
 
   /// Returns the stored form of a record's outline, or nothing if it has none. The result points
   /// into `stored` or `buffer`. Set `is_trusted` if `stored` cannot be damaged.
@@ -68,7 +70,7 @@ class Packer {
   [[nodiscard]] BytesView context(ValueName name, std::uint8_t flags);
 
   std::map<std::uint64_t, Cipher> ciphers_;
-  const bool takes_plain_;
+  bool takes_plain_;
   const std::size_t large_bytes_;
   Bytes compressed_;
   Bytes context_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/limits.h"
+
 namespace coterie {
 namespace {
 
@@ -40,28 +42,32 @@ bool ValueCollector::is_worth_it(const value_ledger::Account& account,
 }
 
 Result<ValueCollector::Inspection> ValueCollector::inspect(bool is_short_of_room) {
+  if (++inspections_ % limits::inspections_before_retry == 0) failing_.clear();
   Inspection out;
   for (const auto& [number, account] : values_.accounts()) {
-    if (!is_worth_it(account, is_short_of_room) || unknown_.contains(number)) continue;
-    const auto opened = files_.open(values_.path_of(number), FileSystem::Mode::read);
-    if (!opened && opened.error().code != ErrorCode::not_found) {
-      return std::unexpected(opened.error());
-    }
+    if (!is_worth_it(account, is_short_of_room) || failing_.contains(number)) continue;
+    const std::uint64_t file = number;
+    const auto opened = files_.open(values_.path_of(file), FileSystem::Mode::read);
+    if (!opened && opened.error().code != ErrorCode::not_found) return skip(file, opened.error());
     const auto names = opened ? (*opened)->names() : 0;
     const auto size = opened ? (*opened)->size() : 0;
-    if (!names || !size) return std::unexpected(names ? size.error() : names.error());
+    if (!names || !size) return skip(file, names ? size.error() : names.error());
     if (*names > 1) {
       out.waits_for_log = true;
       continue;
     }
-    const std::uint64_t file = number;
-    auto finding = inspect_file(file, *size, !is_short_of_room);
-    if (!finding && finding.error().code == ErrorCode::corrupt) unknown_.insert(file);
-    if (!finding) return std::unexpected(std::move(finding).error());
+    // After a short write, a file is longer than the place where its next value goes.
+    auto finding = inspect_file(file, std::min(*size, values_.open_from(file)), !is_short_of_room);
+    if (!finding) return skip(file, finding.error());
     out.finding = *std::move(finding);
     break;
   }
   return out;
+}
+
+std::unexpected<Error> ValueCollector::skip(std::uint64_t file, const Error& why) {
+  if (why.code != ErrorCode::read_only) failing_.insert(file);
+  return std::unexpected(why);
 }
 
 Result<ValueCollector::Finding> ValueCollector::inspect_file(std::uint64_t file,
@@ -72,7 +78,7 @@ Result<ValueCollector::Finding> ValueCollector::inspect_file(std::uint64_t file,
   std::vector<Table::Entry> listed;
   for (const auto& [key, list] : *lists) {
     const auto names = value_ledger::decode_list(list);
-    if (!names) return fail(ErrorCode::corrupt, names.error().message);
+    if (!names) return std::unexpected(names.error());
     for (const ValueName& name : *names) listed.push_back({.space = name.space, .key = name.key});
   }
   const auto values = living(file, std::move(listed));
@@ -130,9 +136,14 @@ Result<void> ValueCollector::move_out(std::uint64_t file, const std::vector<Livi
   return values_.commit({.entries = entries});
 }
 
-Result<void> ValueCollector::reclaim(Finding finding) {
+Result<void> ValueCollector::reclaim(const Finding& finding) {
+  if (auto done = free_space(finding); !done) return skip(finding.file, done.error());
+  return {};
+}
+
+Result<void> ValueCollector::free_space(const Finding& finding) {
   if (finding.is_empty) {
-    return values_.settle(finding.file, std::nullopt, std::move(finding.erased_lists));
+    return values_.settle(finding.file, std::nullopt, finding.erased_lists);
   }
   if (can_punch_ && !finding.holes.empty()) {
     const auto file = files_.open(values_.path_of(finding.file), FileSystem::Mode::read_write);

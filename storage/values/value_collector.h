@@ -22,7 +22,7 @@ class ValueCollector {
     std::uint64_t offset = 0;
     std::uint64_t size = 0;
   };
-  /// What can go.
+  /// The parts of one file that can be freed.
   struct Finding {
     std::uint64_t file = 0;
     std::uint64_t dead_bytes = 0;  // of the file's account, when it was inspected
@@ -41,7 +41,7 @@ class ValueCollector {
 
   /// Inspects one file that is worth it. If `is_short_of_room`, any dead value is worth it.
   [[nodiscard]] Result<Inspection> inspect(bool is_short_of_room);
-  [[nodiscard]] Result<void> reclaim(Finding finding);
+  [[nodiscard]] Result<void> reclaim(const Finding& finding);
 
  private:
   struct Living {
@@ -55,13 +55,16 @@ class ValueCollector {
   [[nodiscard]] Result<std::vector<Living>> living(std::uint64_t file,
                                                    std::vector<Table::Entry> listed) const;
   [[nodiscard]] Result<void> move_out(std::uint64_t file, const std::vector<Living>& values);
+  [[nodiscard]] Result<void> free_space(const Finding& finding);
+  [[nodiscard]] std::unexpected<Error> skip(std::uint64_t file, const Error& why);
 
   FileSystem& files_;
   const Table& table_;
   ValueFiles& values_;
   bool can_punch_ = true;
-  /// Nobody knows which values of these files live, because a list of them is damaged.
-  std::set<std::uint64_t> unknown_;
+  /// These files are left alone for a while, so that their errors do not hold up the other work.
+  std::set<std::uint64_t> failing_;
+  std::uint64_t inspections_ = 0;
 };
 
 }  // namespace coterie

@@ -18,7 +18,7 @@ struct ValueFiles::Draft {
   };
 
   std::vector<Table::Entry> entries;
-  std::deque<Bytes> references;
+  std::deque<Bytes> made;  // the values that `entries` have in place of those of the commit
   value_ledger::Accounts accounts;  // the new accounts of the files that change
   std::map<std::uint64_t, List> lists;
   bool has_copied = false;
@@ -44,13 +44,18 @@ Result<void> ValueFiles::open(std::optional<Note> new_format) {
     set_account(file, account);
     next_number_ = file + 1;
   }
-  const auto names = files_.list(options_.directory);
-  if (!names && names.error().code == ErrorCode::not_found) return {};
-  if (!names) return std::unexpected(names.error());
+  auto names = files_.list(options_.directory);
+  if (!names && names.error().code != ErrorCode::not_found) return std::unexpected(names.error());
+  if (!names) names.emplace();
   for (const auto& name : *names) {
     const std::uint64_t file = value_file_number(name);
     if (file == 0 || accounts_.contains(file)) continue;
     if (auto removed = files_.remove(path_of(file)); !removed) return removed;
+  }
+  for (const auto& [file, account] : accounts_) {
+    if (account.live_bytes > 0 && !std::ranges::binary_search(*names, value_file_name(file))) {
+      ++missing_files_;
+    }
   }
   return {};
 }
@@ -68,6 +73,7 @@ bool ValueFiles::is_large(const Table::Entry& entry) const {
 }
 
 Result<void> ValueFiles::commit(Commit commit) {
+  if (!lasting_) return lasting_;
   Draft draft{.entries = {commit.entries.begin(), commit.entries.end()}};
   if (auto done = count_deaths(draft); !done) return done;
   if (auto done = place_values(commit, draft); !done) return done;
@@ -90,7 +96,10 @@ Result<void> ValueFiles::commit(Commit commit) {
   }
   const auto meta = std::ranges::find(draft.entries, Space::meta, &Table::Entry::space);
   std::ranges::sort(meta, draft.entries.end(), {}, &Table::Entry::key);
-  if (auto done = table_.commit(draft.entries, commit.position); !done) return done;
+  if (auto done = table_.commit(draft.entries, commit.position); !done) {
+    if (done.error().code != ErrorCode::read_only) lasting_ = done;
+    return done;
+  }
   for (const auto& [file, account] : draft.accounts) set_account(file, account);
   if (is_new_format) new_format_.reset();
   return {};
@@ -110,6 +119,7 @@ Result<void> ValueFiles::count_deaths(Draft& draft) const {
 Result<void> ValueFiles::place_values(const Commit& commit, Draft& draft) {
   bool has_room = true;
   Bytes outline;
+  Bytes resealed;
   for (Table::Entry& entry : draft.entries) {
     if (!is_large(entry)) continue;
     const ValueName name{.space = entry.space, .key = entry.key};
@@ -118,6 +128,10 @@ Result<void> ValueFiles::place_values(const Commit& commit, Draft& draft) {
       place = keep(*commit.kept->at(name));
     }
     if (!place && has_room) {
+      // Holes free only whole blocks, so a form with an old key would never leave the file.
+      if (packer_.reseal(name, *entry.value, resealed)) {
+        entry.value = draft.made.emplace_back(std::move(resealed));
+      }
       const auto copied = copy(*entry.value, draft);
       if (!copied && copied.error().code != ErrorCode::read_only) {
         return std::unexpected(copied.error());
@@ -134,7 +148,7 @@ Result<void> ValueFiles::place_values(const Commit& commit, Draft& draft) {
     list.offset = place->offset;
     list.names.push_back(name);
     place->outline = packer_.stored_outline(name, *entry.value, commit.is_trusted, outline);
-    entry.value = draft.references.emplace_back(place->encode(entry.key));
+    entry.value = draft.made.emplace_back(place->encode(entry.key));
   }
   return {};
 }
@@ -192,8 +206,8 @@ Result<void> ValueFiles::sync([[maybe_unused]] Draft& draft) {
   if (std::exchange(draft.has_copied, false)) done = collecting_.file->sync();
 #endif
   if (done && has_unsynced_names_) done = files_.sync_directory(options_.directory);
-  // After a failed sync the content of the file is unknown, so this must not be tried again.
-  if (!done) return fail(ErrorCode::io, done.error().message);
+  // After a failed sync the content of the file is unknown, so all later commits fail, too.
+  if (!done) return lasting_ = fail(ErrorCode::io, done.error().message);
   has_unsynced_names_ = false;
   return {};
 }

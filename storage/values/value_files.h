@@ -55,6 +55,8 @@ class ValueFiles {
   /// committed with the first value that older builds cannot read. Pass nullopt if the table has it
   /// already.
   [[nodiscard]] Result<void> open(std::optional<Note> new_format);
+  /// Returns how many files with living values open() has not found.
+  [[nodiscard]] std::size_t missing_files() const { return missing_files_; }
   /// Until this is called, or the table has the new format, large values go into the table. Any
   /// thread may call it.
   void allow() { is_allowed_ = true; }
@@ -73,6 +75,10 @@ class ValueFiles {
                                     std::vector<Note> notes);
   [[nodiscard]] const value_ledger::Accounts& accounts() const { return accounts_; }
   [[nodiscard]] bool is_collecting(std::uint64_t file) const { return collecting_.number == file; }
+  /// Returns the offset from which later commits may write to a file.
+  [[nodiscard]] std::uint64_t open_from(std::uint64_t file) const {
+    return is_collecting(file) ? collecting_.end : UINT64_MAX;
+  }
   void stop_collecting(std::uint64_t file) {
     if (is_collecting(file)) collecting_ = {};
   }
@@ -114,6 +120,8 @@ class ValueFiles {
   /// The value files that the segments of this run have become, by the path of the segment.
   std::map<std::string, std::uint64_t> linked_;
   Collecting collecting_;
+  std::size_t missing_files_ = 0;
+  Result<void> lasting_;  // an error after which no commit would be safe
   bool has_directory_ = false;
   bool has_unsynced_names_ = false;
 };

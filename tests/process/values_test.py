@@ -85,7 +85,7 @@ class LargeValues(unittest.TestCase):
             wait_until(lambda: value_space(peer) < 2 * MIB, "the space returns")
             self.assertEqual(cluster.lines(), kept)
 
-    def test_a_scrub_repairs_a_lost_file_from_the_other_owners(self):
+    def test_a_lost_file_is_noticed_and_repaired_from_the_other_owners(self):
         with ValueCluster() as cluster:
             cluster.start()
             lines = cluster.fill("default", [50_000] * 20)
@@ -97,7 +97,7 @@ class LargeValues(unittest.TestCase):
                 path.unlink()
             peer.start()
             cluster.wait_ready()
-            cluster.admin("scrub")
+            self.assertIn("of its files in the folder `values`", peer.log_text())
             wait_until(lambda: peer.metric("coterie_store_overlay_bytes") > 20 * 50_000, "repairs")
             for other in cluster.peers[1:]:
                 other.kill()

@@ -80,7 +80,8 @@ Result<CopyPurges::Listed> CopyPurges::list(const wire::PurgeList& message, Wall
     return true;
   };
   const BytesView from = std::max<BytesView>(range.from, message.from);
-  if (auto scanned = store_.scan_outlines(from, range.to, visit); !scanned) {
+  if (auto scanned = store_.skim(Detail::outline, Space::records, from, range.to, visit);
+      !scanned) {
     return std::unexpected(scanned.error());
   }
   return out;

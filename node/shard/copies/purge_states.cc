@@ -32,7 +32,7 @@ Result<std::vector<Write>> erasures(const Store& store, const KeyRange& range) {
                    .old_leaf_hash = stored_leaf_hash(key, value)});
     return out.size() < limits::batch_writes;
   };
-  const auto scanned = store.scan_outlines(range.from, range.to, visit);
+  const auto scanned = store.skim(Detail::outline, Space::records, range.from, range.to, visit);
   if (!scanned) return std::unexpected(scanned.error());
   return out;
 }

@@ -102,10 +102,8 @@ bool BucketSweep::erase_batch() {
     }
     return true;
   };
-  const auto scanned = space() == Space::records
-                           ? parts_.store.scan_outlines(progress_.next_key, {}, visit)
-                           : parts_.store.scan(space(), progress_.next_key, {}, visit);
-  if (!scanned) return false;
+  const Detail detail = space() == Space::records ? Detail::outline : Detail::key;
+  if (!parts_.store.skim(detail, space(), progress_.next_key, {}, visit)) return false;
   for (const Bytes& hint : hints) {
     if (!parts_.handoff.discard(hint)) return false;
   }

@@ -16,10 +16,14 @@ Result<void> HintCounts::count_page() {
   std::vector<Found> found;
   Bytes last;
   std::size_t seen = 0;
+  std::size_t bytes = 0;
+  bool is_cut = false;
   auto scanned = store_.scan(
       Space::hints, counted_to_, hints_of(kind_).to, [&](BytesView key, BytesView value) {
-        if (seen == limits::scan_page_records) return false;
+        is_cut = seen == limits::scan_page_records || bytes >= limits::range_scan_bytes;
+        if (is_cut) return false;
         ++seen;
+        bytes += value.size();
         last = key;
         if (const auto hint = decode_hint_key(key)) {
           found.push_back({hint->target, hint->partition, share_of_(key, value)});
@@ -28,7 +32,7 @@ Result<void> HintCounts::count_page() {
       });
   if (!scanned) return scanned;
   for (const auto& hint : found) add(hint.target, hint.partition, hint.share);
-  is_complete_ = seen < limits::scan_page_records;
+  is_complete_ = !is_cut && seen < limits::scan_page_records;
   counted_to_ = is_complete_ ? Bytes() : std::move(last) + '\0';
   return {};
 }
@@ -69,12 +73,13 @@ HintCounts::Tally HintCounts::of(NodeId target) const {
 Result<std::vector<Bytes>> HintCounts::page(NodeId target, BytesView from, std::size_t most) const {
   const auto range = hints_of(kind_, target);
   std::vector<Bytes> out;
-  const auto scanned = store_.scan(Space::hints, from.empty() ? BytesView(range.from) : from,
-                                   range.to, [&](BytesView key, BytesView /*value*/) {
-                                     if (out.size() == most) return false;
-                                     if (decode_hint_key(key)) out.emplace_back(key);
-                                     return true;
-                                   });
+  const auto scanned =
+      store_.skim(Detail::key, Space::hints, from.empty() ? BytesView(range.from) : from, range.to,
+                  [&](BytesView key, BytesView /*value*/) {
+                    if (out.size() == most) return false;
+                    if (decode_hint_key(key)) out.emplace_back(key);
+                    return true;
+                  });
   if (!scanned) return std::unexpected(scanned.error());
   return out;
 }

@@ -155,7 +155,7 @@ Result<RecordHints::Keys> RecordHints::keys(PartitionId partition, BytesView fro
     std::size_t seen = 0;
     Bytes last;
     const auto scanned =
-        store_.scan(Space::hints, first, end, [&](BytesView key, BytesView /*value*/) {
+        store_.skim(Detail::key, Space::hints, first, end, [&](BytesView key, BytesView /*value*/) {
           if (seen++ == most) {
             reach = reach ? std::min(*reach, last) : last;
             return false;

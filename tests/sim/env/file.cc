@@ -48,7 +48,12 @@ class SimFile final : public File {
       put(offset, bytes.substr(0, system_.random_.below(sectors) * SimFileSystem::sector_bytes));
       return fail(ErrorCode::io, "cannot write '" + path_ + "': injected");
     }
-    if (auto room = system_.claim(*inode_, offset + bytes.size()); !room) return room;
+    if (auto room = system_.claim(*inode_, offset + bytes.size()); !room) {
+      // As on a real disk, the part that fits is written.
+      const std::uint64_t end = inode_->reserved + *system_.free_bytes();
+      if (end > offset && system_.claim(*inode_, end)) put(offset, bytes.substr(0, end - offset));
+      return room;
+    }
     put(offset, bytes);
     return {};
   }

@@ -85,6 +85,18 @@ TEST_CASE("the context given back replaces what was seen and nothing else") {
   CHECK(copy.put({.context = second.context, .value = "3", .now = now})->siblings == 2);
 }
 
+TEST_CASE("a put needs the old values only if it keeps one, or is a retry") {
+  Copy copy;
+  const RequestId id{.high = 1, .low = 2};
+  const Minted first = copy.put({.id = id, .value = "1", .now = now}).value();
+  const Bytes outline = outline_of(key, first.record);
+  CHECK(replaces_all(key, outline, {.context = first.context}));
+  CHECK(replaces_all(key, outline, {.resolver = Resolver::lww}));
+  CHECK_FALSE(replaces_all(key, outline, {}));
+  CHECK_FALSE(replaces_all(key, outline, {.id = id, .resolver = Resolver::lww}));
+  CHECK_FALSE(replaces_all(key, outline, {.context = first.context, .is_restore = true}));
+}
+
 TEST_CASE("a request that was minted is recognised while its sibling lives") {
   Copy copy;
   const MintRequest request{.id = RequestId{.high = 1, .low = 2}, .value = "v", .now = now};

@@ -80,15 +80,50 @@ TEST_CASE("turning encryption on leaves no plain value behind, and takes none af
   CHECK(rig.store->status().encryption == Encryption::on);
   CHECK(rig.store->status().compaction.state == Compaction::State::done);
   CHECK_FALSE(on_disk(rig).contains("TOP SECRET"));
-  rig.close();
-  rig.open_for_values();
   check_secrets(rig);
+  SUBCASE("in the same run") {}
+  SUBCASE("after a restart") {
+    rig.close();
+    rig.open_for_values();
+    check_secrets(rig);
+  }
 
   const Bytes key = record_key(0);
   const Bytes forged = record_bytes(key, 2, "forged");
   const Table::Entry entry{.key = key, .value = forged};
   REQUIRE(rig.memory_table.commit({&entry, 1}, std::nullopt));
   CHECK(value_at(*rig.store, 0) == "damaged");
+}
+
+TEST_CASE("a plain value of the replayed log does not hide among encrypted ones in a file") {
+  Rig rig;
+  rig.open_for_values();
+  put_secrets(rig);
+  rig.rest();
+  rig.put_synced(secrets, 1, "TOP SECRET" + noise(1, 5000));
+  rig.kill();
+  rig.options.encryption.keys = {first_key};
+  rig.open_for_values();
+  rig.rest();
+  CHECK(rig.store->status().encryption == Encryption::on);
+  CHECK_FALSE(on_disk(rig).contains("TOP SECRET"));
+}
+
+TEST_CASE("a new key on a full disk costs the log none of its segments") {
+  Rig rig;
+  rig.open_for_values();
+  rig.put_synced(0, 1, secret_of(0));
+  rig.close();
+  rig.disk.set_capacity(0);
+  rig.options.encryption.keys = {first_key};
+  for (int start = 0; start < 3; ++start) {
+    rig.open_for_values();
+    CHECK(rig.store->status().damaged.empty());
+    rig.erase(1);
+    rig.rest();
+    CHECK(rig.store->synced() == rig.store->last());
+    rig.kill();
+  }
 }
 
 TEST_CASE("after a change of the key, one start is enough to do without the old key") {
