@@ -419,9 +419,26 @@ inline constexpr std::size_t register_step = 256;
 inline constexpr std::size_t register_outcome_bytes = 4U << 20;
 inline constexpr std::size_t batch_steps = 1000;
 inline constexpr std::size_t function_name_bytes = 64;
-// A shard that made the last change to a register can skip the Paxos prepare phase for the next
-// one. Each shard keeps track of at most this many such registers.
-inline constexpr std::size_t register_leases = 1U << 16;
+// A shard divides its registers into this many groups, each with its own name in ballots.
+inline constexpr std::size_t register_name_groups = 1U << 16;
+// After a lost round, a coordinator skips this many ballots. The number doubles twice.
+inline constexpr std::uint64_t register_lead = 1024;
+// A coordinator waits at most this long for a rival that has lost a round.
+inline constexpr auto register_yield_most = 1s;
+// Meanwhile it looks at its copy again and again, with at least this pause.
+inline constexpr auto register_yield_pause = 2ms;
+// A read waits at least this long before it asks the owners that it has spared.
+inline constexpr auto register_hedge_least = 2ms;
+// One read in this many asks all owners, to find out which of them answer first.
+inline constexpr unsigned register_race_period = 64;
+// A shard remembers at most this many owners that have lost such a race.
+inline constexpr std::size_t register_late_owners = 256;
+// If only the first owner could serve a read, further reads of the key go there for this time.
+inline constexpr auto register_guest_pause = 100ms;
+// The keys share this many such notes.
+inline constexpr std::size_t register_guest_groups = 1024;
+// A call waits at most this often for pages from the disk. Further pages are read on the loop.
+inline constexpr unsigned register_page_fetches = 64;
 // The maximum number of requests per shard that are watching registers for changes.
 inline constexpr std::size_t register_watches = 10000;
 // While a client is watching a register for changes, the shard rereads the register at least this

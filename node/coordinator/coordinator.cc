@@ -5,6 +5,21 @@
 #include <vector>
 
 namespace coterie::coordinator {
+namespace {
+
+Applies::Start start_of(const Coordinator::Request& request, BytesView key,
+                        const wire::Apply& apply) {
+  return {.client = request.client,
+          .deadline = request.deadline,
+          .bucket = request.bucket,
+          .partition = request.placement.partition,
+          .key = key,
+          .apply = apply,
+          .has_transactions = request.has_transactions,
+          .is_guest = request.is_guest};
+}
+
+}  // namespace
 
 Coordinator::Coordinator(NodeId self, LocalReplica& local, Outbox& outbox, const Options& options)
     : parts_{.self = self, .local = local, .outbox = outbox, .options = options},
@@ -51,14 +66,12 @@ void Coordinator::scan(const Request& request, const KeyRange& range, const wire
 
 void Coordinator::apply(const Request& request, BytesView key, const wire::Apply& apply,
                         const Now& now) {
-  applies_.start({.client = request.client,
-                  .deadline = request.deadline,
-                  .bucket = request.bucket,
-                  .partition = request.placement.partition,
-                  .key = key,
-                  .apply = apply,
-                  .has_transactions = request.has_transactions},
-                 now);
+  applies_.start(start_of(request, key, apply), now);
+}
+
+void Coordinator::rehearse(const Request& request, BytesView key, const wire::Apply& apply,
+                           const registers::StoredRecord& stored, const Now& now) const {
+  applies_.rehearse(start_of(request, key, apply), stored, now);
 }
 
 void Coordinator::on_local_durable(Tag tag, const Now& now) {

@@ -37,6 +37,7 @@ Draft::Draft(Register base, const Options& options)
       default_time_to_live_ms_(options.default_time_to_live_ms),
       no_room_(options.no_room),
       home_(options.home),
+      probes_(options.probes || home_ != nullptr),
       register_(std::move(base)),
       pages_(register_, {.key = options.key,
                          .floor = options.floor,
@@ -76,7 +77,7 @@ void Draft::note_write() {
 
 std::optional<RegisterEntry> Draft::get(BytesView sort_key) {
   note_lookup();
-  const auto entry = home_ == nullptr ? tree_.find(sort_key) : tree_.probe(sort_key);
+  const auto entry = probes_ ? tree_.probe(sort_key) : tree_.find(sort_key);
   if (!entry || entry->expires_ms == 0 || entry->expires_ms > now_ms()) return entry;
   expire(*entry);
   return std::nullopt;
@@ -89,7 +90,7 @@ RegisterEntry Draft::at(std::size_t index) {
 
 std::size_t Draft::position(BytesView sort_key) {
   note_lookup();
-  if (home_ != nullptr && is_stuck()) tree_.probe(sort_key);
+  if (probes_ && is_stuck()) tree_.probe(sort_key);
   return tree_.position(sort_key);
 }
 
@@ -99,7 +100,7 @@ void Draft::put(BytesView sort_key, BytesView value, std::uint64_t expires_ms, B
                    .message = "a record of a linearizable bucket may have at most " +
                               std::to_string(limits::register_bytes) + " bytes"});
   }
-  if (home_ != nullptr && is_stuck()) tree_.probe(sort_key);
+  if (probes_ && is_stuck()) tree_.probe(sort_key);
   if (is_stuck()) return;
   tree_.put({.sort_key = pages_.keep(sort_key),
              .revision = next_revision(),

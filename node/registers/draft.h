@@ -38,6 +38,9 @@ class Draft {
     /// If set, this is the draft of a register that a transaction has borrowed, and `home` is the
     /// draft in which it commits. A borrowed draft lists its writes in journal().
     Draft* home = nullptr;
+    /// If true, lookups go on after a page was missed, so that one run finds many missing pages. A
+    /// borrowed draft always does that.
+    bool probes = false;
   };
 
   /// Starts the draft from the contents of `base` and removes up to limits::register_step expired
@@ -159,6 +162,7 @@ class Draft {
   std::uint64_t default_time_to_live_ms_;
   const Error* no_room_;
   Draft* home_;
+  bool probes_;
   OtherDrafts* others_ = nullptr;
   Bytes journal_;
   std::size_t finished_journal_ = 0;  // the size of journal_ before the current change

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/limits.h"
 #include "storage/records/record.h"
 
 namespace coterie::registers {
@@ -32,7 +33,8 @@ Orders Proposer::begin(Situation situation) {
   quorum_ = transition::PlaceQuorum::of_read(situation_.groups, majority.of_old);
 #endif
   base_ = std::move(situation_.local);
-  chosen_ = {};
+  has_proposed_ = is_chosen_ = is_kept_ = false;
+  leader_.reset();
   calls_.begin_round();
   if (!has_work()) return {};
 
@@ -45,14 +47,29 @@ Orders Proposer::begin(Situation situation) {
   if (!ours) return prepare();
   if (ours->promised.configuration == situation_.configuration) {
     highest_ = std::max(highest_, ours->promised.counter);
+    const std::uint64_t usual = std::max(ballot_.counter, situation_.floor);
+    if (ours->promised.counter > usual + limits::register_lead / 4) {
+      leader_ = ours->promised.coordinator;
+    }
   }
-  if (base_ballot_.is_none()) return decide(Basis::guessed);
+  if (base_ballot_.is_none()) return decide(Basis::guessed, *std::move(ours));
 #ifndef COTERIE_PLANT_OLD_VOTES  // defining this macro plants a bug that a test must find
   // Votes cast in an earlier configuration are not valid in the current one.
   if (base_ballot_.configuration != situation_.configuration) return prepare();
 #endif
-  const bool is_leased = base_ballot_ == situation_.last && ours->promised.is_none();
-  return decide(is_leased ? Basis::leased : Basis::guessed);
+  const bool is_leased = situation_.may_skip_promises &&
+                         base_ballot_.coordinator == situation_.name && ours->promised.is_none();
+  return decide(is_leased ? Basis::leased : Basis::guessed, *std::move(ours));
+}
+
+bool Proposer::is_in_doubt() const {
+#ifdef COTERIE_PLANT_UNCHOSEN_LEASE  // a bug planted on purpose, which a test must find
+  return has_proposed_ && !is_kept_;
+#endif
+#ifdef COTERIE_PLANT_UNKEPT_LEASE  // a bug planted on purpose, which a test must find
+  return has_proposed_ && !is_chosen_;
+#endif
+  return has_proposed_ && !(is_chosen_ && is_kept_);
 }
 
 Orders Proposer::on_read(std::size_t place, std::uint64_t digest) {
@@ -82,7 +99,7 @@ Orders Proposer::on_promise(std::size_t place, BytesView record) {
 
 Orders Proposer::on_accepted(std::size_t place) {
   if (phase_ != Phase::accepting || !take_answer(place)) return {};
-  chosen_ = ballot_;
+  is_chosen_ = true;
   is_tidying_ = storing_.has_value();
   auto answers = finish().answers;
   Orders orders = storing_ ? store() : Orders{};
@@ -112,22 +129,28 @@ Orders Proposer::on_refused(std::size_t place, const Ballot& promised) {
   return phase_ == Phase::reading ? prepare() : give_up();
 }
 
-/// Runs the pending client calls on the newest known contents of the register (base_), and decides
-/// what must happen before the calls can be answered.
 Orders Proposer::decide(Basis basis) {
+  return decide(basis, *contents_of(key_, base_));
+}
+
+/// Runs the pending client calls on the newest known contents of the register, and decides what
+/// must happen before the calls can be answered. `base` is the decoded base_.
+Orders Proposer::decide(Basis basis, Register base) {
   basis_ = basis;
-  Draft draft(*contents_of(key_, base_),
-              {.now = situation_.now,
-               .floor = situation_.floor,
-               .default_time_to_live_ms = calls_.default_time_to_live_ms(),
-               .page_bytes = situation_.page_bytes,
-               .key = key_,
-               .stored_through = stored_through_,
-               .source = [this](const PageName& name) { return page(name); },
-               .no_room = situation_.no_room ? &*situation_.no_room : nullptr});
+  Draft draft(std::move(base), {.now = situation_.now,
+                                .floor = situation_.floor,
+                                .default_time_to_live_ms = calls_.default_time_to_live_ms(),
+                                .page_bytes = situation_.page_bytes,
+                                .key = key_,
+                                .stored_through = stored_through_,
+                                .source = [this](const PageName& name) { return page(name); },
+                                .no_room = situation_.no_room ? &*situation_.no_room : nullptr});
   const Calls::Next next = calls_.run(draft);
   if (next == Calls::Next::again) return decide(basis);
-  const bool must_propose = next == Calls::Next::propose || is_tidying_ || basis == Basis::promised;
+  // Rivals wait until a ballot with a lead is accepted, so even a read uses it.
+  const bool is_awaited = basis == Basis::agreed && situation_.lead != 0 && !situation_.no_room;
+  const bool must_propose =
+      next == Calls::Next::propose || is_tidying_ || basis == Basis::promised || is_awaited;
   if (must_propose) draft.pages().erase_dropped();
   const bool may_be_old = basis == Basis::guessed || basis == Basis::leased;
   if (draft.is_stuck()) {
@@ -162,8 +185,9 @@ Orders Proposer::read(bool has_answers) {
 
 Orders Proposer::prepare() {
   highest_ += situation_.lead;
-  ballot_ = {
-      .configuration = situation_.configuration, .counter = ++highest_, .coordinator = self_};
+  ballot_ = {.configuration = situation_.configuration,
+             .counter = ++highest_,
+             .coordinator = situation_.name};
   basis_ = Basis::agreed;
   await(Phase::preparing);
   return {.ask = Orders::Ask::prepare, .ballot = ballot_};
@@ -183,6 +207,8 @@ Orders Proposer::propose(const Register& contents, std::uint64_t now_ms) {
     storing_.emplace(key_, contents);
   }
   calls_.on_proposed();
+  has_proposed_ = true;
+  is_kept_ = false;
   await(Phase::accepting);
   return {.ask = Orders::Ask::accept, .ballot = ballot_, .record = encode_register(key_, contents)};
 }
@@ -221,6 +247,11 @@ Orders Proposer::give_up() {
   return {.ask = Orders::Ask::rest};
 }
 
+void Proposer::withdraw() {
+  highest_ -= situation_.lead + 1;
+  phase_ = Phase::idle;
+}
+
 Bytes Proposer::fingerprint() const {
   Bytes out;
   ByteWriter writer(out);
@@ -229,13 +260,16 @@ Bytes Proposer::fingerprint() const {
   writer.varint(highest_);
   writer.varint(stored_through_);
   writer.u8(is_tidying_ ? 1 : 0);
-  writer.varint(chosen_.counter);
+  writer.u8(has_proposed_ ? 1 : 0);
+  writer.u8(has_proposed_ && is_chosen_ ? 1 : 0);
+  writer.u8(has_proposed_ && is_kept_ ? 1 : 0);
   fetch_.describe(writer);
   if (is_idle()) return out;
   writer.sized(base_);
   writer.u8(std::to_underlying(basis_));
   writer.u8(has_answers_ ? 1 : 0);
   writer.varint(ballot_.counter);
+  writer.varint(situation_.name.value);
   writer.varint(situation_.configuration.value);
   writer.varint(situation_.floor);
   writer.varint(answered_);

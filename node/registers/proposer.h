@@ -27,14 +27,14 @@ struct Situation {
   WallTime now;
   /// This node's copy of the register, encoded. Empty if it is missing or cannot be read.
   Bytes local;
-  /// The ballot of this coordinator's last change of the register. None if it is unknown whether a
-  /// majority accepted that change.
-  Ballot last;
+  RunId name;  ///< the coordinator's current name for this register; see BallotNames
+  /// If false, each change asks for promises first.
+  bool may_skip_promises = true;
   /// Returns the record that this node has stored under the key of a page, or empty bytes.
   std::function<Bytes(BytesView key)> stored_page;
   std::size_t page_bytes = limits::register_page_bytes;
   std::size_t held_bytes = limits::register_held_bytes;
-  /// How many counters a new ballot skips.
+  /// How many counters a new ballot skips. Rivals wait for a ballot with such a lead.
   std::uint64_t lead = 0;
   /// If set, the owners' disks are full. Calls that would add data then fail with this error.
   std::optional<Error> no_room{};
@@ -73,8 +73,7 @@ struct Orders {
 /// Later contents no longer embed them.
 class Proposer {
  public:
-  Proposer(Bytes key, RunId self, Calls calls = {})
-      : key_(std::move(key)), self_(self), calls_(std::move(calls)) {}
+  explicit Proposer(Bytes key, Calls calls = {}) : key_(std::move(key)), calls_(std::move(calls)) {}
 
   void add(Call call) { calls_.add(std::move(call)); }
   /// Forgets a call whose deadline has passed. Returns true if the call may have been executed, or
@@ -95,6 +94,8 @@ class Proposer {
   [[nodiscard]] Orders on_promise(std::size_t place, BytesView record);
   /// Counts an owner's vote: the owner has accepted the register's proposed contents.
   [[nodiscard]] Orders on_accepted(std::size_t place);
+  /// Notes that this node's own copy holds the proposed contents, even if they are not durable yet.
+  void on_kept() { is_kept_ = true; }
   /// Handles an owner's answer to a fetch. `record` is its copy of the page Orders::pages[index].
   [[nodiscard]] Orders on_page(std::size_t place, std::size_t index, BytesView record);
   /// Counts an owner's acknowledgement that it has stored the page Orders::pages[index].
@@ -106,6 +107,8 @@ class Proposer {
   /// Aborts the current attempt. Its client calls are retried in the next attempt. Call this when
   /// the ring has changed or the attempt has timed out.
   [[nodiscard]] Orders give_up();
+  /// Takes back an order to prepare that the caller has not carried out, and ends the attempt.
+  void withdraw();
   /// Makes the next attempt go on with the cleanup that give_up() has ended.
   void resume_tidying() { is_tidying_ = true; }
   /// Returns true if the other owners of the last attempt are a quorum.
@@ -118,10 +121,13 @@ class Proposer {
   /// Returns true if client calls can go on, or if a cleanup of the register's records or pages
   /// is unfinished.
   [[nodiscard]] bool has_work() const { return calls_.has_work() || is_tidying_; }
-  /// Returns the ballot of the last change, or an empty ballot if no majority is known to have
-  /// accepted it. The coordinator must remember the result, even after destroying this Proposer,
-  /// and pass it to the next begin() for this key as Situation::last.
-  [[nodiscard]] const Ballot& chosen() const { return chosen_; }
+  /// Returns true if the last attempt has proposed contents that may not be chosen, or that this
+  /// node's copy lacks. The coordinator must then call BallotNames::retire() before the next
+  /// begin() for this key, even if it destroys this Proposer.
+  [[nodiscard]] bool is_in_doubt() const;
+  /// Returns the name in the ballot that this node's copy had promised at begin(), if that ballot
+  /// has a lead. Its coordinator has lost a round, and is about to propose.
+  [[nodiscard]] std::optional<RunId> leader() const { return leader_; }
   /// Returns a compact encoding of this proposer's state. Proposers with equal fingerprints behave
   /// identically from now on. Tests that explore all states use it to skip states already visited.
   [[nodiscard]] Bytes fingerprint() const;
@@ -133,7 +139,7 @@ class Proposer {
   /// contents.
   enum class Basis : std::uint8_t {
     guessed,  ///< the contents come from this node's copy; other owners may have newer ones
-    /// The contents come from this node's copy, which holds this coordinator's last change. The
+    /// The contents come from this node's copy, and their ballot has the current name. The
     /// coordinator may therefore use the next ballot without asking for promises. Owners with newer
     /// contents will refuse that ballot.
     leased,
@@ -145,6 +151,7 @@ class Proposer {
   };
 
   [[nodiscard]] Orders decide(Basis basis);
+  [[nodiscard]] Orders decide(Basis basis, Register base);
   [[nodiscard]] Orders read(bool has_answers);
   [[nodiscard]] Orders prepare();
   [[nodiscard]] Orders propose(const Register& contents, std::uint64_t now_ms);
@@ -156,7 +163,6 @@ class Proposer {
   [[nodiscard]] bool take_answer(std::size_t place);
 
   Bytes key_;
-  RunId self_;
   Calls calls_;
   Phase phase_ = Phase::idle;
   Situation situation_;  // The inputs of the current attempt, as passed to begin().
@@ -182,7 +188,11 @@ class Proposer {
   // True while the cleanup of the register's records or pages is unfinished. The proposer then
   // proposes another change, even if no client call modifies anything.
   bool is_tidying_ = false;
-  Ballot chosen_;
+  // What has become of this attempt's proposal.
+  bool has_proposed_ = false;
+  bool is_chosen_ = false;
+  bool is_kept_ = false;
+  std::optional<RunId> leader_;
   std::uint32_t expired_ = 0;  // the expired records that the proposal removes
 };
 

@@ -34,6 +34,8 @@ class LocalClient {
     std::uint64_t until_revision = 0;
     /// If the call may be a transaction: how many partition keys it names. It then gets more time.
     std::size_t transaction_keys = 0;
+    /// True if the call reads one register and does not wait, so that any owner can serve it.
+    bool is_plain_read = false;
   };
 
   virtual ~LocalClient() = default;

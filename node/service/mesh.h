@@ -23,6 +23,7 @@ struct PassedRequest {
   service::OwnedRequest request;
   /// True for a change that the first shard has already forwarded to an owner that did not answer.
   bool may_have_run = false;
+  bool may_be_guest = false;
 };
 
 /// Passes messages between the threads of one node.

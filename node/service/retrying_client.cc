@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "base/hash.h"
+#include "base/limits.h"
 #include "base/local_client_limits.h"
 #include "base/spare_buffers.h"
 #include "base/wire/codec.h"
@@ -65,6 +67,7 @@ RetryingClient::RetryingClient(const Parts& parts, std::string_view name, std::u
       name_(name),
       protocol_(parts.service.add(*this)),
       client_(id),
+      guest_pauses_(limits::register_guest_groups, Instant::min()),
       delivery_(parts.clock, parts.timers, [this] { deliver(); }) {}
 
 RetryingClient::~RetryingClient() {
@@ -115,8 +118,14 @@ void RetryingClient::try_once(std::uint64_t id) {
     pending.number = numbers_.take(pending.call.partition_key).value_or(0);
     if (pending.number == 0) return send({}, id, to_answer(no_room_for("changes of this key")));
   }
+  pending.may_be_guest = pending.call.is_plain_read && pending.call.until_revision == 0 &&
+                         pending.tries == 1 && guest_pause_of(pending.call) <= parts_.turns.began();
   serve(id, pending);
   parts_.service.settle();
+}
+
+Instant& RetryingClient::guest_pause_of(const Call& call) {
+  return guest_pauses_[hash64(call.partition_key) % guest_pauses_.size()];
 }
 
 void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
@@ -137,7 +146,8 @@ void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
                            .deadline_ms = whole_ms(patience + extra_time_of(call)),
                            .bytes = wire::header_bytes + (pending.plain ? pending.plain->bytes()
                                                                         : call.arguments.size()),
-                           .arrived = {.earliest = parts_.turns.waits_since(), .latest = now}};
+                           .arrived = {.earliest = parts_.turns.waits_since(), .latest = now},
+                           .may_be_guest = pending.may_be_guest};
   if (!pending.plain) {
     wire::Apply request{.key = {.bucket = call.bucket, .partition_key = call.partition_key},
                         .function = call.function,
@@ -180,6 +190,10 @@ void RetryingClient::deliver() {
 
 void RetryingClient::on_error(std::uint64_t id, Error error) {
   Pending& pending = *pending_.find(id);
+  if (pending.may_be_guest && error.code == ErrorCode::not_owner) {
+    guest_pause_of(pending.call) = parts_.turns.began() + limits::register_guest_pause;
+    return try_once(id);
+  }
   if (executed(error.code) == Executed::unknown) {
     pending.may_have_run = !pending.call.only_reads;
     if (pending.call.only_reads) error.code = ErrorCode::unavailable;

@@ -60,6 +60,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
     std::uint64_t number = 0;
     unsigned tries = 0;
     bool may_have_run = false;
+    bool may_be_guest = false;  // as in Service::Call, for the current attempt
     TimerId pause;
     coordinator::Admission::Connection load;
     void reset() { *this = {}; }
@@ -73,6 +74,7 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   void start(Call call, std::optional<OwnedRequest> plain, Then<Reply> then);
   void try_once(std::uint64_t id);
   void serve(std::uint64_t id, const Pending& pending);
+  [[nodiscard]] Instant& guest_pause_of(const Call& call);
   void deliver();
   void on_error(std::uint64_t id, Error error);
   void finish(std::uint64_t id, Result<AnyReply> reply);
@@ -83,6 +85,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   std::uint64_t client_;  // the client id that this shard uses in its request ids
   std::uint64_t puts_ = 0;
   ChangeNumbers numbers_;
+  // For each group of keys, the time until which its reads go to the first owner. Reads of a key
+  // that changes all the time would otherwise be tried twice.
+  std::vector<Instant> guest_pauses_;
   coordinator::Slab<Pending> pending_;
   // Answers are queued here and delivered by a later event, because their callbacks may send new
   // requests, and the coordinator must not be re-entered while it is answering.

@@ -128,7 +128,7 @@ void Service::execute(const Incoming& in, const wire::Get& get) {
   if (!key) return refuse(in, key.error());
   const auto client = admit(in, *place, get);
   if (!client) return;
-  if (!is_at_hand(in, *key)) return park(in, get, *client, {.key = *key});
+  if (!is_at_hand(in, *key)) return park(in, get, *client, {{.key = *key}});
   ++counters_.gets;
   parts_.coordinator.get({.client = *client,
                           .deadline = deadline_of(in.call),
@@ -160,7 +160,7 @@ void Service::execute(const Incoming& in, const wire::Put& put) {
   if (!is_at_hand(in, *key)) {
     // A put without a context may keep the old values as siblings.
     const Detail detail = put.context.empty() ? Detail::whole : Detail::outline;
-    return park(in, put, *client, {.key = *key, .detail = detail});
+    return park(in, put, *client, {{.key = *key, .detail = detail}});
   }
   ++counters_.puts;
   parts_.coordinator.put({.client = *client,
@@ -193,7 +193,7 @@ void Service::execute(const Incoming& in, const wire::Scan& scan) {
   if (!range) return refuse(in, range.error());
   const auto client = admit(in, *place, scan);
   if (!client) return;
-  if (!is_at_hand(in, {})) return park(in, scan, *client, page_wanted(*range, placed));
+  if (!is_at_hand(in, {})) return park(in, scan, *client, {page_wanted(*range, placed)});
   ++counters_.scans;
   if (!scan.backup.empty()) place->bucket = &bucket_with_highest_r(*view_->epoch, placed.partition);
   parts_.coordinator.scan(
@@ -217,14 +217,48 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
   }
   const auto client = admit(in, *place, apply);
   if (!client) return;
-  if (!is_at_hand(in, *key)) return park(in, apply, *client, {.key = *key});
+  if (!is_at_hand(in, *key)) return park(in, apply, *client, {{.key = *key}});
+  const bool is_guest =
+      in.call.may_be_guest && !parts_.placements.coordinates(place->asked.partition, false);
+  const coordinator::Placement placement = parts_.placements.of(place->asked);
+  const coordinator::Coordinator::Request request{
+      .client = *client,
+      .deadline = deadline_of(in.call),
+      .bucket = *place->bucket,
+      .placement = placement,
+      .has_transactions = view_->epoch->contents().has_transactions,
+      .is_guest = is_guest};
+  if (park_for_pages(in, request, *key, apply)) return;
   ++counters_.applies;
-  parts_.coordinator.apply({.client = *client,
-                            .deadline = deadline_of(in.call),
-                            .bucket = *place->bucket,
-                            .placement = parts_.placements.of(place->asked),
-                            .has_transactions = view_->epoch->contents().has_transactions},
-                           *key, apply, now());
+  parts_.coordinator.apply(request, *key, apply, now());
+}
+
+/// Parks a call that needs pages of its register which are not in memory. Returns false if it needs
+/// none. A page names the pages below it, so a call may be parked once for each level of the tree.
+bool Service::park_for_pages(const Incoming& in, const coordinator::Coordinator::Request& request,
+                             BytesView key, const wire::Apply& apply) {
+  const Store& store = parts_.store;
+  if (store.is_at_hand(Space::records, {}) || in.page_fetches >= limits::register_page_fetches) {
+    return false;
+  }
+  std::vector<Wanted> cold;
+  const auto stored = [&](BytesView name) {
+    if (name == key || store.is_at_hand(Space::records, name) ||
+        std::ranges::binary_search(in.fetched_pages, name)) {
+      return store.get(Space::records, name).value_or(std::nullopt).value_or(Bytes());
+    }
+    const bool is_new = std::ranges::find(cold, name, &Wanted::key) == cold.end();
+    if (is_new && cold.size() < limits::register_step) cold.push_back({.key = Bytes(name)});
+    return Bytes();
+  };
+  parts_.coordinator.rehearse(request, key, apply, stored, now());
+  if (cold.empty()) return false;
+  Incoming next = in;
+  ++next.page_fetches;
+  for (const Wanted& page : cold) next.fetched_pages.push_back(page.key);
+  std::ranges::sort(next.fetched_pages);
+  park(next, apply, request.client, std::move(cold));
+  return true;
 }
 
 void Service::execute(const Incoming& in, const OwnedRequest& owned) {
@@ -312,7 +346,7 @@ bool Service::is_ours(const Incoming& in, const Place& place, const Request& req
   // has become an owner since. Only the node that got the first attempt can detect the duplicate.
   const bool is_elsewhere =
       place.asked.is_put && !request.forwarded && forwards_.has_passed_on(put);
-  const bool is_owner = std::is_same_v<Request, wire::Apply>
+  const bool is_owner = std::is_same_v<Request, wire::Apply> && !in.call.may_be_guest
                             ? parts_.placements.coordinates(partition, request.forwarded)
                             : parts_.placements.owns(partition, request.forwarded);
   const bool is_served_here =
@@ -352,7 +386,8 @@ void Service::pass_to(ShardIndex shard, const Incoming& in, const Place& place,
                                                   .deadline_ms = in.call.deadline_ms,
                                                   .bytes = in.call.bytes,
                                                   .request = OwnedRequest(request),
-                                                  .may_have_run = in.may_have_run});
+                                                  .may_have_run = in.may_have_run,
+                                                  .may_be_guest = in.call.may_be_guest});
   if (!passed) {
     return fail(*client, {.code = ErrorCode::overloaded,
                           .message = "the queue of the shard that owns the key is full",
@@ -412,6 +447,7 @@ std::optional<Service::ClientHandle> Service::admit(const Incoming& in, const Pl
   client.patience = {};
   client.moves = 0;
   client.may_have_run = in.may_have_run;
+  client.may_be_guest = in.call.may_be_guest;
   client.timing.begin(request, route, now);
   client.timing.subject.token = place.token;
   client.timing.subject.partition = place.asked.partition;
@@ -425,10 +461,12 @@ bool Service::is_at_hand(const Incoming& in, BytesView key) const {
 /// Parks an admitted request until another thread has read its records from disk, then restarts the
 /// request.
 template <class Request>
-void Service::park(const Incoming& in, const Request& request, ClientHandle client, Wanted wanted) {
-  ParkedFrames::Request waiting{
-      .bytes = in.call.bytes, .whose = ParkedFrames::Whose::clients, .until = deadline_of(in.call)};
-  waiting.wanted.push_back(std::move(wanted));
+void Service::park(const Incoming& in, const Request& request, ClientHandle client,
+                   std::vector<Wanted> wanted) {
+  ParkedFrames::Request waiting{.wanted = std::move(wanted),
+                                .bytes = in.call.bytes,
+                                .whose = ParkedFrames::Whose::clients,
+                                .until = deadline_of(in.call)};
   auto resume = [this, in = in, client, owned = OwnedRequest(request)](bool is_in_time) mutable {
     const ClampedClock::Hold hold(parts_.clock);
     activity::Timing& timing = clients_.find(client.value)->timing;
@@ -458,7 +496,8 @@ void Service::on_passed(const PassedRequest& passed) {
                     .connection = {},
                     .deadline_ms = passed.deadline_ms,
                     .bytes = passed.bytes,
-                    .arrived = passed.arrived},
+                    .arrived = passed.arrived,
+                    .may_be_guest = passed.may_be_guest},
            .from = {.shard = passed.from, .client = passed.client, .connection = {}},
            .may_have_run = passed.may_have_run},
           passed.request);
@@ -471,11 +510,14 @@ void Service::on_passed_answer(ClientHandle client, Answer answer) {
 }
 
 void Service::fail(ClientHandle client, const Error& error) {
-  ++counters_.failed;
   const Client* found = clients_.find(client.value);
+  const bool is_dismissed =
+      found != nullptr && found->may_be_guest && error.code == ErrorCode::not_owner;
+  if (!is_dismissed) ++counters_.failed;
   if (found == nullptr) return;
   const Error told = found->may_have_run ? in_doubt(error) : error;
-  send(client, *found, protocol_of(*found).to_answer(told), {.error = &told});
+  send(client, *found, protocol_of(*found).to_answer(told),
+       {.error = &told, .is_dismissed = is_dismissed});
 }
 
 void Service::refuse(const Incoming& in, const Error& error) {
@@ -512,7 +554,7 @@ void Service::measure(const Client& client, Ending ending) {
   const activity::Timing& timing = client.timing;
   // If another shard has served the request, that shard has already added it to the metrics.
   const bool is_measured = timing.route == activity::Route::other_shard && ending.error == nullptr;
-  if (timing.is_watch || (is_measured && client.latency == nullptr)) return;
+  if (timing.is_watch || ending.is_dismissed || (is_measured && client.latency == nullptr)) return;
   const Instant end = parts_.clock.now();
   const Duration total = end - client.arrived;
   if (client.latency != nullptr) client.latency->add(total);

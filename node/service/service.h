@@ -78,6 +78,9 @@ class Service {
     std::uint32_t deadline_ms = 0;
     std::size_t bytes = 0;  // the size of the request, for the limits of admission control
     coordinator::Arrival arrived;
+    /// If true, any owner may coordinate this read of a register. If that fails with not_owner, the
+    /// caller must repeat the request without this flag.
+    bool may_be_guest = false;
   };
 
   Service(const Parts& parts, const Options& options);
@@ -156,6 +159,7 @@ class Service {
     activity::Timing timing;
     std::uint8_t moves = 0;     // how often the request was taken away from a silent owner
     bool may_have_run = false;  // true for a change that such an owner may have executed
+    bool may_be_guest = false;  // as in Call
     // Slab calls this before it reuses the object. There is nothing to clear, because admitting the
     // next request overwrites all members.
     void reset() {}
@@ -166,6 +170,7 @@ class Service {
     // The number of siblings of the key after a successful get or put; a missing key counts as 1. 0
     // for all other answers.
     std::size_t siblings = 0;
+    bool is_dismissed = false;  // true for a guest that will come again, and is counted then
   };
   struct Incoming {
     Call call;
@@ -174,6 +179,9 @@ class Service {
     /// a new request.
     std::optional<ClientHandle> client = {};
     bool may_have_run = false;  ///< as in Client
+    std::vector<Bytes> fetched_pages =
+        {};  ///< the keys of the pages that it has waited for, sorted
+    unsigned page_fetches = 0;
   };
   /// The bucket, token and partition of a request.
   struct Place {
@@ -207,8 +215,12 @@ class Service {
                                                   const Request& request,
                                                   activity::Route route = activity::Route::here);
   template <class Request>
-  void park(const Incoming& in, const Request& request, ClientHandle client, Wanted wanted);
+  void park(const Incoming& in, const Request& request, ClientHandle client,
+            std::vector<Wanted> wanted);
   [[nodiscard]] bool is_at_hand(const Incoming& in, BytesView key) const;
+  [[nodiscard]] bool park_for_pages(const Incoming& in,
+                                    const coordinator::Coordinator::Request& request, BytesView key,
+                                    const wire::Apply& apply);
 
   void refuse(const Incoming& in, const Error& error);
   [[nodiscard]] ClientProtocol& protocol_of(const Client& client) const {

@@ -24,6 +24,8 @@ void CoordinatorPort::run_errands() {
                                     .function = registers::function_of(errand.kind).name,
                                     .arguments = std::exchange(errand.arguments, {}),
                                     .only_reads = true};
+    call.is_plain_read = errand.kind == registers::Errand::Kind::look ||
+                         errand.kind == registers::Errand::Kind::recheck;
     parts_.errands->apply(std::move(call), [this, active = id, sent = std::move(errand)](
                                                const Result<wire::ApplyReply>& reply) {
       const ClampedClock::Hold hold(parts_.clock);

@@ -19,7 +19,7 @@ struct Ballot {
   /// configuration.
   ConfigurationNumber configuration;
   std::uint64_t counter = 0;
-  RunId coordinator;  ///< the run id of the coordinator that created this ballot
+  RunId coordinator;  ///< the coordinator's name, which no other run uses
 
   constexpr auto operator<=>(const Ballot&) const = default;
   [[nodiscard]] constexpr bool is_none() const { return counter == 0; }

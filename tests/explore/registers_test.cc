@@ -54,7 +54,52 @@ TEST_CASE("changes that are under way during a purge are not lost") {
       {.plans = {{0, 'b'}, {1, 'c'}}, .rounds = 1, .has_purge = true, .begins_removed = true});
 }
 
+TEST_CASE("a coordinator skips the promises only after a change that was chosen") {
+  if (coterie::test::is_small()) return;
+  explore_all("two changes, and a rival between them",
+              {.plans = {{0, 'a'}, {1, 'b'}, {.coordinator = 0, .letter = 'c', .after = 1}},
+               .rounds = 1,
+               .extra_rounds = 2,
+               .begins_leased = true});
+}
+
+TEST_CASE("a coordinator skips the promises only after a change that its own copy holds") {
+  explore_all("two changes, then a read", {.plans = {{0, 'a'},
+                                                     {.coordinator = 0, .letter = 'b', .after = 0},
+                                                     {.coordinator = 1, .letter = '?', .after = 1}},
+                                           .copies = 1,
+                                           .begins_leased = true});
+}
+
+TEST_CASE("a coordinator that has restarted uses no ballot again") {
+  if (coterie::test::is_small()) return;
+  explore_all("two changes, then a read",
+              {.plans = {{0, 'a'}, {0, 'b'}, {.coordinator = 1, .letter = '?', .after = 1}},
+               .rounds = 1,
+               .extra_rounds = 1,
+               .has_restart = true,
+               .begins_leased = true});
+}
+
 // These worlds have too many states to visit all of them.
+
+TEST_CASE("changes without promises meet restarts, time-outs, purges and new owners") {
+  for (const bool replaces : {false, true}) {
+    walk_through({.plans = {{0, 'a'},
+                            {0, 'b'},
+                            {1, 'c'},
+                            {.coordinator = 0, .letter = 'd', .after = 1},
+                            {.coordinator = 1, .letter = '?', .after = 3}},
+                  .rounds = 8,
+                  .copies = 2,
+                  .has_purge = !replaces,
+                  .has_change = replaces,
+                  .replaces = replaces,
+                  .has_restart = true,
+                  .has_time_outs = true,
+                  .begins_leased = true});
+  }
+}
 
 TEST_CASE("an owner is replaced, and no answer goes back") {
   walk_through({.plans = {{0, 'a'},

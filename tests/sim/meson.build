@@ -106,7 +106,7 @@ test('sim clients', executable('sim_clients', 'programs/clients_main.cc',
 test('sim links', executable('sim_links', 'programs/links_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib,
   dependencies: [client, node, sim_env]),
-  args: ['--first', '109', '--seeds', '27', '--small', '2'], suite: 'sim', timeout: 300)
+  args: ['--seeds', '27', '--small', '2'], suite: 'sim', timeout: 300)
 
 test('sim votes', executable('sim_votes', 'programs/votes_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/limits.h"
 #include "base/transaction_limits.h"
 #include "node/replica/register_votes.h"
 #include "storage/records/key.h"
@@ -30,7 +31,7 @@ Duration pause_after(unsigned rounds_lost, RunId self, BytesView key) {
 /// Returns how many ballots a coordinator skips after lost rounds. Its rival uses up one ballot
 /// with each change, also during the pause. Without a lead, a busy rival would always be ahead.
 std::uint64_t lead_after(unsigned rounds_lost) {
-  return rounds_lost == 0 ? 0 : std::uint64_t{32} << std::min(rounds_lost, 7U);
+  return rounds_lost == 0 ? 0 : limits::register_lead << std::min(rounds_lost - 1, 2U);
 }
 
 std::uint64_t milliseconds_of(WallTime time) {
@@ -68,6 +69,20 @@ Result<const registers::Function*> function_of(const Applies::Start& start,
                 "the first try is too long ago to say whether it was executed");
   }
   return function;
+}
+
+registers::Call call_of(const Applies::Start& start, const registers::Function& function,
+                        bool only_reads, const Now& now) {
+  return {.function = &function,
+          .arguments = Bytes(start.apply.arguments),
+          .id = start.apply.id,
+          .answered_through = start.apply.answered_through,
+          .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
+          .revision_base = start.bucket.revision_base,
+          .only_reads = only_reads,
+          .is_retry = start.apply.age_ms != 0,
+          .was_sent_again = start.apply.age_ms != 0,
+          .priority = milliseconds_of(now.wall) - start.apply.age_ms};
 }
 
 wire::RegisterPrepare prepare_of(const wire::ReplicaScope& scope, BytesView key,
@@ -110,24 +125,24 @@ void Applies::start(const Start& start, const Now& now) {
        .deadline = start.deadline,
        .until_revision = start.apply.until_revision,
        .function = *function,
-       .arguments = start.apply.until_revision == 0 ? Bytes() : Bytes(start.apply.arguments)},
-      {.function = *function,
-       .arguments = Bytes(start.apply.arguments),
-       .id = start.apply.id,
-       .answered_through = start.apply.answered_through,
-       .default_time_to_live_ms = static_cast<std::uint64_t>(start.bucket.default_ttl.count()),
-       .revision_base = start.bucket.revision_base,
-       .only_reads = only_reads,
-       .is_retry = start.apply.age_ms != 0,
-       .was_sent_again = start.apply.age_ms != 0,
-       .priority = milliseconds_of(now.wall) - start.apply.age_ms},
-      now);
+       .arguments = start.apply.until_revision == 0 ? Bytes() : Bytes(start.apply.arguments),
+       .is_guest = start.is_guest},
+      call_of(start, **function, only_reads, now), now);
+}
+
+void Applies::rehearse(const Start& start, const registers::StoredRecord& stored,
+                       const Now& now) const {
+  const auto function = function_of(start, parts_.options);
+  if (!function) return;
+  const bool only_reads = (*function)->only_reads(start.apply.arguments);
+  registers::rehearse(start.key, start.apply.key.partition_key,
+                      call_of(start, **function, only_reads, now), now.wall, stored);
 }
 
 /// Queues a request for a register, and starts a Paxos round if none is running for it.
 void Applies::add(PartitionId partition, BytesView key, Waiting waiting, registers::Call call,
                   const Now& now) {
-  const std::uint64_t id = activate(partition, key);
+  const std::uint64_t id = activate(partition, key, waiting.is_guest);
   ++(waiting.client ? calls_ : repairs_);
   if (id == 0) {
     return end(waiting, {.code = ErrorCode::overloaded,
@@ -170,20 +185,25 @@ void Applies::repair(PartitionId partition, BytesView key, const Now& now) {
 
 /// Finds or creates the state that this coordinator keeps while it works on the register `key`.
 /// Returns the id of that state, or 0 if too many registers are in use.
-std::uint64_t Applies::activate(PartitionId partition, BytesView key) {
-  const auto known = by_key_.find(Bytes(key));
-  if (known != by_key_.end()) return known->second;
+std::uint64_t Applies::activate(PartitionId partition, BytesView key, bool is_guest) {
+  auto& by_key = is_guest ? guests_by_key_ : by_key_;
+  const auto [known, is_new] = by_key.try_emplace(Bytes(key));
+  if (!is_new) return known->second;
   const auto id = actives_.take(parts_.options.operations);
-  if (!id) return 0;
+  if (!id) {
+    by_key.erase(known);
+    return 0;
+  }
   Active& active = *actives_.find(*id);
   active.key = Bytes(key);
   active.partition = partition;
+  active.is_guest = is_guest;
   const RunId run = parts_.options.run;
   const auto parts = decode_key(key);
   active.proposer = registers::Proposer(
-      active.key, run,
+      active.key,
       {Bytes(parts ? parts->partition_key : BytesView()), hash64(key, run.value + next_request_)});
-  by_key_.emplace(active.key, *id);
+  known->second = *id;
   return *id;
 }
 
@@ -192,9 +212,11 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
   const Placement placement = parts_.outbox.placement(active.partition, false, true);
   active.owners = owners_of(placement, parts_.self);
   active.configuration = placement.configuration;
-  active.silent = 0;
+  active.silent = active.unlikely = 0;
+  active.round_end = next_request_;
   for (std::size_t place = 0; place < placement.owners.size(); ++place) {
     if (placement.owners[place].reach >= Reach::silent) active.silent |= 1U << place;
+    if (placement.owners[place].reach != Reach::good) active.unlikely |= 1U << place;
   }
   if (!active.owners.has_self()) {
     for (const Waiting& call : std::exchange(active.calls, {})) {
@@ -206,12 +228,19 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
   }
   auto local = parts_.local.read(
       {.partition = active.partition, .configuration = active.configuration, .generation = {}},
-      active.key, Durability::interval, Tag{});
+      active.key, Durability::commit, Tag{});
   if (!local && local.error().code == ErrorCode::unknown_bucket) {
     for (const Waiting& call : std::exchange(active.calls, {})) end(call, local.error());
     return release(id, active);
   }
+  if (!local && active.is_guest) return dismiss(id, active);
   active.generation = local ? local->generation : std::max(active.generation, active.heard);
+  active.copy = Active::Copy::unreadable;
+  if (local) {
+    active.copy = local->is_durable ? Active::Copy::durable : Active::Copy::unsynced;
+    active.own_digest = local->digest;
+  }
+  retire_name_in_doubt(active);
   follow(id,
          active.proposer.begin(
              {.configuration = active.configuration,
@@ -219,7 +248,8 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
               .floor = replica::register_floor(active.generation),
               .now = now.wall,
               .local = local ? std::move(local->record) : Bytes(),
-              .last = now.time < wary_until_ ? Ballot{} : last_ballots_.of(active.key),
+              .name = names_.of(active.key),
+              .may_skip_promises = now.time >= wary_until_ && !active.is_guest,
               .stored_page = [this](BytesView key) { return parts_.local.stored_page(key); },
               .lead = lead_after(active.rounds_lost),
               .no_room = active.full.no_room()}),
@@ -230,17 +260,23 @@ void Applies::begin(std::uint64_t id, Active& active, const Now& now) {
 void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
   Active& active = *actives_.find(id);
   while (true) {
-    send_errands(id, active);
+    if (!active.is_guest) send_errands(id, active);
     parts_.counters.expired_records += orders.expired;
     for (auto& each : orders.answers) answer(active, std::move(each), now);
+    if (orders.ask == Ask::nothing && active.is_refused) orders = ask_spared(id, active);
     if (orders.ask == Ask::nothing) orders = pass_over_silent(active);
-    if (orders.ask == Ask::rest) return rest(id, active, now);
     if (orders.ask == Ask::nothing) break;
+    if (active.is_guest && orders.ask != Ask::read) return dismiss(id, active);
+    if (orders.ask == Ask::rest) return rest(id, active, now);
+    if (orders.ask == Ask::prepare && yield(id, active, now)) return;
     orders = carry_out(id, active, orders, now);
   }
   if (!active.proposer.is_idle()) return;
-  if (!active.proposer.chosen().is_none()) last_ballots_.note(active.key, active.proposer.chosen());
+  if (active.asked == Ask::read) {
+    partners_.note(active.owners, active.awaited, active.spared == 0, now.time - active.asked_at);
+  }
   active.rounds_lost = 0;
+  active.yields_since.reset();
   active.full.use_reserve(false);
   forget_orders(active);
   active.asked = Ask::nothing;
@@ -249,6 +285,12 @@ void Applies::follow(std::uint64_t id, Orders orders, const Now& now) {
 
 /// Begins the next round if there is work for one and none is running.
 void Applies::go_on(std::uint64_t id, Active& active, const Now& now) {
+  if (active.is_guest) {
+    if (active.asked != Ask::nothing) return;
+    // A call that its round has not answered waits for a lock or for other registers.
+    const bool are_new = !active.calls.empty() && active.calls.front().request >= active.round_end;
+    return are_new ? begin(id, active, now) : dismiss(id, active);
+  }
   send_errands(id, active);
   if (active.asked != Ask::nothing) return;
   if (active.proposer.has_work()) return begin(id, active, now);
@@ -313,53 +355,79 @@ Applies::Orders Applies::carry_out(std::uint64_t id, Active& active, const Order
   active.asked = orders.ask;
   active.is_refused = false;
   active.full.on_asked();
-  if (orders.ask == Ask::accept) last_ballots_.forget(active.key);
+  active.asked_at = now.time;
   active.late_at = now.time + patience;
-  parts_.timers.add(active.late_at,
-                    make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::hedge}));
+  active.hedge_at = std::min(now.time + partners_.patience(), active.late_at);
+  const bool may_spare = orders.ask == Ask::read && active.copy != Active::Copy::unreadable;
+  active.spared = may_spare ? partners_.spare(active.owners, active.unlikely, active.proposer) : 0;
+  wake_at(id, active.spared == 0 ? active.late_at : active.hedge_at);
   for (std::size_t page = 0; page < std::max<std::size_t>(orders.pages.size(), 1); ++page) {
     const auto order = orders_.take(parts_.options.operations);
     if (!order) return active.proposer.give_up();
     *orders_.find(*order) = {.active = id, .page = page};
     active.orders.push_back(*order);
     if (orders.ask == Ask::accept) parts_.owner_times.on_proposed(*order, now.time);
-    const std::uint32_t not_asked = ask_others(active, orders, page);
-    active.full.on_absent(not_asked);
-    active.awaited = ((1U << active.owners.count) - 1) & ~not_asked & ~(1U << active.owners.self);
-    for (std::uint8_t place = 0; place < active.owners.count; ++place) {
-      auto next = (not_asked >> place & 1) != 0 ? active.proposer.on_refused(place) : Orders{};
-      if (next.ask != Ask::nothing) return next;
+    active.awaited = 0;
+    const transition::Places others =
+        ((1U << active.owners.count) - 1) & ~(1U << active.owners.self);
+    auto next = ask_others(active, orders, page, others & ~active.spared);
+    if (next.ask != Ask::nothing) return next;
+    // A read that could not be sent goes to the spared owners at once.
+    if (active.spared != 0 && (active.awaited | active.spared) != others) {
+      next = ask_spared(id, active);
     }
-    auto next = ask_self(active, orders, page);
+    if (next.ask == Ask::nothing) next = ask_self(active, orders, page);
     if (next.ask != Ask::nothing || active.proposer.is_idle()) return next;
   }
   return {};
 }
 
-/// Sends one message to the other owners. Bit i of the result is set if sending to owner i failed.
-std::uint32_t Applies::ask_others(Active& active, const Orders& orders, std::size_t page) {
+/// Sends the current read to the owners that it has spared so far.
+Applies::Orders Applies::ask_spared(std::uint64_t id, Active& active) {
+  if (active.spared == 0 || active.proposer.is_idle()) return {};
+  wake_at(id, active.late_at);
+  return ask_others(active, {.ask = Ask::read}, 0, std::exchange(active.spared, 0));
+}
+
+/// Sends one message to `owners`. An owner to which nothing can be sent counts as refusing.
+Applies::Orders Applies::ask_others(Active& active, const Orders& orders, std::size_t page,
+                                    transition::Places owners) {
+  const transition::Places not_asked = send(active, orders, page, owners);
+  active.full.on_absent(not_asked);
+  active.awaited |= owners & ~not_asked;
+  for (std::uint8_t place = 0; place < active.owners.count; ++place) {
+    if ((not_asked >> place & 1) == 0) continue;
+    if (auto next = active.proposer.on_refused(place); next.ask != Ask::nothing) return next;
+  }
+  return {};
+}
+
+/// Returns the owners to which the message could not be sent.
+transition::Places Applies::send(Active& active, const Orders& orders, std::size_t page,
+                                 transition::Places owners) {
   std::array<Target, places_most> all;
   std::size_t count = 0;
   for (std::uint8_t place = 0; place < active.owners.count; ++place) {
-    if (place == active.owners.self) continue;
+    if ((owners >> place & 1) == 0) continue;
     all[count++] = {
         .node = active.owners.nodes[place],
         .tag = make_tag({.operation = active.orders[page], .kind = Kind::apply, .owner = place})};
   }
   if (count == 0) return 0;
-  const auto send = [&](const auto& message) {
+  const auto post = [&](const auto& message) {
     const std::uint32_t not_sent = parts_.outbox.send({all.data(), count}, message, active.late_at);
-    const std::uint32_t before_self = (1U << active.owners.self) - 1;
-    return (not_sent & before_self) | (not_sent & ~before_self) << 1;
+    transition::Places out = 0;
+    for (std::size_t i = 0; i < count; ++i) out |= (not_sent >> i & 1) << split(all[i].tag).owner;
+    return out;
   };
   const auto scope = scope_of(active);
   const BytesView key = orders.pages.empty() ? active.key : orders.pages[page].key;
   if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
-    return send(
+    return post(
         wire::ReplicaRead{.scope = scope, .key = key, .digest_only = orders.ask == Ask::read});
   }
-  if (orders.ask == Ask::prepare) return send(prepare_of(scope, key, orders, active.full));
-  return send(write_of(scope, key, orders, page, active.full));
+  if (orders.ask == Ask::prepare) return post(prepare_of(scope, key, orders, active.full));
+  return post(write_of(scope, key, orders, page, active.full));
 }
 
 /// Lets this node's own copy answer the Proposer's request. If the answer depends on data that is
@@ -374,6 +442,9 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
     active.awaited |= 1U << self;
     return Orders{};
   };
+  if (orders.ask == Ask::read && active.copy == Active::Copy::durable) {
+    return proposer.on_read(self, active.own_digest);
+  }
   if (orders.ask == Ask::read || orders.ask == Ask::fetch) {
     const auto read = parts_.local.read(scope, key, Durability::commit, tag);
     if (!read) return proposer.on_refused(self);
@@ -397,6 +468,7 @@ Applies::Orders Applies::ask_self(Active& active, const Orders& orders, std::siz
     active.is_refused = true;
     return proposer.on_refused(self);
   }
+  if (orders.ask == Ask::accept) proposer.on_kept();
   if (!accepted->is_durable) return await_disk();
   return orders.ask == Ask::store ? proposer.on_stored(self, page) : proposer.on_accepted(self);
 }
@@ -482,6 +554,7 @@ void Applies::on_peer_lost(NodeId peer, const Carried& carried, const Now& now) 
     const Active& active = *actives_.find(orders_.find(order)->active);
     if (!carried(active.partition)) return;
     for (std::uint8_t place = 0; place < active.owners.count; ++place) {
+      if ((active.spared >> place & 1) != 0) continue;
       if (active.owners.nodes[place] == peer) lost.push_back({.operation = order, .owner = place});
     }
   });
@@ -526,13 +599,20 @@ void Applies::on_deadline(std::uint64_t id, const Now& now) {
                .message = std::move(why),
                .retry_after_ms = unavailable_retry_ms});
   }
-  if (active->calls.empty() && active->proposer.calls().is_finished()) return release(id, *active);
+  if (active->calls.empty() && (active->is_guest || active->proposer.calls().is_finished())) {
+    return release(id, *active);
+  }
   go_on(id, *active, now);
 }
 
 void Applies::on_late(std::uint64_t id, const Now& now) {
   Active* active = actives_.find(id);
-  if (active == nullptr || now.time < active->late_at || active->asked == Ask::nothing) return;
+  if (active == nullptr || active->asked == Ask::nothing) return;
+  if (active->spared != 0 && now.time >= active->hedge_at) {
+    ++parts_.counters.hedges;
+    return follow(id, ask_spared(id, *active), now);
+  }
+  if (now.time < active->late_at) return;
   active->note_silence(now.time);
   if (active->asked == Ask::rest) {
     active->asked = Ask::nothing;
@@ -562,11 +642,48 @@ void Applies::rest(std::uint64_t id, Active& active, const Now& now) {
   if (++active.rounds_lost > limits::transaction_cleanup_rounds && active.calls.empty()) {
     return release(id, active);
   }
+  pause(id, active, now.time + pause_after(active.rounds_lost, parts_.options.run, active.key));
+}
+
+/// Pauses instead of asking for promises, if a rival has lost a round and now has this node's
+/// promise. If it were outbid again, a rival with slow links would never get from its promises to
+/// its proposal. Returns false if there is no such rival, or if it has had its time.
+bool Applies::yield(std::uint64_t id, Active& active, const Now& now) {
+  const auto leader = active.proposer.leader();
+  if (!leader || names_.is_own(*leader)) return false;
+  if (!active.yields_since) active.yields_since = now.time;
+  const Duration waited = now.time - *active.yields_since;
+  if (waited >= limits::register_yield_most) return false;
+  active.proposer.withdraw();
+  pause(id, active, now.time + std::max<Duration>(limits::register_yield_pause, waited / 8));
+  return true;
+}
+
+void Applies::pause(std::uint64_t id, Active& active, Instant until) {
   forget_orders(active);
   active.asked = Ask::rest;
-  active.late_at = now.time + pause_after(active.rounds_lost, parts_.options.run, active.key);
-  parts_.timers.add(active.late_at,
+  active.late_at = until;
+  wake_at(id, until);
+}
+
+void Applies::wake_at(std::uint64_t id, Instant time) {
+  parts_.timers.add(time,
                     make_tag({.operation = id, .kind = Kind::apply, .purpose = Purpose::hedge}));
+}
+
+/// Ends the guests' calls that are left. They need more than a read, and that would disturb the
+/// register's usual coordinator.
+void Applies::dismiss(std::uint64_t id, Active& active) {
+  for (const Waiting& call : std::exchange(active.calls, {})) {
+    --calls_;
+    parts_.outbox.fail(*call.client, {.code = ErrorCode::not_owner,
+                                      .message = "the first owner must serve this read"});
+  }
+  release(id, active);
+}
+
+void Applies::retire_name_in_doubt(const Active& active) {
+  if (active.proposer.is_in_doubt()) names_.retire(active.key);
 }
 
 /// Repeats a round that owners with full disks have refused, this time without the calls that add
@@ -626,6 +743,7 @@ void Applies::end(const Waiting& call, const Error& error) {
 void Applies::forget_orders(Active& active) {
   for (const std::uint64_t order : active.orders) orders_.release(order);
   active.orders.clear();
+  active.spared = 0;
 }
 
 void Applies::refuse(ClientHandle client, const Error& error) {
@@ -636,7 +754,8 @@ void Applies::refuse(ClientHandle client, const Error& error) {
 void Applies::release(std::uint64_t id, Active& active) {
   forget_orders(active);
   borrowed_bytes_ -= active.borrowed_bytes;
-  by_key_.erase(active.key);
+  retire_name_in_doubt(active);
+  (active.is_guest ? guests_by_key_ : by_key_).erase(active.key);
   actives_.release(id);
 }
 

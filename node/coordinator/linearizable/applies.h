@@ -8,9 +8,11 @@
 
 #include "node/coordinator/common/parts.h"
 #include "node/coordinator/linearizable/full_owners.h"
-#include "node/coordinator/linearizable/last_ballots.h"
+#include "node/coordinator/linearizable/read_partners.h"
 #include "node/coordinator/linearizable/watches.h"
+#include "node/registers/ballot_names.h"
 #include "node/registers/proposer.h"
+#include "node/registers/rehearsal.h"
 #include "ring/bucket.h"
 
 namespace coterie::coordinator {
@@ -20,7 +22,7 @@ namespace coterie::coordinator {
 /// sends these messages to the other owners and to this node's own copy.
 class Applies {
  public:
-  explicit Applies(Parts& parts) : parts_(parts) {}
+  explicit Applies(Parts& parts) : parts_(parts), names_(parts.options.run) {}
 
   struct Start {
     ClientHandle client;
@@ -30,8 +32,11 @@ class Applies {
     BytesView key;
     const wire::Apply& apply;
     bool has_transactions = false;  ///< see EpochContents::has_transactions
+    bool is_guest = false;          ///< see Coordinator::Request
   };
   void start(const Start& start, const Now& now);
+  /// See registers::rehearse().
+  void rehearse(const Start& start, const registers::StoredRecord& stored, const Now& now) const;
   /// Updates all copies of a register to the newest contents. Call this when the copies differ.
   void repair(PartitionId partition, BytesView key, const Now& now);
 
@@ -81,15 +86,18 @@ class Applies {
     const registers::Function* function = nullptr;
     Bytes arguments;
     Waits waits;
+    bool is_guest = false;
   };
   /// A register with requests in progress.
   struct Active {
     Bytes key;
     PartitionId partition;
+    bool is_guest = false;  // true if all calls are guests; other calls get their own Active
     bool has_look_timer = false;
     std::size_t borrowed_bytes = 0;  // this register's part of borrowed_bytes_
-    registers::Proposer proposer{{}, {}};
+    registers::Proposer proposer{{}};
     std::vector<Waiting> calls;
+    registers::RequestNumber round_end = 0;  // calls with lower numbers are in the current round
     Owners owners;
     ConfigurationNumber configuration;
     Generation generation;  // the purge generation in the messages of the current Paxos round
@@ -97,13 +105,20 @@ class Applies {
     // The ids (in orders_) of the messages that were sent to the owners and await replies.
     std::vector<std::uint64_t> orders;
     Orders::Ask asked = Orders::Ask::nothing;
-    transition::Places awaited = 0;  // the owners that have not answered the last request
-    transition::Places silent = 0;   // the owners that have stopped answering this node
-    bool is_refused = false;         // true if an owner has refused the last request
+    transition::Places awaited = 0;   // the owners that have not answered the last request
+    transition::Places silent = 0;    // the owners that have stopped answering this node
+    transition::Places unlikely = 0;  // the owners whose Reach is not good
+    transition::Places spared = 0;    // the owners that the current read has not asked yet
+    bool is_refused = false;          // true if an owner has refused the last request
     // This node's own answer as an owner: the register for a Paxos prepare, or the digest for a
     // read. The answer is held here until the register is durable.
     Bytes own_record;
     std::uint64_t own_digest = 0;
+    // What this node's copy said when the round began. A durable copy need not be read again.
+    enum class Copy : std::uint8_t { unreadable, unsynced, durable } copy = Copy::unreadable;
+    Instant asked_at;
+    Instant hedge_at;                     // when the current read asks the spared owners
+    std::optional<Instant> yields_since;  // set once these calls have waited for a rival
     // The deadline of the running Paxos round. Between rounds, the earliest start of the next one.
     Instant late_at;
     unsigned rounds_lost = 0;  // how many Paxos rounds have failed since the last success
@@ -134,7 +149,7 @@ class Applies {
     void reset() { *this = {}; }
   };
 
-  [[nodiscard]] std::uint64_t activate(PartitionId partition, BytesView key);
+  [[nodiscard]] std::uint64_t activate(PartitionId partition, BytesView key, bool is_guest);
   void add(PartitionId partition, BytesView key, Waiting waiting, registers::Call call,
            const Now& now);
   [[nodiscard]] Active* find(const TagParts& tag, NodeId from);
@@ -144,12 +159,21 @@ class Applies {
   void send_errands(std::uint64_t id, Active& active);
   [[nodiscard]] Orders carry_out(std::uint64_t id, Active& active, const Orders& orders,
                                  const Now& now);
-  [[nodiscard]] std::uint32_t ask_others(Active& active, const Orders& orders, std::size_t page);
+  [[nodiscard]] Orders ask_others(Active& active, const Orders& orders, std::size_t page,
+                                  transition::Places owners);
+  [[nodiscard]] transition::Places send(Active& active, const Orders& orders, std::size_t page,
+                                        transition::Places owners);
+  [[nodiscard]] Orders ask_spared(std::uint64_t id, Active& active);
   [[nodiscard]] Orders ask_self(Active& active, const Orders& orders, std::size_t page);
   [[nodiscard]] static Orders pass_over_silent(Active& active);
   void forget_orders(Active& active);
   void end(const Waiting& call, const Error& error);
   void rest(std::uint64_t id, Active& active, const Now& now);
+  [[nodiscard]] bool yield(std::uint64_t id, Active& active, const Now& now);
+  void pause(std::uint64_t id, Active& active, Instant until);
+  void wake_at(std::uint64_t id, Instant time);
+  void dismiss(std::uint64_t id, Active& active);
+  void retire_name_in_doubt(const Active& active);
   void meet_full_disks(std::uint64_t id, Active& active, const Now& now);
   void answer(Active& active, registers::Answer answer, const Now& now);
   void refuse(ClientHandle client, const Error& error);
@@ -160,7 +184,9 @@ class Applies {
   Slab<Active> actives_;
   Slab<Order> orders_;
   std::unordered_map<Bytes, std::uint64_t> by_key_;
-  LastBallots last_ballots_;
+  std::unordered_map<Bytes, std::uint64_t> guests_by_key_;
+  registers::BallotNames names_;
+  ReadPartners partners_;
   // Until then, each change asks for promises first. So it learns of full disks before any owner
   // has accepted it.
   Instant wary_until_ = Instant::min();

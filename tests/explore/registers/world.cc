@@ -29,6 +29,11 @@ wire::Step step_of(const char& letter) {
   return {.condition = wire::Condition::absent, .action = wire::Action::put, .value = value};
 }
 
+/// A rival's ballot fits between two successive ballots of coordinator 0 only if its name is lower.
+RunId run_of(const Scope& scope, std::size_t coordinator) {
+  return RunId{scope.begins_leased ? coordinators - coordinator : coordinator + 1};
+}
+
 std::uint64_t digest_of(const std::optional<Bytes>& record) {
   return record ? digest_of_encoded(*record) : 0;
 }
@@ -74,8 +79,13 @@ World::World(const Scope& scope) : scope_(&scope), clients_(scope.plans.size()) 
     const Register removed{.accepted = {ConfigurationNumber{1}, 1, RunId{9}}, .revision = 2};
     for (Owner& owner : owners_) owner.record = encode_register(key, removed);
   }
+  if (scope.begins_leased) {
+    const Register leased{.accepted = {ConfigurationNumber{1}, 1, run_of(scope, 0)}, .revision = 2};
+    for (Owner& owner : owners_) owner.record = encode_register(key, leased);
+  }
   for (std::size_t i = 0; i < coordinators; ++i) {
-    coordinators_.push_back({.proposer = coterie::registers::Proposer(key, RunId{i + 1})});
+    coordinators_.push_back({.proposer = coterie::registers::Proposer(key),
+                             .names = coterie::registers::BallotNames(run_of(scope, i), 1)});
   }
 }
 
@@ -145,7 +155,8 @@ std::vector<Action> World::actions() const {
   }
   for (std::size_t i = 0; i < coordinators; ++i) {
     const Coordinator& each = coordinators_[i];
-    if (each.rounds < scope_->rounds && each.proposer.is_idle() && each.proposer.has_work()) {
+    const std::size_t rounds = scope_->rounds + (i == 0 ? scope_->extra_rounds : 0);
+    if (each.rounds < rounds && each.proposer.is_idle() && each.proposer.has_work()) {
       add(Action::Act::begin, i, 0, "coordinator " + std::to_string(i) + " begins a round");
     }
   }
@@ -186,10 +197,34 @@ std::vector<Action> World::actions() const {
       add(Action::Act::adopt, i, 0, "owner " + std::to_string(i) + " hears of the configuration");
     }
   }
-  if (scope_->has_loss && !owners_[1].has_lost && owners_[1].mute_through == 0) {
-    add(Action::Act::lose, 1, 0, "owner 1 loses its data");
-  }
+  add_failures(out);
   return out;
+}
+
+void World::add_failures(std::vector<Action>& out) const {
+  if (scope_->has_loss && !owners_[1].has_lost && owners_[1].mute_through == 0) {
+    out.push_back({.act = Action::Act::lose, .who = 1, .what = "owner 1 loses its data"});
+  }
+  const Coordinator& first = coordinators_[0];
+  if (scope_->has_restart && !first.has_restarted) {
+    out.push_back({.act = Action::Act::restart, .what = "coordinator 0 starts anew"});
+  }
+  if (scope_->has_time_outs && !first.proposer.is_idle() &&
+      first.rounds < scope_->rounds + scope_->extra_rounds) {
+    out.push_back({.act = Action::Act::time_out, .what = "coordinator 0 gives up its round"});
+  }
+}
+
+/// An own vote that the crash has lost is a request that is never delivered.
+void World::restart() {
+  Coordinator& self = coordinators_[0];
+  self.has_restarted = true;
+  self.proposer = coterie::registers::Proposer(key);
+  self.names = coterie::registers::BallotNames(RunId{coordinators + 1}, 1);
+#ifdef COTERIE_PLANT_KEPT_NAME
+  self.names = coterie::registers::BallotNames(run_of(*scope_, 0), 1);
+#endif
+  ++self.order;
 }
 
 void World::perform(const Action& action) {
@@ -221,6 +256,12 @@ void World::perform(const Action& action) {
       break;
     case Action::Act::lose:
       lose(action.who);
+      break;
+    case Action::Act::restart:
+      restart();
+      break;
+    case Action::Act::time_out:
+      follow(0, coordinators_[0].proposer.give_up());
       break;
   }
   std::erase_if(requests_, [this](const Request& request) { return !can_matter(request); });
@@ -257,13 +298,14 @@ void World::begin(std::size_t coordinator) {
   Coordinator& self = coordinators_[coordinator];
   const Owner& home = owners_[coordinator];
   ++self.rounds;
+  if (self.proposer.is_in_doubt()) self.names.retire(key);
   self.configuration = static_cast<std::uint8_t>(home.copy.configuration().value - 1);
   follow(coordinator, self.proposer.begin({.configuration = home.copy.configuration(),
                                            .groups = groups(self.configuration),
                                            .floor = replica::register_floor(home.copy.generation()),
                                            .now = now,
                                            .local = home.record.value_or(""),
-                                           .last = self.last,
+                                           .name = self.names.of(key),
                                            .stored_page =
                                                [coordinator](BytesView name) {
                                                  return page_of(performing->owners_[coordinator],
@@ -276,7 +318,6 @@ void World::begin(std::size_t coordinator) {
 void World::follow(std::size_t coordinator, Orders orders) {
   Coordinator& self = coordinators_[coordinator];
   for (const auto& answer : orders.answers) judge(answer);
-  if (self.proposer.is_idle()) self.last = self.proposer.chosen();
   if (orders.ask == Ask::nothing) return;
   ++self.order;
   if (orders.ask == Ask::rest) return;
@@ -352,6 +393,7 @@ void World::deliver(std::size_t index) {
       replica::take_register(owner.copy, key, local, request.record, replica::Source::proposal);
   store(owner, taken, request.record);
   if (!is_awaited) return;
+  if (taken && request.to == request.coordinator) asker.proposer.on_kept();
   answer(taken ? asker.proposer.on_accepted(request.to) : asker.proposer.on_refused(request.to));
 }
 
@@ -379,18 +421,20 @@ void World::copy(std::size_t from, std::size_t to) {
   Owner& owner = owners_[to];
   const bool is_stream =
       to == 3 && configuration_ == 1 && owners_[from].copy.configuration().value == 2;
-  if (is_stream) streamed_from_ |= static_cast<std::uint8_t>(1U << from);
   if (!is_stream && !owner.has_lost) ++copies_;
   if (is_stream || owner.has_lost) {
     for (const auto& [name, page] : owners_[from].pages) store_page(owner, name, page);
   }
   if (owners_[from].record) {
     const auto local = owner.record ? std::optional<BytesView>(*owner.record) : std::nullopt;
-    store(owner,
-          replica::take_register(owner.copy, key, local, *owners_[from].record,
-                                 replica::Source::owner),
-          *owners_[from].record);
+    const auto taken = replica::take_register(owner.copy, key, local, *owners_[from].record,
+                                              replica::Source::owner);
+    // A promise may forbid a register of the current configuration. The stream then waits.
+    const Ballot theirs = decode_register(key, *owners_[from].record)->accepted;
+    if (!taken && is_stream && theirs.configuration == owner.copy.configuration()) return;
+    store(owner, taken, *owners_[from].record);
   }
+  if (is_stream) streamed_from_ |= static_cast<std::uint8_t>(1U << from);
   if (owner.has_lost) {
     owner.refilled_from |= static_cast<std::uint8_t>(1U << from);
     if (std::popcount(owner.refilled_from) < 2) return;
@@ -408,6 +452,9 @@ void World::lose(std::size_t owner) {
   owners_[owner].has_lost = true;
   // A coordinator ends with its node, and nobody hears of its rounds any more.
   if (owner < coordinators) coordinators_[owner].rounds = 100;
+  // A round times out sooner than a node restarts and is refilled. So no round joins a vote from
+  // before the loss with one from after the refill.
+  for (std::size_t i = 0; i < coordinators; ++i) follow(i, coordinators_[i].proposer.give_up());
 }
 
 /// Takes the next step of the purge: all owners list their register, then all raise their
@@ -449,7 +496,8 @@ Bytes World::fingerprint() const {
     writer.sized(each.proposer.fingerprint());
     writer.u8(each.configuration);
     writer.u8(each.rounds);
-    writer.varint(each.last.counter);
+    writer.varint(each.names.of(key).value);
+    writer.u8(each.has_restarted ? 1 : 0);
   }
   std::vector<Bytes> requests;
   for (const Request& request : requests_) {
@@ -461,6 +509,7 @@ Bytes World::fingerprint() const {
     each.varint(request.configuration);
     each.varint(request.generation.value);
     each.varint(request.ballot.counter);
+    each.varint(request.ballot.coordinator.value);
     each.sized(request.record);
     each.sized(request.page_key);
   }

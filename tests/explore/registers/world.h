@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "node/registers/ballot_names.h"
 #include "node/registers/proposer.h"
 #include "node/replica/partition_copy.h"
 #include "node/replica/register_votes.h"
@@ -33,15 +34,22 @@ struct Plan {
 /// What may happen, and how often.
 struct Scope {
   std::vector<Plan> plans;
-  std::size_t rounds = 2;       // rounds of each coordinator
-  std::size_t copies = 0;       // how often an owner takes the register of another one
-  bool has_purge = false;       // a purge round erases the register once it is empty
-  bool begins_removed = false;  // all owners hold a register without records at the begin
+  std::size_t rounds = 2;        // rounds of each coordinator
+  std::size_t extra_rounds = 0;  // further rounds of coordinator 0
+  std::size_t copies = 0;        // how often an owner takes the register of another one
+  bool has_purge = false;        // a purge round erases the register once it is empty
+  bool begins_removed = false;   // all owners hold a register without records at the begin
   /// The ring gets a new configuration. With `replaces`, node 3 takes the place of node 2.
   bool has_change = false;
   bool replaces = false;
   /// Owner 1 forgets everything, and is refilled from the two others.
   bool has_loss = false;
+  /// Coordinator 0 may start anew once. It forgets its calls, but its requests may still arrive.
+  bool has_restart = false;
+  /// Coordinator 0 may give up a round although no owner has refused it.
+  bool has_time_outs = false;
+  /// If set, all owners begin with a register that coordinator 0 has changed last.
+  bool begins_leased = false;
   /// Each change writes a second record too, and each record lies in a page of its own.
   bool has_pages = false;
   /// The owners before and after a resize, as bits for the nodes 0 to 2. Both are 0 without one.
@@ -61,6 +69,8 @@ struct Action {
     advance,
     adopt,
     lose,
+    restart,
+    time_out,
     stream
   };
   Act act = Act::begin;
@@ -110,10 +120,11 @@ class World {
   };
   struct Coordinator {
     coterie::registers::Proposer proposer;
+    coterie::registers::BallotNames names;
     std::uint8_t configuration = 0;  // index of the configuration that it knows
     std::uint8_t order = 0;
     std::uint8_t rounds = 0;
-    Ballot last;
+    bool has_restarted = false;
   };
   struct Client {
     bool has_begun = false;
@@ -133,6 +144,8 @@ class World {
   void copy(std::size_t from, std::size_t to);
   void purge(std::size_t owner);
   void lose(std::size_t owner);
+  void restart();
+  void add_failures(std::vector<Action>& out) const;
   void judge(const coterie::registers::Answer& answer);
   void add_streams(std::vector<Action>& out) const;
   void stream(std::size_t from, std::size_t to);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/limits.h"
 #include "base/random.h"
 #include "base/wire/batch.h"
 #include "node/replica/register_votes.h"
@@ -82,6 +83,118 @@ TEST_CASE("a further change of the same coordinator takes one round of messages"
   for (const Message& message : world.queue) CHECK(message.as<WriteMessage>() != nullptr);
   world.deliver_all();
   CHECK(world.answer(client).revision == 2);
+}
+
+TEST_CASE("further changes take one round however many registers there are") {
+  World world;
+  constexpr std::uint64_t keys = 2000;
+  std::size_t prepares = 0;
+  for (std::uint64_t number = 1; number <= 2 * keys; ++number) {
+    (void)world.apply(0, std::to_string(number % keys), put("v"), {.id = {1, number}});
+    if (world.queue.at(0).as<PrepareMessage>() != nullptr) ++prepares;
+    world.deliver_all();
+  }
+  CHECK(prepares == keys);
+}
+
+TEST_CASE("a change asks for promises if the one before it is in doubt") {
+  World world;
+  (void)world.now_at(0, put("one"), 1);
+  SUBCASE("only the coordinator's copy has it") {
+    (void)world.apply(0, "k", put("two"), {.id = {.high = 1, .low = 2}, .deadline = 10ms});
+    world.queue.clear();
+    world.pass(20ms);
+  }
+  SUBCASE("only the other copies have it") {
+    world.nodes[0]->accept_error = Error{.code = ErrorCode::overloaded, .message = "busy"};
+    CHECK(reply_of(world.now_at(0, put("two"), 2)).is_applied);
+    world.nodes[0]->accept_error.reset();
+  }
+  SUBCASE("an earlier run has made it") {
+    world.nodes[0]->crash(ActorId{77});
+  }
+  (void)world.apply(0, "k", put("three"), {.id = {.high = 1, .low = 3}});
+  CHECK(world.queue.at(0).as<PrepareMessage>() != nullptr);
+}
+
+TEST_CASE("a read asks one other owner, and the last one only if that fails") {
+  World world;
+  (void)world.now_at(0, put("one"), 1);
+  const auto read = world.apply(0, "k", reading);
+  REQUIRE(world.queue.size() == 1);
+  const std::size_t asked = world.queue[0].to;
+  SUBCASE("it answers") {}
+  SUBCASE("it refuses") {
+    world.nodes[asked]->replica_error = Error{.code = ErrorCode::unsure, .message = "refilled"};
+  }
+  SUBCASE("its connection is lost") {
+    world.queue.clear();
+    world.nodes[0]->coordinator().on_peer_lost(world.id_of(asked), all_partitions, world.now);
+  }
+  SUBCASE("it is slow, so the next read avoids it") {
+    world.queue.clear();
+    world.pass(50ms);
+    world.deliver_all();
+    (void)world.apply(0, "k", reading);
+    REQUIRE(world.queue.size() == 1);
+    CHECK(world.queue[0].to != asked);
+  }
+  world.deliver_all();
+  CHECK(reply_of(world.answer(read)).results.at(0).value == "one");
+}
+
+TEST_CASE("a read asks the last owner at once if nothing can be sent to its first choice") {
+  for (const std::size_t cut : {1U, 2U}) {
+    World world;
+    (void)world.now_at(0, put("one"), 1);
+    world.nodes[0]->cut_from = {cut};
+    CHECK(reply_of(world.now_at(0, reading)).results.at(0).value == "one");
+  }
+}
+
+TEST_CASE("a guest reads, but never asks for a promise") {
+  World world;
+  (void)world.now_at(0, put("one"), 1);
+  const auto calm = world.apply(2, "k", reading, {.is_guest = true});
+  world.deliver_all();
+  CHECK(reply_of(world.answer(calm)).results.at(0).value == "one");
+
+  world.nodes[0]->cut_from = {2};
+  (void)world.now_at(0, put("two"), 2);
+  world.nodes[0]->cut_from.clear();
+  const auto behind = world.apply(2, "k", reading, {.is_guest = true});
+  world.deliver_all();
+  CHECK(world.answer(behind).code() == ErrorCode::not_owner);
+  CHECK(world.nodes[2]->coordinator().operations() == 0);
+  (void)world.apply(0, "k", put("three"), {.id = {.high = 1, .low = 3}});
+  CHECK(world.queue.at(0).as<WriteMessage>() != nullptr);
+}
+
+TEST_CASE("a coordinator waits for a rival that has lost a round, but not for ever") {
+  World world;
+  (void)world.now_at(1, put("one"), 1);
+  const auto slow = world.apply(0, "k", put("two"), {.id = {1, 1}, .deadline = 5s});
+  world.queue.clear();
+  world.pass(limits::register_patience + 1ms);
+  world.pass(10ms);
+  while (world.deliver([](const Message& message) { return message.is_request(); })) {
+  }
+  const auto promises = std::exchange(world.queue, {});
+  const auto quick = world.apply(1, "k", put("three"), {.id = {2, 2}, .deadline = 5s});
+  world.pass(400ms);
+  CHECK(world.queue.empty());
+  SUBCASE("the rival goes on") {
+    world.queue = promises;
+    world.deliver_all();
+    CHECK(world.answer(slow).revision == 2);
+    world.pass(100ms);
+  }
+  SUBCASE("the rival has died") {
+    world.nodes[0]->crash(ActorId{77});
+    world.pass(limits::register_yield_most);
+  }
+  world.deliver_all();
+  CHECK(reply_of(world.answer(quick)).is_applied);
 }
 
 TEST_CASE("a condition that does not hold changes nothing, and shows what is there") {

@@ -569,7 +569,8 @@ void Node::reply(ClientHandle client, const wire::ApplyReply& reply) {
 std::uint64_t Cluster::apply(std::size_t at, BytesView partition_key, const wire::Batch& steps,
                              const ApplyOptions& options) {
   const Bytes arguments = wire::encode(steps);
-  return request(at, options.deadline, [&](auto& coordinator, const auto& request) {
+  return request(at, options.deadline, [&](auto& coordinator, auto request) {
+    request.is_guest = options.is_guest;
     coordinator.apply(request, key(partition_key),
                       {.id = options.id,
                        .key = {.bucket = bucket.id, .partition_key = partition_key, .sort_key = {}},

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "base/limits.h"
 #include "base/local_client_limits.h"
 #include "base/wire/batch.h"
 #include "tests/unit/node/shard/shard_world.h"
@@ -36,6 +37,27 @@ struct LocalWorld : ShardWorld {
     store.sync();
     timers.advance({});
     return std::exchange(outcome, "");
+  }
+  void make_linearizable() {
+    EpochContents contents = epoch->contents();
+    contents.buckets[0].kind = BucketKind::linearizable;
+    epoch = std::make_shared<const Epoch>(*Epoch::make(std::move(contents)));
+    shard.set_view(view());
+  }
+  /// Runs `steps` on a register. The outcome is the value that the first step shows.
+  void apply(BytesView name, const wire::Batch& steps) {
+    const bool reads = steps.steps[0].action == wire::Step{}.action;
+    local->apply(
+        {.bucket = BucketId{1},
+         .partition_key = Bytes(name),
+         .function = "batch",
+         .arguments = wire::encode(steps),
+         .only_reads = reads,
+         .is_plain_read = reads},
+        [this](const Result<wire::ApplyReply>& reply) {
+          outcome = reply ? "=" + Bytes(wire::decode_batch_reply(reply->result)->results[0].value)
+                          : reply.error().message;
+        });
   }
   /// Returns a key for which `fits` accepts the partition.
   std::string key_where(const auto& fits) const {
@@ -117,6 +139,75 @@ TEST_CASE("a local request that waits keeps its bytes when the caller changes it
   CHECK(world.finish() == "written");
   world.read("a");
   CHECK(world.finish() == "short");
+}
+
+TEST_CASE("a call waits for the cold pages of its register, and other calls pass it") {
+  LocalWorld world;
+  world.make_linearizable();
+  const Bytes value(500, 'v');
+  for (int i = 0; i < 400; ++i) {
+    const Bytes name = std::to_string(1000 + i);
+    world.apply("large",
+                {.steps = {{.sort_key = name, .action = wire::Action::put, .value = value}}});
+    for (int round = 0; round < 5; ++round) (void)world.finish();
+  }
+  world.store.set_cold(true);
+  world.apply("large", {.steps = {{.sort_key = "1100"}}});
+  world.store.end_fetches();
+  CHECK(world.finish().empty());
+  REQUIRE(world.store.wanted().size() == 1);
+  CHECK(world.store.wanted()[0].key.starts_with(world.key("large")));
+  CHECK(world.store.wanted()[0].key != world.key("large"));
+
+  world.store.set_cold(false);
+  world.apply("large", {.steps = {{.sort_key = "absent"}}});
+  CHECK(world.finish() == "=");
+  world.store.set_cold(true);
+  while (!world.store.wanted().empty()) world.store.end_fetches();
+  CHECK(world.finish() == "=" + value);
+
+  // The steps of a call wait for their pages together: for the root, and for two levels below it.
+  world.apply("large",
+              {.steps = {{.sort_key = "1010"}, {.sort_key = "1150"}, {.sort_key = "1290"}}});
+  for (int level = 0; level < 3; ++level) world.store.end_fetches();
+  CHECK(world.finish() == "=" + value);
+}
+
+TEST_CASE(
+    "any owner serves a read of a register, and leaves it to the first if the copies differ") {
+  LocalWorld world(3);
+  world.make_linearizable();
+  const std::string name = world.key_where(
+      [&](PartitionId partition) { return world.epoch->owners(partition)[0] != node_id(1); });
+  const auto read = [&] { world.apply(name, {.steps = {wire::Step{}}}); };
+  const auto only_message = [&world] {
+    auto sent = std::exchange(world.transport.sent, {});
+    REQUIRE(sent.size() == 1);
+    return std::pair(sent[0].first, *wire::decode_header(sent[0].second));
+  };
+  read();
+  const auto [link, asked] = only_message();
+  REQUIRE(asked.kind == wire::Kind::replica_read);
+  const auto port =
+      world.transport.dialled.at(link.value - NotingTransport::first_dialled).first.port;
+  world.shard.on_open(link, wire::Hello{.role = wire::Role::peer, .node = node_id(port - 7000U)});
+  world.transport.sent.clear();
+  SUBCASE("they are equal") {
+    world.hear(link, wire::ReplicaReadReply{}, asked.request_id);
+    CHECK(world.finish() == "=");
+  }
+  SUBCASE("they differ") {
+    world.hear(link, wire::ReplicaReadReply{.digest = 5}, asked.request_id);
+    CHECK(world.finish().empty());
+    CHECK(only_message().second.kind == wire::Kind::apply);
+    read();
+    CHECK(only_message().second.kind == wire::Kind::apply);
+    world.timers.advance(limits::register_guest_pause);
+    world.transport.sent.clear();
+    read();
+    CHECK(only_message().second.kind == wire::Kind::replica_read);
+  }
+  CHECK(world.shard.status().failed == 0);
 }
 
 TEST_CASE("a local client gives up after its time for retries") {

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <vector>
+
+#include "base/limits.h"
+#include "node/coordinator/common/parts.h"
+#include "node/registers/proposer.h"
+
+namespace coterie::coordinator {
+
+/// Chooses the owners that a read of a register asks at first. A majority is enough, and those that
+/// have answered first in recent races are preferred.
+class ReadPartners {
+ public:
+  /// Returns the owners that the next read need not ask. `unlikely` are those that may not answer.
+  [[nodiscard]] transition::Places spare(const Owners& owners, transition::Places unlikely,
+                                         const registers::Proposer& proposer) {
+    if (++reads_ % limits::register_race_period == 0) return 0;
+    transition::Places late = 0;
+    for (std::size_t place = 0; place < owners.count; ++place) {
+      if (std::ranges::binary_search(late_, owners.nodes[place])) late |= 1U << place;
+    }
+    const transition::Places others = ((1U << owners.count) - 1) & ~(1U << owners.self);
+    transition::Places spared = 0;
+    for (const transition::Places kind : {unlikely, late, others}) {
+      for (std::size_t place = owners.count; place-- > 0;) {
+        const transition::Places owner = (1U << place) & kind & others & ~spared;
+        if (owner != 0 && proposer.can_do_without(spared | owner)) spared |= owner;
+      }
+    }
+    return (unlikely & others & ~spared) == 0 ? spared : 0;
+  }
+
+  /// Notes a read that has got its majority. `unheard` are the owners that have not answered it.
+  /// A read is a race if it has asked all owners.
+  void note(const Owners& owners, transition::Places unheard, bool is_race, Duration took) {
+    latency_.add(took);
+    if (!is_race) return;
+    if (late_.size() >= limits::register_late_owners) late_.clear();
+    for (std::size_t place = 0; place < owners.count; ++place) {
+      const NodeId node = owners.nodes[place];
+      std::erase(late_, node);
+      if ((unheard >> place & 1) != 0) late_.insert(std::ranges::lower_bound(late_, node), node);
+    }
+  }
+
+  /// Returns how long a read waits before it asks the spared owners too.
+  [[nodiscard]] Duration patience() const {
+    return std::max<Duration>(limits::register_hedge_least, 2 * latency_.p95());
+  }
+
+ private:
+  std::vector<NodeId> late_;  // sorted
+  LatencyTracker latency_;
+  unsigned reads_ = 0;
+};
+
+}  // namespace coterie::coordinator
