@@ -26,6 +26,23 @@ constexpr bool checks_length = false;
 constexpr bool checks_length = true;
 #endif
 
+/// A frame of up to trusted_bytes_most gets a buffer of its final size once it is at most
+/// trust_factor times as long as the part that has arrived. So a header that merely announces a
+/// large frame costs little memory.
+constexpr std::size_t trusted_bytes_most = std::size_t{4} << 20;
+constexpr std::size_t trust_factor = 32;
+
+/// Returns the size of the buffer for `pending`. That is the size of its first frame if the frame
+/// is large and enough of it has arrived, and `otherwise` in all other cases.
+std::size_t room_for(BytesView pending, std::size_t otherwise) {
+  if (pending.size() < wire::header_bytes) return otherwise;
+  const auto header = wire::decode_header(pending);
+  const std::size_t whole = header ? wire::header_bytes + header->body_bytes : 0;
+  const bool is_large = whole > std::max(pending.size(), own_bytes_least);
+  const std::size_t trusted = std::min(trust_factor * pending.size(), trusted_bytes_most);
+  return is_large && whole <= std::max(trusted, otherwise) ? whole : otherwise;
+}
+
 }  // namespace
 
 std::span<char> FrameReader::space(std::span<char> scratch) {
@@ -43,9 +60,7 @@ std::span<char> FrameReader::space(std::span<char> scratch) {
     lent_ = scratch.data();
     return scratch.subspan(end_);
   }
-  // Grow the buffer only when received bytes have filled it. That way, a header that merely
-  // announces a large frame costs little memory.
-  if (end_ == own_bytes_) hold(own_bytes_ * 2);
+  if (end_ == own_bytes_) hold(room_for(pending(), own_bytes_ * 2));
   return {own_.get() + end_, own_bytes_ - end_};
 }
 
@@ -93,7 +108,8 @@ void FrameReader::settle() {
     data_ = nullptr;
     begin_ = end_ = 0;
   } else if (data_ != own_.get()) {
-    hold(left <= beginning_bytes_most ? left : std::max(left, own_bytes_least));
+    hold(left <= beginning_bytes_most ? left
+                                      : room_for(pending(), std::max(left, own_bytes_least)));
   } else if (begin_ > 0) {
     // If the buffer grew for a large frame and now holds few bytes, replace it with a smaller one.
     if (own_bytes_ > std::max(own_bytes_least, 2 * left)) {

@@ -132,6 +132,9 @@ void TlsSession::shake_hands() {
   if (const int result = SSL_do_handshake(ssl_.get()); result != 1) return note_stop(result);
   is_established_ = true;
   SSL_set_msg_callback(ssl_.get(), Callbacks::count_record);
+  // Keeping OpenSSL's two buffers saves a tenth of the CPU time of a small record, for 33 KiB. A
+  // node has thousands of idle clients, so only connections to nodes keep them.
+  if (demands_.is_node) SSL_clear_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);
   if (observer_) observer_({});
   encrypt(std::exchange(held_back_, {}));
 }
@@ -181,6 +184,10 @@ void TlsSession::encrypt(BytesView plain) {
   if (bytes_under_key_ > limits::tls_bytes_a_key && SSL_version(ssl_.get()) == TLS1_3_VERSION &&
       SSL_key_update(ssl_.get(), SSL_KEY_UPDATE_NOT_REQUESTED) == 1) {
     bytes_under_key_ = 0;
+  }
+  if (plain.size() > SSL3_RT_MAX_PLAIN_LENGTH) {
+    // The records are appended one by one. A record adds far less than a 256th to its contents.
+    output_.reserve(output_.size() + plain.size() + plain.size() / 256);
   }
   std::size_t count = 0;
   if (SSL_write_ex(ssl_.get(), plain.data(), plain.size(), &count) != 1) {

@@ -104,6 +104,11 @@ TEST_CASE("frame reader: whole frames need no memory of its own, a cut one gives
   give(large + small.substr(0, 10));
   CHECK(reader.own_bytes() <= (64 << 10));
   CHECK(reader.pending().size() == 10);
+  give(small.substr(10));
+  // A frame of a usual size gets its final buffer early, so that its bytes are not copied again.
+  const Bytes usual = frame_of(3, 1 << 20);
+  give(BytesView(usual).substr(0, 100000));
+  CHECK(reader.own_bytes() == usual.size());
 }
 
 TEST_CASE("frame reader: a frame over the limit is refused from its header alone") {
