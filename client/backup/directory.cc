@@ -2,38 +2,72 @@
 
 #include <algorithm>
 #include <charconv>
+#include <span>
 #include <utility>
 
 #include "base/backup_limits.h"
+#include "base/check.h"
+#include "base/hash.h"
 
 namespace coterie::backup {
 namespace {
 
 constexpr BytesView file_magic = "CTBACKUP";
-constexpr std::uint16_t file_format = 1;
-constexpr std::size_t file_head_bytes = 10;
+constexpr std::size_t file_head_bytes_most = 19 + FileCipher::label_bytes;
 constexpr std::size_t file_tail_bytes = 8;
 constexpr const char* unfinished_name = "unfinished.backup";
 constexpr const char* scratch_name = "unfinished.scratch";
 
-Result<void> check_head(const Blocks& blocks) {
-  const auto head = blocks.file->read_at(0, file_head_bytes);
+/// Returns the bytes before the first block of a new file. `label` is that of its cipher, if any.
+Bytes head_with(BytesView label) {
+  Bytes head(file_magic);
+  ByteWriter writer(head);
+  writer.u16(file_format);
+  writer.sized(label);
+  writer.u64(hash64(head));
+  return head;
+}
+
+Bytes head_of(const Blocks& blocks) {
+  return head_with(blocks.cipher ? BytesView(blocks.cipher->label()) : BytesView());
+}
+
+/// Reads the head of a file, and sets the format, the cipher and `begin` of `blocks`. Returns the
+/// index of the key that fits, or nullopt if the file is not encrypted.
+Result<std::optional<std::size_t>> read_head(Blocks& blocks, std::span<const SecretKey> keys) {
+  const auto head = blocks.file->read_at(0, file_head_bytes_most);
   if (!head) return std::unexpected(head.error());
   ByteReader reader(*head);
   const BytesView magic = reader.raw(file_magic.size());
-  const std::uint16_t format = reader.u16();
-  if (magic != file_magic || format == 0) return blocks.damaged("it does not begin like a backup");
-  if (format == file_format) return {};
-  return fail(ErrorCode::unsupported_version, blocks.name + " has format " +
-                                                  std::to_string(format) +
-                                                  ", which needs a newer cluster-admin");
+  blocks.format = reader.u16();
+  if (magic != file_magic || blocks.format == 0) {
+    return blocks.damaged("it does not begin like a backup");
+  }
+  if (blocks.format > file_format) {
+    return fail(ErrorCode::unsupported_version, blocks.name + " has format " +
+                                                    std::to_string(blocks.format) +
+                                                    ", which needs a newer cluster-admin");
+  }
+  blocks.begin = head->size() - reader.left();
+  if (blocks.format == 1) return std::nullopt;
+  const BytesView label = reader.sized();
+  const Bytes expected = head_with(label);
+  if (!head->starts_with(expected)) return blocks.damaged("its head has a wrong checksum");
+  blocks.begin = expected.size();
+  if (label.empty()) return std::nullopt;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    blocks.cipher = FileCipher::of_label(keys[i], label);
+    if (blocks.cipher) return i;
+  }
+  return fail(
+      ErrorCode::refused,
+      blocks.name + (keys.empty() ? " is encrypted; name its key with --key-file"
+                                  : " is encrypted with a key that is not in the key file"));
 }
 
 /// Completes a backup file after its patch has been written: adds the header, summary and trailer,
 /// then syncs the file.
 Result<void> complete_file(Blocks& blocks, const Summary& summary) {
-  Bytes head(file_magic);
-  ByteWriter(head).u16(file_format);
   Bytes tail;
   ByteWriter(tail).u64(blocks.end);
   Bytes contents;
@@ -43,8 +77,8 @@ Result<void> complete_file(Blocks& blocks, const Summary& summary) {
   writer.varint(summary.tally.records);
   writer.u64(summary.tally.hash);
   writer.sized(summary.description);
-  auto done = blocks.file->write_at(0, head);
-  if (done) done = blocks.append(contents);
+  auto done = blocks.file->write_at(0, head_of(blocks));
+  if (done) done = blocks.append(contents, Blocks::Role::summary);
   if (done) done = blocks.file->write_at(blocks.end, tail);
   return done ? blocks.file->sync() : done;
 }
@@ -73,7 +107,9 @@ Result<Chain> Directory::open_one(std::uint64_t number) const {
   auto file = files_.open(file_name(number), FileSystem::Mode::read);
   if (!file) return std::unexpected(file.error());
   Blocks blocks{.file = *std::move(file), .name = file_name(number)};
-  if (auto fine = check_head(blocks); !fine) return std::unexpected(fine.error());
+  const auto key = read_head(blocks, keys_);
+  if (!key) return std::unexpected(key.error());
+  const std::uint64_t patch_begin = blocks.begin;
   const auto size = blocks.file->size();
   if (!size) return std::unexpected(size.error());
   blocks.end = *size - file_tail_bytes;
@@ -81,7 +117,7 @@ Result<Chain> Directory::open_one(std::uint64_t number) const {
   if (!tail) return std::unexpected(tail.error());
   const std::uint64_t patch_end = blocks.begin = ByteReader(*tail).u64();
   if (blocks.empty()) return blocks.damaged("its end is missing");
-  const auto contents = blocks.take();
+  const auto contents = blocks.take(Blocks::Role::summary);
   if (!contents) return std::unexpected(contents.error());
   ByteReader reader(*contents);
   Summary summary{.number = number,
@@ -89,11 +125,12 @@ Result<Chain> Directory::open_one(std::uint64_t number) const {
                   .base_hash = reader.u64(),
                   .tally = {.records = reader.varint(), .hash = reader.u64()},
                   .description = std::string(reader.sized()),
-                  .file_bytes = *size};
+                  .file_bytes = *size,
+                  .key = *key};
   if (!reader.finished() || !blocks.empty() || summary.builds_on >= limits::backup_chain) {
     return blocks.damaged("its summary is malformed");
   }
-  blocks.begin = file_head_bytes;
+  blocks.begin = patch_begin;
   blocks.end = patch_end;
   return Chain{.summary = std::move(summary), .patches = {blocks}};
 }
@@ -104,7 +141,7 @@ Result<Chain> Directory::open(std::uint64_t number) const {
   for (Summary later = chain->summary; later.builds_on > 0;) {
     auto base = open_one(later.number - 1);
     if (!base) return base;
-    if (base->summary.tally.hash != later.base_hash ||
+    if (base->summary.tally.hash != later.base_hash || base->summary.key != later.key ||
         base->summary.builds_on + 1 != later.builds_on) {
       return fail(ErrorCode::corrupt, file_name(later.number) + " builds on another backup than " +
                                           file_name(later.number - 1));
@@ -122,14 +159,16 @@ Result<Blocks> Directory::create(const std::string& name) {
   }
   auto file = files_.open(name, FileSystem::Mode::create);
   if (!file) return std::unexpected(file.error());
-  return Blocks{.file = *std::move(file), .name = name};
+  Blocks blocks{.file = *std::move(file), .name = name};
+  if (!keys_.empty()) blocks.cipher.emplace(keys_.front());
+  return blocks;
 }
 
 Result<Summary> Directory::write_unfinished(const Chain& base, const Source& source) {
   auto blocks = create(unfinished_name);
   const auto scratch = blocks ? create(scratch_name) : blocks;
   if (!scratch) return std::unexpected(scratch.error());
-  blocks->end = file_head_bytes;
+  blocks->end = head_of(*blocks).size();
   const auto old_items = patched(base.patches);
   Differ differ(*old_items, *blocks);
   auto description = source(*patched(base.patches), *scratch,
@@ -142,11 +181,13 @@ Result<Summary> Directory::write_unfinished(const Chain& base, const Source& sou
                   .tally = *tally,
                   .description = *std::move(description)};
   if (auto done = complete_file(*blocks, summary); !done) return std::unexpected(done.error());
+  if (blocks->cipher) summary.key = 0;
   summary.file_bytes = blocks->end + file_tail_bytes;
   return summary;
 }
 
 Result<Summary> Directory::write(const Chain& base, const Source& source) {
+  check(base.patches.empty() || encrypts_like(base.summary), "a chain has one key");
   const auto taken = numbers();
   if (!taken) return std::unexpected(taken.error());
   auto summary = write_unfinished(base, source);

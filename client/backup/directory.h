@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/backup/items.h"
@@ -19,6 +21,8 @@ struct Summary {
   Tally tally;
   std::string description;  ///< JSON: the cluster, the time, buckets and accounts
   std::uint64_t file_bytes = 0;
+  /// The index of the directory's key that encrypts the backup, or nullopt if it is not encrypted.
+  std::optional<std::size_t> key = {};
 };
 
 /// A backup as the list of patches needed to rebuild its items, oldest patch first.
@@ -33,13 +37,19 @@ using Progress = std::function<void(double)>;
 /// The backups in one directory. Each is one file, which never changes once it is complete.
 class Directory {
  public:
-  explicit Directory(FileSystem& files) : files_(files) {}
+  /// The first of `keys` encrypts new backups, and each of them may open existing ones.
+  explicit Directory(FileSystem& files, std::vector<SecretKey> keys = {})
+      : files_(files), keys_(std::move(keys)) {}
 
   /// Lists the backups in the directory by their sequence numbers, in ascending order.
   [[nodiscard]] Result<std::vector<std::uint64_t>> numbers() const;
   /// Opens a backup together with the backups that it builds on. Errors: not_found, corrupt,
-  /// unsupported_version, io.
+  /// unsupported_version, io; refused if the backup is encrypted and no key fits.
   [[nodiscard]] Result<Chain> open(std::uint64_t number) const;
+  /// Returns true if a new backup is encrypted like `base`. Only then can it build on `base`.
+  [[nodiscard]] bool encrypts_like(const Summary& base) const {
+    return keys_.empty() ? !base.key : base.key == std::size_t{0};
+  }
 
   /// A function that passes all items of a new backup to `sink`, and returns the backup's
   /// description. `known` has the items of the previous backup. `scratch` is an empty temporary
@@ -57,6 +67,7 @@ class Directory {
   [[nodiscard]] Result<Summary> write_unfinished(const Chain& base, const Source& source);
 
   FileSystem& files_;
+  std::vector<SecretKey> keys_;
 };
 
 [[nodiscard]] std::string file_name(std::uint64_t number);

@@ -13,6 +13,7 @@ values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: fir
 fuzz_targets = [
   ['acceptor', [ring]],
   ['backup', [wire]],
+  ['backup_file', [backup]],
   ['codec', [base]],
   ['context', [storage]],
   ['epoch', [ring]],
@@ -24,6 +25,7 @@ fuzz_targets = [
   ['key', [storage]],
   ['log_batch', [storage]],
   ['log_in', [admin, redis]],
+  ['packing', [packing]],
   ['record', [storage]],
   ['redis', [redis]],
   ['redis_dump', [redis_dump]],

@@ -24,6 +24,7 @@ using Json = nlohmann::ordered_json;
 
 struct BackupOptions {
   std::string directory;
+  std::string key_file;
   bool is_full = false;
   int rate = 32;
 };
@@ -165,8 +166,10 @@ Result<backup::Chain> base_for(const backup::Directory& directory, const Json& c
   auto newest = directory.open(numbers->back());
   if (!newest) return newest;
   const Json before = Json::parse(newest->summary.description).at("cluster");
-  if (!is_same_lineage(before, cluster) || newest->patches.size() == limits::backup_chain)
+  if (!is_same_lineage(before, cluster) || newest->patches.size() == limits::backup_chain ||
+      !directory.encrypts_like(newest->summary)) {
     return {};
+  }
   if (auto fine = verify_files(*newest); !fine) return std::unexpected(fine.error());
   return newest;
 }
@@ -176,6 +179,7 @@ int show_backup(const Options& options, const backup::Summary& made, std::uint64
   const Json document = {{"format", 1},
                          {"number", made.number},
                          {"full", made.builds_on == 0},
+                         {"encrypted", made.key.has_value()},
                          {"buckets", description.at("buckets").size()},
                          {"accounts", description.at("accounts").size()},
                          {"records", made.tally.records},
@@ -186,7 +190,8 @@ int show_backup(const Options& options, const backup::Summary& made, std::uint64
                             (made.builds_on == 0 ? " (full)" : " (incremental)") + " has " +
                             with_commas(made.tally.records) + " records; " +
                             bytes_text(moved_bytes) + " moved, " + bytes_text(made.file_bytes) +
-                            " stored in " + backup::file_name(made.number);
+                            (made.key ? " encrypted and stored in " : " stored in ") +
+                            backup::file_name(made.number);
   std::printf("%s\n", options.json ? document.dump().c_str() : words.c_str());
   for (const auto& text : document.at("warnings")) {
     complain(options, exit_well, text.get<std::string>());
@@ -204,6 +209,8 @@ int run_backup(const Options& options, const BackupOptions& own) {
     return backup_error(options, fit.error());
   const auto pace = pace_of(options, own.rate);
   if (!pace) return pace.error();
+  const auto keys = keys_of(options, own.key_file);
+  if (!keys) return keys.error();
   auto description = describe_cluster(options);
   if (!description) return description.error();
   auto cluster = connect_client(options);
@@ -216,11 +223,13 @@ int run_backup(const Options& options, const BackupOptions& own) {
   if (!files) return backup_error(options, files.error());
   const auto lock = DirectoryLock::take(own.directory);
   if (!lock) return backup_error(options, lock.error());
-  backup::Directory directory(**files);
+  backup::Directory directory(**files, *keys);
   const auto base = own.is_full ? backup::Chain{} : base_for(directory, description->at("cluster"));
   if (!base) {
     return backup_error(options, base.error(),
-                        "To make a backup that needs no earlier one, add --full.");
+                        base.error().code == ErrorCode::refused
+                            ? "No backup was made. Earlier ones are unchanged."
+                            : "To make a backup that needs no earlier one, add --full.");
   }
 
   std::uint64_t moved_bytes = 0;
@@ -261,6 +270,7 @@ Command backup_command() {
         list.add("DIRECTORY", own.directory, "a directory on this machine; it is made if necessary",
                  {.is_required = true});
         list.add_flag("--full", own.is_full, "make a backup that needs no earlier one");
+        add_key_option(list, own.key_file);
         add_rate_option(list, own.rate);
       },
       run_backup);

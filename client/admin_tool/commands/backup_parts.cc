@@ -40,6 +40,21 @@ std::expected<backup::Pace, int> pace_of(const Options& options, int megabytes) 
   return backup::Pace(static_cast<std::uint64_t>(megabytes) * 1'000'000);
 }
 
+void add_key_option(OptionList& list, std::string& key_file) {
+  list.add("--key-file", key_file,
+           "a file with keys for encrypted backups, one a line; `openssl rand -hex 32` makes one. "
+           "The first key encrypts, and each may decrypt",
+           {.may_be_empty = false});
+}
+
+std::expected<std::vector<SecretKey>, int> keys_of(const Options& options,
+                                                   const std::string& key_file) {
+  if (key_file.empty()) return {};
+  auto keys = read_key_file(key_file);
+  if (!keys) return std::unexpected(backup_error(options, keys.error()));
+  return *std::move(keys);
+}
+
 std::expected<client::Client, int> connect_client(const Options& options) {
   const auto asked = ask(options, "/v1/members");
   if (!asked) return std::unexpected(asked.error());
@@ -59,7 +74,10 @@ std::expected<client::Client, int> connect_client(const Options& options) {
   return *std::move(connected);
 }
 
-std::expected<Backups, int> find_backups(const Options& options, const std::string& directory) {
+std::expected<Backups, int> find_backups(const Options& options, const std::string& directory,
+                                         const std::string& key_file) {
+  auto keys = keys_of(options, key_file);
+  if (!keys) return std::unexpected(keys.error());
   const Error none{.code = ErrorCode::not_found, .message = "there is no backup in " + directory};
   if (auto fit = check_directory_argument(directory); !fit) {
     return std::unexpected(
@@ -74,7 +92,8 @@ std::expected<Backups, int> find_backups(const Options& options, const std::stri
   auto numbers = backup::Directory(**files).numbers();
   if (!numbers) return std::unexpected(backup_error(options, numbers.error()));
   if (numbers->empty()) return std::unexpected(backup_error(options, none));
-  return Backups{.files = *std::move(files), .numbers = *std::move(numbers)};
+  return Backups{
+      .files = *std::move(files), .numbers = *std::move(numbers), .keys = *std::move(keys)};
 }
 
 Result<void> verify_files(const backup::Chain& chain) {

@@ -27,6 +27,11 @@ int backup_error(const Options& options, Error error, const std::string& more = 
 void add_rate_option(OptionList& list, int& megabytes);
 [[nodiscard]] std::expected<backup::Pace, int> pace_of(const Options& options, int megabytes);
 
+void add_key_option(OptionList& list, std::string& key_file);
+/// Reads the keys that --key-file names. Returns no keys if the option was not given.
+[[nodiscard]] std::expected<std::vector<SecretKey>, int> keys_of(const Options& options,
+                                                                 const std::string& key_file);
+
 /// Creates a client that is connected to the cluster. On failure, returns the exit code.
 [[nodiscard]] std::expected<client::Client, int> connect_client(const Options& options);
 
@@ -34,9 +39,15 @@ void add_rate_option(OptionList& list, int& megabytes);
 struct Backups {
   std::unique_ptr<FileSystem> files;
   std::vector<std::uint64_t> numbers;
+  std::vector<SecretKey> keys;
+
+  [[nodiscard]] Result<backup::Chain> open(std::uint64_t number) const {
+    return backup::Directory(*files, keys).open(number);
+  }
 };
 [[nodiscard]] std::expected<Backups, int> find_backups(const Options& options,
-                                                       const std::string& directory);
+                                                       const std::string& directory,
+                                                       const std::string& key_file);
 /// Verifies the checksums in all files that the backup needs.
 [[nodiscard]] Result<void> verify_files(const backup::Chain& chain);
 

@@ -22,6 +22,7 @@ using Json = nlohmann::ordered_json;
 
 struct RestoreOptions {
   std::string directory;
+  std::string key_file;
   int number = 0;
   std::vector<std::string> buckets;
   bool replaces = false;
@@ -49,7 +50,7 @@ std::uint64_t revisions_used(const Json& description) {
 /// from the newest readable backup. Returns 0 if no backup can be read.
 std::uint64_t newest_revisions_used(const Backups& backups) {
   for (const std::uint64_t number : std::views::reverse(backups.numbers)) {
-    const auto chain = backup::Directory(*backups.files).open(number);
+    const auto chain = backups.open(number);
     if (chain) return revisions_used(Json::parse(chain->summary.description));
   }
   return 0;
@@ -62,7 +63,7 @@ void announce_restore(const Options& options, const Backups& backups,
   std::string words = "restoring backup " + std::to_string(chosen.number) + " of " +
                       utc_text(description.at("began_ms")) + ", which has " +
                       with_commas(chosen.tally.records) + " records";
-  const auto before = backup::Directory(*backups.files).open(chosen.number - 1);
+  const auto before = backups.open(chosen.number - 1);
   if (before && Json::parse(before->summary.description).at("cluster").at("id") !=
                     description.at("cluster").at("id")) {
     words += "\nNote that backup " + std::to_string(before->summary.number) +
@@ -392,11 +393,17 @@ int run_restore(const Options& options, const RestoreOptions& own) {
   if (own.number < 0) return usage_error(options, "--number cannot be negative");
   const auto pace = pace_of(options, own.rate);
   if (!pace) return pace.error();
-  const auto backups = find_backups(options, own.directory);
+  const auto backups = find_backups(options, own.directory, own.key_file);
   if (!backups) return backups.error();
   const auto wanted =
       own.number == 0 ? backups->numbers.back() : static_cast<std::uint64_t>(own.number);
-  auto chain = backup::Directory(*backups->files).open(wanted);
+  auto chain = backups->open(wanted);
+  if (chain && !own.key_file.empty() && !chain->summary.key) {
+    // Anyone who can write to the directory could have made this file.
+    chain = fail(ErrorCode::refused, backup::file_name(wanted) +
+                                         " is not encrypted, so the key cannot show that it is "
+                                         "yours; if you trust it, leave out --key-file");
+  }
   if (chain) {
     announce_restore(options, *backups, chain->summary);
     return RestoreSteps(options, own, *std::move(chain), *pace, newest_revisions_used(*backups))
@@ -427,6 +434,7 @@ Command restore_command() {
                       "erase the data that the cluster has in buckets of the same names");
         list.add_flag("--no-accounts", own.skips_accounts,
                       "add no users; otherwise those deleted since the backup come back");
+        add_key_option(list, own.key_file);
         add_rate_option(list, own.rate);
       },
       run_restore);

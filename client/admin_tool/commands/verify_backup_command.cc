@@ -11,8 +11,13 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+struct VerifyOptions {
+  std::string directory;
+  std::string key_file;
+};
+
 /// Verifies one backup. `before` is the result of verifying the previous backup.
-Result<void> verify_one(const backup::Directory& directory, const backup::Chain& chain,
+Result<void> verify_one(const Backups& backups, const backup::Chain& chain,
                         const Result<void>& before) {
   if (chain.summary.builds_on > 0 && !before) return before;
   const backup::Blocks& own = chain.patches.back();
@@ -20,15 +25,14 @@ Result<void> verify_one(const backup::Directory& directory, const backup::Chain&
     return fine;
   // Checking the backup's items means reading the whole chain, so do it only for the last backup of
   // a chain.
-  const auto next = directory.open(chain.summary.number + 1);
+  const auto next = backups.open(chain.summary.number + 1);
   if (next && next->summary.builds_on > 0) return {};
   return backup::verify_items(chain, progress_of("verifying " + own.name));
 }
 
-int run_verify_backup(const Options& options, const std::string& path) {
-  const auto backups = find_backups(options, path);
+int run_verify_backup(const Options& options, const VerifyOptions& own) {
+  const auto backups = find_backups(options, own.directory, own.key_file);
   if (!backups) return backups.error();
-  const backup::Directory directory(*backups->files);
   Json document = {{"format", 1}, {"ok", true}, {"backups", Json::array()}};
   Table table({{"backup", true},
                {"began"},
@@ -39,8 +43,8 @@ int run_verify_backup(const Options& options, const std::string& path) {
                {"state"}});
   Result<void> verdict;
   for (const std::uint64_t each : backups->numbers) {
-    const auto chain = directory.open(each);
-    verdict = chain ? verify_one(directory, *chain, verdict) : std::unexpected(chain.error());
+    const auto chain = backups->open(each);
+    verdict = chain ? verify_one(*backups, *chain, verdict) : std::unexpected(chain.error());
     if (!verdict) {
       const std::string& why = verdict.error().message;
       document["ok"] = false;
@@ -55,9 +59,11 @@ int run_verify_backup(const Options& options, const std::string& path) {
     entry.update({{"number", each},
                   {"error", nullptr},
                   {"full", summary.builds_on == 0},
+                  {"encrypted", summary.key.has_value()},
                   {"records", summary.tally.records},
                   {"stored_bytes", summary.file_bytes}});
     std::string state = "ok";
+    if (!own.key_file.empty()) state += summary.key ? "; encrypted" : "; not encrypted";
     for (const auto& warning : entry.at("warnings")) state += "; " + warning.get<std::string>();
     table.add({{std::to_string(each)},
                {utc_text(entry.at("began_ms"))},
@@ -75,15 +81,16 @@ int run_verify_backup(const Options& options, const std::string& path) {
 }  // namespace
 
 Command verify_backup_command() {
-  return command_with<std::string>(
+  return command_with<VerifyOptions>(
       {.name = "verify-backup",
        .summary = "List the backups in a directory, and check every byte of them",
        .details = "This needs no cluster.",
        .examples = R"(
   cluster-admin verify-backup /var/backups/coterie)",
        .logs_in = false},
-      [](OptionList& list, std::string& path) {
-        list.add("DIRECTORY", path, "the directory of the backups", {.is_required = true});
+      [](OptionList& list, VerifyOptions& own) {
+        list.add("DIRECTORY", own.directory, "the directory of the backups", {.is_required = true});
+        add_key_option(list, own.key_file);
       },
       run_verify_backup);
 }
