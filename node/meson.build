@@ -34,7 +34,7 @@ node_lib = static_library('coterie_node',
   'control/recovery/life_marks.cc', 'control/recovery/own_mark.cc', 'control/recovery/recovery.cc',
   'control/recovery/restore_check.cc', 'control/recovery/witness.cc',
   'native/native_protocol.cc',
-  'peers/connections.cc', 'peers/peer_calls.cc', 'peers/peer_links.cc',
+  'peers/connections.cc', 'peers/packing_transport.cc', 'peers/peer_calls.cc', 'peers/peer_links.cc',
   'process/activity_survey.cc', 'process/descriptor_watch.cc', 'process/idle_memory.cc',
   'process/lifecycle.cc', 'process/listeners.cc', 'process/log_file.cc', 'process/node.cc',
   'process/node_sizes.cc', 'process/node_tls.cc', 'process/recover_as.cc',
@@ -62,7 +62,7 @@ node_lib = static_library('coterie_node',
   include_directories: root, implicit_include_directories: false,
   dependencies: [base, wire, env, ring, gossip, storage, coordinator, replica, transfer,
                  tomlplusplus, nlohmann_json,
-                 spdlog, threads])
+                 spdlog, threads, packing])
 node = declare_dependency(link_with: node_lib, include_directories: root,
   dependencies: [base, wire, env, ring, gossip, storage, coordinator, replica, transfer])
 subdir('accounts')

@@ -14,6 +14,7 @@ enum class Kind : std::uint16_t {
   hello = 1,
   error = 2,
   go_away = 3,
+  packed = 4,  // another frame, compressed; only between nodes
 
   get = 10,
   get_reply = 11,

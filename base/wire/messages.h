@@ -54,6 +54,14 @@ struct GoAway {
   std::uint32_t retry_after_ms = 0;
 };
 
+/// Stands for another frame, whose request id and deadline are in this frame's header. Only nodes
+/// with packing_feature send and receive it.
+struct Packed {
+  std::uint16_t inner_kind = 0;  ///< the Kind of the other frame
+  std::uint8_t method = 0;       ///< a Compression
+  BytesView body;                ///< the other frame's body, as compress() has written it
+};
+
 /// How many owners must answer: a number from 1 to N, or one of the constants below.
 struct Quorum {
   static constexpr std::uint8_t bucket_default = 0;

@@ -156,8 +156,9 @@ PeerRequests::Parts Shard::peer_requests_parts() {
 
 void Shard::attach(Transport& transport) {
   is_attached_ = true;
-  connections_.attach(transport);
-  links_.attach(transport);
+  transport_.attach(transport);
+  connections_.attach(transport_);
+  links_.attach(transport_);
   upkeep_.set_view_of_senders();
 }
 
@@ -171,6 +172,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   view_ = std::move(view);
   env_.store.set_packing(packing_rules(*view_));
   clock_.set_bounds(view_->clock);
+  if (has_new_epoch) transport_.set_epoch(view_->epoch);
   links_.set_view(view_);
   placements_.set_view(view_);
   service_.set_view(view_);
@@ -206,6 +208,7 @@ wire::Hello Shard::hello(ShardIndex theirs) const {
 }
 
 void Shard::on_open(ConnectionId connection, const wire::Hello& theirs) {
+  transport_.on_open(connection, theirs);
   if (!links_.target_of(connection)) return connections_.on_open(connection, theirs);
   links_.on_open(connection, theirs);
   // If the address belongs to a different node than expected, the call above has closed the link.
@@ -214,6 +217,7 @@ void Shard::on_open(ConnectionId connection, const wire::Hello& theirs) {
 }
 
 void Shard::on_closed(ConnectionId connection, const Error& /*why*/) {
+  transport_.on_closed(connection);
   connections_.on_closed(connection);
   peer_requests_.on_closed(connection);
   links_.on_closed(connection);
@@ -222,6 +226,15 @@ void Shard::on_closed(ConnectionId connection, const Error& /*why*/) {
 
 void Shard::on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body) {
   if (connections_.holds_back(connection, header, body)) return;
+  if (header.kind != wire::Kind::packed) return on_plain_frame(connection, header, body);
+  const auto plain = transport_.unpack(connection, header, body);
+  if (plain) return on_plain_frame(connection, plain->header, plain->body);
+  ++frames_undecodable_;
+}
+
+void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& header,
+                           BytesView body) {
+  transport_.on_frame(connection, header, body);
   if (NativeProtocol::takes(header.kind)) {
     native_.on_frame(connection, header, body);
   } else if (PeerRequests::takes(header.kind)) {
@@ -375,6 +388,7 @@ ShardStatus Shard::status() const {
   out.parked = parked_.size();
   out.parked_refused = parked_.refused();
   out.frames_undecodable = frames_undecodable_ + port_.undecodable();
+  out.compression_saved_bytes = transport_.saved_bytes();
   out.clients_cut_off = connections_.cut_off();
   if (const auto* turns = env_.turns.lengths()) out.turns = *turns;
   out.local = replicas_.copies().counters();

@@ -21,6 +21,7 @@
 #include "node/coordinator/coordinator.h"
 #include "node/native/native_protocol.h"
 #include "node/peers/connections.h"
+#include "node/peers/packing_transport.h"
 #include "node/peers/peer_calls.h"
 #include "node/peers/peer_links.h"
 #include "node/service/local_client.h"
@@ -155,6 +156,7 @@ class Shard final : public TransportHandler {
   void on_closed(ConnectionId connection, const Error& why) override;
 
  private:
+  void on_plain_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_answer(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
   void on_store_progress();
   /// Reports each link lost since the last call to the components that are waiting for answers on
@@ -179,6 +181,7 @@ class Shard final : public TransportHandler {
   Options options_;
   std::shared_ptr<const RingView> view_;
   bool is_attached_ = false;
+  PackingTransport transport_;
   Connections connections_;
   PeerLinks links_;
   DurableGate gate_;

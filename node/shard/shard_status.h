@@ -46,6 +46,7 @@ struct ShardStatus {
   // The number of requests refused because too many others were waiting for the disk.
   std::uint64_t parked_refused = 0;
   std::uint64_t frames_undecodable = 0;
+  std::uint64_t compression_saved_bytes = 0;  ///< in messages to other nodes
   // Clients that were disconnected because they did not read their answers.
   std::uint64_t clients_cut_off = 0;
   std::uint64_t clock_readings_clamped = 0;

@@ -102,6 +102,7 @@ def start_with_tls(cluster):
 class Backups(unittest.TestCase):
     def test_a_backup_under_load_with_a_node_down_is_restored_into_another_cluster(self):
         extra = BUCKETS + '[[bucket]]\nname = "loose"\nsloppy = true\ntime_to_live_s = 9000\n'
+        extra += 'compression = "zstd"\n'
         with RedisCluster(shards=2, extra=extra, partitions=16) as old:
             old.start()
             wait_for_databases(old.peers)
@@ -152,12 +153,49 @@ class Backups(unittest.TestCase):
         client = connect(cluster)
         carts = tool(cluster, "get", "--bucket=loose", "cart")["siblings"]
         self.assertEqual(len(carts), 2)
-        settings = ("kind", "sloppy", "durability", "resolver", "time_to_live_s")
+        settings = ("kind", "sloppy", "durability", "resolver", "time_to_live_s", "compression")
         return [carts, tool(cluster, "get", "--bucket=redis-eventual", "newest")["siblings"],
                 sorted(client.keys()), client.lrange("list", 0, -1),
                 client.zrange("scores", 0, -1, withscores=True),
                 client.execute_command("PEXPIRETIME", "bank"),
                 {name: [each[key] for key in settings] for name, each in buckets(cluster).items()}]
+
+    def test_compressed_buckets_are_backed_up_with_a_key_that_can_be_changed(self) -> None:
+        with RedisCluster(partitions=16) as cluster:
+            cluster.start()
+            wait_for_databases(cluster.peers)
+            directory = pathlib.Path(cluster.path("backups"))
+            keys = {"old": "1" * 64, "new": "2" * 64, "both": "2" * 64 + "\n" + "1" * 64}
+            for name, text in keys.items():
+                pathlib.Path(cluster.path(name)).write_text(text, encoding="ascii")
+            old, new, both = (f"--key-file={cluster.path(name)}" for name in keys)
+            admin(cluster, "bucket", "set", "redis-eventual", "--compression=lz4")
+            client = connect(cluster, EVENTUAL)
+            client.mset({f"secret{i}": "v" * 5000 for i in range(30)})
+            with urllib.request.urlopen(
+                    f"http://{cluster.peers[0].address('admin')}/metrics") as page:
+                self.assertRegex(page.read().decode(), r"frames_saved_bytes_total\S* [1-9]")
+
+            made = [admin(cluster, "backup", directory, *key) for key in ([], [old], [old])]
+            self.assertEqual([(each["full"], each["encrypted"]) for each in made],
+                             [(True, False), (True, True), (False, True)])
+            self.assertNotIn(b"redis-eventual", (directory / "000002.backup").read_bytes())
+            client.set("secret0", "later")
+            for command in (["backup"], ["restore", "--replace"]):
+                self.assertIn("name its key", admin(cluster, *command, directory, code=1))
+                self.assertIn("not in the key", admin(cluster, *command, directory, new, code=1))
+            self.assertIn("not encrypted",
+                          admin(cluster, "restore", directory, old, "--number=1", code=1))
+            admin(cluster, "backup", directory, "--key-file", "", code=2)
+            self.assertEqual((len(list(directory.glob("*.backup"))), client.get("secret0")),
+                             (len(made), "later"))
+
+            self.assertTrue(admin(cluster, "backup", directory, both)["full"])
+            self.assertEqual(run([ADMIN, "verify-backup", str(directory), both])[0], 0)
+            self.assertEqual(run([ADMIN, "verify-backup", str(directory), new])[0], 1)
+            admin(cluster, "restore", directory, both, "--number=3", "--replace")
+            self.assertEqual(client.get("secret0"), "v" * 5000)
+            self.assertEqual(buckets(cluster)["redis-eventual"]["compression"], "lz4")
 
     def test_interruptions_a_full_disk_and_damage_lose_nothing(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
@@ -167,7 +205,7 @@ class Backups(unittest.TestCase):
             client, plain = connect(cluster), connect(cluster, EVENTUAL)
             fill(client, "hash")
             for i in range(20):
-                plain.set(i, "v" * 30000)
+                plain.set(i, os.urandom(30000))  # compression does not shrink these
             # A restore pauses only between batches of 512 writes, so it needs more than one.
             plain.mset({f"small{i}": "" for i in range(600)})
             began = time.monotonic()

@@ -129,6 +129,9 @@ void write_handoff(Page& page, const NodeStatus& status) {
 }
 
 void write_copies(Page& page, const NodeStatus& status) {
+  counters(page, status, "frames_saved_bytes_total",
+           "Bytes that compression has saved in messages to other nodes.",
+           [](const S& s) { return s.compression_saved_bytes; });
   counters(page, status, "bad_answers_total", "Records from other nodes that could not be decoded.",
            [](const S& s) { return s.coordinator.bad_answers; });
   gauges(page, status, "copies", "Number of partitions of which this node holds a copy.",

@@ -19,6 +19,7 @@ std::vector<Bucket> buckets(const Cluster::Settings& settings) {
   }
   commit.sloppy = settings.sloppy;
   Bucket interval = commit;
+  commit.compression = settings.compression;
   interval.id = interval_bucket;
   interval.name = "interval";
   interval.durability = Durability::interval;
@@ -29,6 +30,7 @@ std::vector<Bucket> buckets(const Cluster::Settings& settings) {
   if (!settings.has_registers) return {commit, interval, lww};
   Bucket registers{.id = register_bucket, .name = register_bucket_name};
   registers.kind = BucketKind::linearizable;
+  registers.compression = settings.compression;
   registers.r = registers.w = settings.replicas / 2 + 1;
   return {commit, interval, lww, registers};
 }

@@ -28,7 +28,8 @@ class Cluster {
     std::size_t client_hosts = 2;
     std::uint32_t replicas = 3;
     std::uint32_t partitions = 16;
-    bool sloppy = false;  // whether all buckets are sloppy
+    bool sloppy = false;                          // whether all buckets are sloppy
+    Compression compression = Compression::none;  // of all buckets but `interval`
     /// W of all buckets. R is then N - W + 1. If this is 0, R and W are both a majority of the
     /// owners.
     std::uint32_t w = 0;
@@ -48,10 +49,12 @@ class Cluster {
 
     /// Makes checkpoints small and frequent.
     void draw_checkpoints(Random& random);
-    /// Lets some seeds keep most values in files, and some encrypt them.
+    /// Lets some seeds keep most values in files, and some encrypt or compress them.
     void vary_values(std::uint64_t seed) {
       if (seed % 2 == 0) store.large_value_bytes = 128;
       changes_keys = seed % 5 < 2;
+      if (seed % 7 == 2) compression = Compression::lz4;
+      if (seed % 7 == 4) compression = Compression::zstd;
     }
   };
 

@@ -14,7 +14,7 @@ test('unit node', executable('unit_node',
   'control/orders/redis_support_test.cc',
   'control/recovery/life_marks_test.cc', 'control/recovery/restored_test.cc',
   'native/native_protocol_test.cc',
-  'peers/peer_links_test.cc',
+  'peers/packing_transport_test.cc', 'peers/peer_links_test.cc',
   'process/descriptor_watch_test.cc', 'process/recover_as_test.cc', 'process/signals_test.cc',
   'service/activity_test.cc', 'service/forwards_test.cc', 'service/local_client_test.cc',
   'shard/shard_changes_test.cc', 'shard/shard_handoff_test.cc', 'shard/shard_lifecycle_test.cc',
@@ -24,7 +24,7 @@ test('unit node', executable('unit_node',
   'shard/copies/fallback_copies_test.cc', 'shard/copies/held_copies_test.cc',
   'shard/copies/local_copies_test.cc', 'shard/copies/vote_pauses_test.cc',
   implicit_include_directories: false, override_options: unit_options,
-  dependencies: [unit_main, node, sim_env, storage_fakes]), suite: 'unit')
+  dependencies: [unit_main, node, packing, sim_env, storage_fakes]), suite: 'unit')
 
 # This test has threads, for the thread sanitizer.
 test('unit node threads', executable('unit_node_threads', 'process/shard_thread_test.cc',

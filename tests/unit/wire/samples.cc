@@ -48,6 +48,8 @@ void add_session(std::vector<SampleFrame>& out) {
                                             .message = "too many requests in flight"},
                                  envelope)});
   out.push_back({"go_away", encode(GoAway{.retry_after_ms = 1000})});
+  out.push_back(
+      {"packed", encode(Packed{.inner_kind = 30, .method = 2, .body = "compressed"}, envelope)});
 }
 
 void add_client(std::vector<SampleFrame>& out) {
