@@ -91,13 +91,18 @@ TEST_CASE("a bucket is compressed only when all members know compression") {
   created.bucket.compression = Compression::zstd;
   topology::SetBucket set{.name = "pages", .settings = {}};
   set.settings.compression = Compression::lz4;
-  install(ring, ring.at(2), true);
+  for (const auto& node : ring.nodes) node->crash();
+  ring.run_for(std::chrono::seconds(1));
+  ring.at(1).start();
+  ring.at(2).start();
+  ring.run_for(std::chrono::seconds(5));
   for (const auto& refused : {ring.order(ring.at(1), created), ring.order(ring.at(1), set)}) {
     REQUIRE(!refused);
-    CHECK(has(refused.error().message, "only when all members know compression; install a newer"));
+    CHECK(has(refused.error().message, "only when all members know compression"));
   }
 
-  install(ring, ring.at(2), false);
+  ring.at(3).start();
+  ring.run_for(std::chrono::seconds(5));
   REQUIRE(ring.order(ring.at(1), set));
   const auto done = ring.order(ring.at(1), created);
   REQUIRE(done);
