@@ -24,6 +24,10 @@ struct MemoryFiles final : FileSystem {
     Result<void> sync() override { return files.use_disk(); }
     Result<void> preallocate(std::uint64_t /*size*/) override { return {}; }
     [[nodiscard]] Result<std::uint64_t> size() const override { return bytes().size(); }
+    Result<void> punch(std::uint64_t /*offset*/, std::uint64_t /*size*/) override {
+      return fail(ErrorCode::refused, "files in memory have no holes");
+    }
+    [[nodiscard]] Result<std::uint64_t> names() const override { return 1; }
     [[nodiscard]] Bytes& bytes() const { return files.all.at(name); }
 
     MemoryFiles& files;
@@ -48,6 +52,9 @@ struct MemoryFiles final : FileSystem {
   Result<void> rename(const std::string& from, const std::string& to) override {
     all[to] = all.at(from);
     return remove(from);
+  }
+  Result<void> link(const std::string& /*from*/, const std::string& /*to*/) override {
+    return fail(ErrorCode::refused, "files in memory have no links");
   }
   Result<void> make_directory(const std::string& /*path*/) override { return {}; }
   Result<void> sync_directory(const std::string& /*path*/) override { return {}; }
