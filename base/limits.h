@@ -116,7 +116,7 @@ inline constexpr std::size_t value_buffer_bytes = 4U << 20;
 // No record or hint is larger, so a stored value that claims more is damaged.
 inline constexpr std::size_t unpacked_value_bytes = 1U << 30;
 // A value file whose inspection has failed is tried again after at most this many inspections.
-inline constexpr std::uint64_t inspections_before_retry = 1024;
+inline constexpr std::uint64_t inspections_before_retry = 60;
 // After a change of the key, one step encrypts this many old values. A pause follows each step.
 inline constexpr std::size_t reseal_records = 2048;
 inline constexpr auto reseal_pause = 10ms;
@@ -439,6 +439,8 @@ inline constexpr auto register_guest_pause = 100ms;
 inline constexpr std::size_t register_guest_groups = 1024;
 // A call waits at most this often for pages from the disk. Further pages are read on the loop.
 inline constexpr unsigned register_page_fetches = 64;
+// The call is tried before each wait. It waits no more once these tries have taken this long.
+inline constexpr auto register_rehearsals = 20ms;
 // The maximum number of requests per shard that are watching registers for changes.
 inline constexpr std::size_t register_watches = 10000;
 // While a client is watching a register for changes, the shard rereads the register at least this

@@ -20,6 +20,8 @@ class ClampedClock final : public Clock {
     if (!held_) held_ = own_.now();
     return *held_;
   }
+  /// Returns the time even during a Hold, to measure work within one event.
+  [[nodiscard]] Instant running_now() const { return own_.now(); }
   [[nodiscard]] WallTime wall_now() const override {
     if (held_wall_) return *held_wall_;
     const WallTime wall = clamped_wall();

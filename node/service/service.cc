@@ -238,7 +238,8 @@ void Service::execute(const Incoming& in, const wire::Apply& apply) {
 bool Service::park_for_pages(const Incoming& in, const coordinator::Coordinator::Request& request,
                              BytesView key, const wire::Apply& apply) {
   const Store& store = parts_.store;
-  if (store.is_at_hand(Space::records, {}) || in.page_fetches >= limits::register_page_fetches) {
+  if (store.is_at_hand(Space::records, {}) || in.page_fetches >= limits::register_page_fetches ||
+      in.rehearsed >= limits::register_rehearsals) {
     return false;
   }
   std::vector<Wanted> cold;
@@ -251,10 +252,12 @@ bool Service::park_for_pages(const Incoming& in, const coordinator::Coordinator:
     if (is_new && cold.size() < limits::register_step) cold.push_back({.key = Bytes(name)});
     return Bytes();
   };
+  const Instant began = parts_.clock.running_now();
   parts_.coordinator.rehearse(request, key, apply, stored, now());
   if (cold.empty()) return false;
   Incoming next = in;
   ++next.page_fetches;
+  next.rehearsed += parts_.clock.running_now() - began;
   for (const Wanted& page : cold) next.fetched_pages.push_back(page.key);
   std::ranges::sort(next.fetched_pages);
   park(next, apply, request.client, std::move(cold));

@@ -179,9 +179,10 @@ class Service {
     /// a new request.
     std::optional<ClientHandle> client = {};
     bool may_have_run = false;  ///< as in Client
-    std::vector<Bytes> fetched_pages =
-        {};  ///< the keys of the pages that it has waited for, sorted
+    /// The keys of the pages that it has waited for, sorted.
+    std::vector<Bytes> fetched_pages = {};
     unsigned page_fetches = 0;
+    Duration rehearsed{};  ///< the time that it has spent to find its pages
   };
   /// The bucket, token and partition of a request.
   struct Place {

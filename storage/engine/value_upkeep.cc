@@ -75,8 +75,8 @@ void ValueUpkeep::submit(std::function<Result<T>(Shared&)> work, std::function<v
 
 void ValueUpkeep::step() {
   if (hooks_.state() == StoreState::stopped) return;
-  if (!may_have_dead_ && !waits_for_log_) return reseal();
-  may_have_dead_ = waits_for_log_ = false;
+  if (!may_have_dead_ && !looks_again_) return reseal();
+  may_have_dead_ = looks_again_ = false;
   collect();
 }
 
@@ -85,7 +85,8 @@ void ValueUpkeep::collect() {
   submit<ValueCollector::Inspection>(
       [is_short_of_room](Shared& shared) { return shared.collector.inspect(is_short_of_room); },
       [this](ValueCollector::Inspection inspection) {
-        waits_for_log_ = inspection.waits_for_log;
+        looks_again_ = inspection.waits_for_log || inspection.has_skipped;
+        has_skipped_ = inspection.has_skipped;
         if (!inspection.finding) return reseal();
         hooks_.close_file(inspection.finding->file);
         submit<bool>(
@@ -128,11 +129,12 @@ void ValueUpkeep::reseal() {
     trouble_ = "the disk is too full";
     hooks_.on_step();
   }
-  const bool may_go_on = has_room && hooks_.is_in_table(earlier_writes_) &&
-                         (phase_ != Resealer::Phase::compaction || ensure_compaction());
+  const bool may_go_on =
+      has_room && hooks_.is_in_table(earlier_writes_) &&
+      (phase_ != Resealer::Phase::compaction || (!has_skipped_ && ensure_compaction()));
   if (!may_go_on) {
     if (may_have_dead_) return timer_.start(Duration::zero());
-    if (is_due || waits_for_log_) timer_.start(retry_);
+    if (is_due || looks_again_) timer_.start(retry_);
     return;
   }
   submit<Resealer::Phase>(

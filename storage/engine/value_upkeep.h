@@ -80,7 +80,8 @@ class ValueUpkeep {
   bool has_begun_compaction_ = false;
   Instant compact_after_ = Instant::min();
   bool may_have_dead_ = false;
-  bool waits_for_log_ = false;
+  bool looks_again_ = false;  // a file with dead space could not be inspected
+  bool has_skipped_ = false;  // such a file may still hold values with an old key
   bool is_busy_ = false;
   std::string trouble_;
   std::string compaction_failure_;

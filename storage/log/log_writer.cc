@@ -90,6 +90,8 @@ Result<LogSegment> LogWriter::take_first_segment() {
     auto unused = std::move(full_.back());
     full_.pop_back();
     previous_ = unused.chained_to;
+    // If the wipe fails, the log's first write fails too, and reports why.
+    (void)wipe(unused);
     return unused;
   }
   return create_segment(options_.segment_bytes / small_part);

@@ -45,7 +45,11 @@ Result<ValueCollector::Inspection> ValueCollector::inspect(bool is_short_of_room
   if (++inspections_ % limits::inspections_before_retry == 0) failing_.clear();
   Inspection out;
   for (const auto& [number, account] : values_.accounts()) {
-    if (!is_worth_it(account, is_short_of_room) || failing_.contains(number)) continue;
+    if (!is_worth_it(account, is_short_of_room)) continue;
+    if (failing_.contains(number)) {
+      out.has_skipped = true;
+      continue;
+    }
     const std::uint64_t file = number;
     const auto opened = files_.open(values_.path_of(file), FileSystem::Mode::read);
     if (!opened && opened.error().code != ErrorCode::not_found) return skip(file, opened.error());

@@ -34,6 +34,8 @@ class ValueCollector {
     std::optional<Finding> finding = {};
     /// True if a file has dead space, but is still a segment of the log.
     bool waits_for_log = false;
+    /// True if a file with dead space was left out, because work on it has failed.
+    bool has_skipped = false;
   };
 
   ValueCollector(FileSystem& files, const Table& table, ValueFiles& values)

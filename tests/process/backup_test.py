@@ -176,7 +176,9 @@ class Backups(unittest.TestCase):
                     f"http://{cluster.peers[0].address('admin')}/metrics") as page:
                 self.assertRegex(page.read().decode(), r"frames_saved_bytes_total\S* [1-9]")
 
-            made = [admin(cluster, "backup", directory, *key) for key in ([], [old], [old])]
+            made = [admin(cluster, "backup", directory)]
+            self.assertEqual(run([ADMIN, "verify-backup", str(directory), old])[0], 1)
+            made += [admin(cluster, "backup", directory, old) for _ in range(2)]
             self.assertEqual([(each["full"], each["encrypted"]) for each in made],
                              [(True, False), (True, True), (False, True)])
             self.assertNotIn(b"redis-eventual", (directory / "000002.backup").read_bytes())

@@ -51,7 +51,9 @@ std::uint64_t revisions_used(const Json& description) {
 std::uint64_t newest_revisions_used(const Backups& backups) {
   for (const std::uint64_t number : std::views::reverse(backups.numbers)) {
     const auto chain = backups.open(number);
-    if (chain) return revisions_used(Json::parse(chain->summary.description));
+    // With a key, only what the key vouches for counts.
+    if (chain && (backups.keys.empty() || chain->summary.key))
+      return revisions_used(Json::parse(chain->summary.description));
   }
   return 0;
 }

@@ -45,6 +45,11 @@ int run_verify_backup(const Options& options, const VerifyOptions& own) {
   for (const std::uint64_t each : backups->numbers) {
     const auto chain = backups->open(each);
     verdict = chain ? verify_one(*backups, *chain, verdict) : std::unexpected(chain.error());
+    if (verdict && each == backups->numbers.back() && !own.key_file.empty() &&
+        !chain->summary.key) {
+      verdict = fail(ErrorCode::refused,
+                     "the newest backup is not encrypted, so `restore --key-file` would refuse it");
+    }
     if (!verdict) {
       const std::string& why = verdict.error().message;
       document["ok"] = false;

@@ -419,6 +419,11 @@ void World::store(Owner& owner, const Result<replica::Merged>& merged, BytesView
 
 void World::copy(std::size_t from, std::size_t to) {
   Owner& owner = owners_[to];
+  // A round times out sooner than a node restarts and is refilled. So no round joins a vote from
+  // before the loss with one from after the refill has begun.
+  if (owner.has_lost && owner.refilled_from == 0) {
+    for (std::size_t i = 0; i < coordinators; ++i) follow(i, coordinators_[i].proposer.give_up());
+  }
   const bool is_stream =
       to == 3 && configuration_ == 1 && owners_[from].copy.configuration().value == 2;
   if (!is_stream && !owner.has_lost) ++copies_;
@@ -452,9 +457,6 @@ void World::lose(std::size_t owner) {
   owners_[owner].has_lost = true;
   // A coordinator ends with its node, and nobody hears of its rounds any more.
   if (owner < coordinators) coordinators_[owner].rounds = 100;
-  // A round times out sooner than a node restarts and is refilled. So no round joins a vote from
-  // before the loss with one from after the refill.
-  for (std::size_t i = 0; i < coordinators; ++i) follow(i, coordinators_[i].proposer.give_up());
 }
 
 /// Takes the next step of the purge: all owners list their register, then all raise their

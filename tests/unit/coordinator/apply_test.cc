@@ -197,6 +197,25 @@ TEST_CASE("a coordinator waits for a rival that has lost a round, but not for ev
   CHECK(reply_of(world.answer(quick)).is_applied);
 }
 
+TEST_CASE("the promise to a dead rival does not outlast a call with a short deadline") {
+  World world;
+  (void)world.now_at(1, put("one"), 1);
+  (void)world.apply(0, "k", put("two"), {.id = {1, 1}, .deadline = 5s});
+  world.queue.clear();
+  world.pass(limits::register_patience + 1ms);
+  world.pass(10ms);
+  while (world.deliver([](const Message& message) { return message.is_request(); })) {
+  }
+  world.queue.clear();
+  world.nodes[0]->crash(ActorId{77});
+  const auto hurried = world.apply(1, "k", put("three"), {.id = {2, 2}, .deadline = 500ms});
+  for (int step = 0; step < 40; ++step) {
+    world.pass(10ms);
+    world.deliver_all();
+  }
+  CHECK(reply_of(world.answer(hurried)).is_applied);
+}
+
 TEST_CASE("a condition that does not hold changes nothing, and shows what is there") {
   World world;
   CHECK(reply_of(world.now_at(0, put_if_absent("first"), 1)).is_applied);
