@@ -13,6 +13,7 @@ from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
 
 VALUE = b"x" * 100_000
+SMALL = b"x" * 3800
 MIB = 1 << 20
 
 
@@ -67,6 +68,16 @@ def refusal(client, key):
     return None
 
 
+def write_small(client, prefix, numbers):
+    """Writes values that stay in the table, where only a compaction frees their space."""
+    with client.pipeline(transaction=False) as pipeline:
+        for number in numbers:
+            pipeline.set(f"{prefix}{number}", SMALL)
+            if number % 200 == 0:
+                pipeline.execute()
+        pipeline.execute()
+
+
 def write_until_refused(client):
     for number in range(5000):
         if error := refusal(client, f"key{number}"):
@@ -81,9 +92,10 @@ class FullDisks(unittest.TestCase):
         self.assertTrue(any(f"node {name}" in error for name in names), error)
 
     def test_a_node_fills_its_disk(self):
-        with SmallDisks(60, peers=1, shards=2) as cluster:
+        with SmallDisks(75, peers=1, shards=2) as cluster:
             cluster.start()
             peer, client = cluster.peers[0], cluster.client()
+            write_small(cluster.client(EVENTUAL), "small", range(4000))
             count, error = write_until_refused(client)
             self.assertGreater(count, 100)
             self.assertTrue(error.startswith(("OOM", "command not allowed")), error)
@@ -142,9 +154,14 @@ class Compaction(unittest.TestCase):
         with SmallDisks(300, peers=1, shards=2) as cluster:
             cluster.start()
             peer, client = cluster.peers[0], cluster.client()
-            for number in range(600):
+            for number in range(100):
                 client.set(f"key{number}", VALUE)
-            client.delete(*(f"key{number}" for number in range(100, 600)))
+            eventual = cluster.client(EVENTUAL)
+            write_small(eventual, "small", range(15_000))
+            self.assertEqual(peer.terminate(), 0)
+            cluster.start()
+            for first in range(0, 15_000, 500):
+                eventual.delete(*(f"small{number}" for number in range(first, first + 500)))
             self.assertEqual(peer.terminate(), 0)
             cluster.start()
             self.assertIn("cluster-admin compact", cluster.admin("doctor", "--duration", "1s")[1])

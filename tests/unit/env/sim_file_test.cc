@@ -193,7 +193,7 @@ TEST_CASE("simulated disk: full, and free again") {
   const auto full = other->write_at(0, Bytes(2001, 'x'));
   REQUIRE_FALSE(full.has_value());
   CHECK(full.error().code == ErrorCode::read_only);
-  CHECK(other->size() == 0);
+  CHECK(other->size() == 2000);  // the part that fits is written
   CHECK(other->preallocate(4000).error().code == ErrorCode::read_only);
   REQUIRE(machine.disk.remove("a"));
   REQUIRE(other->write_at(0, Bytes(10000, 'x')));
