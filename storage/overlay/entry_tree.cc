@@ -84,7 +84,7 @@ struct EntryTree::Node {
     __builtin_prefetch(this);
     for (std::size_t at = line - 1; at < fan_out; at += line) {
       __builtin_prefetch(&heads[at]);
-      __builtin_prefetch(&entries[at]);
+      __builtin_prefetch(static_cast<const void*>(&entries[at]));
     }
   }
   [[nodiscard]] bool is(std::size_t at, std::uint64_t head, BytesView key) const {

@@ -164,7 +164,7 @@ void SimShards::set_older(bool older) {
 
 std::uint64_t SimShards::destroyed_copies() const {
   std::uint64_t count = destroyed_before_;
-  for (std::uint16_t i = 0; i < loops_.size(); ++i) {
+  for (std::uint16_t i = 0; i < static_cast<std::uint16_t>(loops_.size()); ++i) {
     const Shard* running = shard(ShardIndex{i});
     if (running != nullptr) count += running->copies().counters().destroyed_copies;
   }

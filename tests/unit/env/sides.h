@@ -61,11 +61,12 @@ class RealSide {
   [[nodiscard]] UvLoop& loop() { return loop_; }
   [[nodiscard]] static Address any_address() { return {.host = "127.0.0.1", .port = 0}; }
 
-  [[nodiscard]] auto make_transport(TransportHandler& handler, UvTransport::Options options = {}) {
+  [[nodiscard]] auto make_transport(TransportHandler& handler,
+                                    const UvTransport::Options& options = {}) {
     return std::make_unique<UvTransport>(loop_, handler, options);
   }
   [[nodiscard]] auto listen(const Address& address, UvListener::OnHello on_hello,
-                            UvListener::Options options = {}) {
+                            const UvListener::Options& options = {}) {
     return UvListener::listen(loop_, address, std::move(on_hello), options);
   }
   [[nodiscard]] auto open_datagrams(DatagramHandler& handler, const Address& address) {
@@ -104,11 +105,12 @@ class SimulatedSide {
     return {.host = sim::SimNetwork::host(node_), .port = 0};
   }
 
-  [[nodiscard]] auto make_transport(TransportHandler& handler, UvTransport::Options options = {}) {
+  [[nodiscard]] auto make_transport(TransportHandler& handler,
+                                    const UvTransport::Options& options = {}) {
     return std::make_unique<sim::SimTransport>(network_, node_, handler, options);
   }
   [[nodiscard]] auto listen(const Address& address, sim::SimListener::OnHello on_hello,
-                            UvListener::Options options = {}) {
+                            const UvListener::Options& options = {}) {
     return sim::SimListener::listen(network_, node_, address, std::move(on_hello), options);
   }
   [[nodiscard]] auto open_datagrams(DatagramHandler& handler, const Address& address) {
