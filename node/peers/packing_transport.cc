@@ -54,7 +54,8 @@ Compression method_of_frame(const Epoch& epoch, wire::Kind kind, BytesView body)
   return Compression::none;
 }
 
-/// Returns the compression for the answer to a request, if that answer has records without keys.
+/// Returns how to compress the answer to a request. These answers do not name their bucket, so the
+/// request decides.
 Compression method_of_answer(const Epoch& epoch, wire::Kind kind, BytesView body) {
   using enum wire::Kind;
   if (kind == replica_read) return method_by(epoch, body, &wire::ReplicaRead::key);

@@ -42,7 +42,7 @@ class Table {
   [[nodiscard]] virtual Result<void> scan_apart(Space space, BytesView from, BytesView to,
                                                 const Store::Visitor& visit) const = 0;
   /// Calls `found` with the stored value of each entry whose key is in the table. Ignores the
-  /// entries' own values. The rules of scan_apart() apply.
+  /// entries' own values. Any thread may call this, and `found` must not call the table.
   using OnFound = std::function<void(const Entry& entry, BytesView stored)>;
   [[nodiscard]] virtual Result<void> look_up_apart(std::span<const Entry> entries,
                                                    const OnFound& found) const = 0;

@@ -36,8 +36,8 @@ struct DataKeys {
 
 struct UnlockedKeys {
   DataKeys keys;
-  /// True if the operator's key is a new one. `keys` then has a new key too, which the table must
-  /// hold before any value uses it.
+  /// True if the operator has set or changed the key. `keys` then includes a new data key. Store it
+  /// in the table before encrypting any value with it.
   bool has_changed = false;
 };
 

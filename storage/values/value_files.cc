@@ -105,7 +105,7 @@ Result<void> ValueFiles::commit(Commit commit) {
   return {};
 }
 
-/// Accounts for the large values that the commit replaces or erases.
+/// Finds the large values that the commit replaces or erases, and counts their bytes as dead.
 Result<void> ValueFiles::count_deaths(Draft& draft) const {
   if (accounts_.empty()) return {};
   return table_.look_up_apart(draft.entries, [&](const Table::Entry& entry, BytesView stored) {

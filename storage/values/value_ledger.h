@@ -35,7 +35,7 @@ using Accounts = std::map<std::uint64_t, Account>;
 [[nodiscard]] Bytes encode_list(const std::vector<ValueName>& names);
 /// The names point into `bytes`. Errors: corrupt, unsupported_version.
 [[nodiscard]] Result<std::vector<ValueName>> decode_list(BytesView bytes);
-/// Returns the keys and values of all lists of a file. Any thread may call this.
+/// Returns each list of a file, encoded, with its key in `meta`. Any thread may call this.
 [[nodiscard]] Result<std::vector<std::pair<Bytes, Bytes>>> read_lists(const Table& table,
                                                                       std::uint64_t file);
 

@@ -8,7 +8,7 @@
 
 namespace coterie {
 
-/// What the table holds in place of a large value: where its stored form lies.
+/// The location of a large value in a value file. The table holds this in place of the value.
 struct ValueReference {
   std::uint64_t file = 0;
   std::uint64_t offset = 0;

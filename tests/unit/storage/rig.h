@@ -52,7 +52,7 @@ struct Rig {
   [[nodiscard]] static LogStoreOptions small_options();
   /// Opens the store with segments of 256 KiB, and allows value files.
   void open_for_values();
-  /// Lets time pass, so that checkpoints and the work on values are done.
+  /// Advances the clock by 150 s, so that checkpoints, collection and re-encryption can finish.
   void rest();
   [[nodiscard]] Result<void> try_open();
   void open();

@@ -101,7 +101,7 @@ TEST_CASE("deletes free a disk that large values have filled") {
     rig.put_synced(stored, 1, noise(stored, large));
   }
   REQUIRE(rig.state() == StoreState::read_only);
-  // These need more than one segment of the log, and free nothing.
+  // Erasing absent keys frees no space, and these erasures fill more than one log segment.
   for (std::uint64_t n = 0; n < 20'000; ++n) {
     rig.erase(1'000'000 + n);
     if (n % 8 == 0) rig.settle();
