@@ -39,7 +39,9 @@ std::span<Write> ShardValues::pack(std::span<Write> writes) {
     const Compression compression = compression_of_ && holds_user_data(write.space)
                                         ? compression_of_(write.space, write.key)
                                         : Compression::none;
-    release_buffer(buffer_);
+    // An overlay that adopts this buffer counts its capacity. A small buffer grows to just the size
+    // of such a value, whatever it held before.
+    if (buffer_.capacity() > limits::adopted_value_bytes / 2) Bytes().swap(buffer_);
     if (!packer_.pack({.space = write.space, .key = write.key}, *write.value, compression,
                       buffer_)) {
       if (has_packed) packed_[i] = write;
