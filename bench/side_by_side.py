@@ -26,6 +26,7 @@ class Figures:
     median_ms: float
     p99_ms: float
     cpu_us: float  # what all servers together use for one operation
+    kernel_us: float = 0  # the part of cpu_us that is spent in the kernel
 
 
 class Server:
@@ -67,9 +68,10 @@ def measure(options: argparse.Namespace, words: Sequence[str]) -> Figures:
     run = call(bench_command(options, words))["run"]
     if run["all"]["missing"] > 0:
         raise Failed(f"reads did not find their records: {' '.join(words)}")
-    latency = run["all"]["latency_us"]
+    latency, servers = run["all"]["latency_us"], run["servers"]
+    cpu_us = servers["cpu_seconds_per_million"]
     return Figures(run["operations_per_second"], latency["p50"] / 1000, latency["p99"] / 1000,
-                   run["servers"]["cpu_seconds_per_million"])
+                   cpu_us, cpu_us * ratio(servers["system_seconds"], servers["cpu_seconds"]))
 
 
 def in_rounds(rounds: int, cells: dict[Name, Callable[[], Figures]]) -> dict[Name, Figures]:
