@@ -1,18 +1,15 @@
 #include "base/packing/key_file.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <charconv>
-#include <fstream>
 #include <optional>
-#include <system_error>
+#include <string>
 
 #include "base/base64.h"
 
 namespace coterie {
 namespace {
 
-constexpr std::size_t key_file_bytes = 16384;
 constexpr std::string_view how_to_make_a_key = "; `openssl rand -hex 32` makes one";
 
 std::optional<SecretKey> parse_secret_key(std::string_view text) {
@@ -53,23 +50,6 @@ Result<std::vector<SecretKey>> parse_key_file(std::string_view text) {
   if (keys.empty()) {
     return fail(ErrorCode::invalid_argument, "it holds no key" + std::string(how_to_make_a_key));
   }
-  return keys;
-}
-
-Result<std::vector<SecretKey>> read_key_file(const std::string& path) {
-  const auto refuse = [&](const std::string& why) {
-    return fail(ErrorCode::invalid_argument, "cannot use the key file " + path + ": " + why);
-  };
-  std::ifstream file(path, std::ios::binary);
-  std::string text(key_file_bytes + 1, '\0');
-  if (file) file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (!file.is_open() || file.bad()) return refuse(std::generic_category().message(errno));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  if (text.size() > key_file_bytes) {
-    return refuse("it has more than " + std::to_string(key_file_bytes) + " bytes");
-  }
-  auto keys = parse_key_file(text);
-  if (!keys) return refuse(keys.error().message);
   return keys;
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <array>
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -15,8 +14,5 @@ using SecretKey = std::array<unsigned char, 32>;
 /// Base64. Empty lines and lines that begin with # are skipped. The first key encrypts, and all of
 /// them may decrypt. Errors: invalid_argument; the message never shows a key.
 [[nodiscard]] Result<std::vector<SecretKey>> parse_key_file(std::string_view text);
-
-/// Reads and parses a key file, which may also be a pipe. Errors: invalid_argument, with the path.
-[[nodiscard]] Result<std::vector<SecretKey>> read_key_file(const std::string& path);
 
 }  // namespace coterie

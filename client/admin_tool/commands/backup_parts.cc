@@ -11,6 +11,7 @@
 
 #include "base/env/posix/paths.h"
 #include "base/env/posix/posix_file.h"
+#include "base/env/posix/secret_file.h"
 
 namespace coterie::admin_tool {
 
@@ -50,8 +51,15 @@ void add_key_option(OptionList& list, std::string& key_file) {
 std::expected<std::vector<SecretKey>, int> keys_of(const Options& options,
                                                    const std::string& key_file) {
   if (key_file.empty()) return {};
-  auto keys = read_key_file(key_file);
-  if (!keys) return std::unexpected(backup_error(options, keys.error()));
+  const auto refuse = [&](const std::string& why) {
+    return std::unexpected(backup_error(
+        options, {.code = ErrorCode::invalid_argument, .message = "--key-file: " + why}));
+  };
+  const auto text = read_secret_file(key_file);
+  if (!text) return refuse(text.error().message);
+  auto keys = parse_key_file(*text);
+  if (!keys) return refuse(key_file + ": " + keys.error().message);
+  if (const auto warning = secret_file_warning(key_file)) complain(options, exit_well, *warning);
   return *std::move(keys);
 }
 

@@ -48,10 +48,16 @@ std::uint64_t revisions_used(const Json& description) {
 
 /// Returns a revision higher than any that the backed-up cluster has given to clients, as estimated
 /// from the newest readable backup. Returns 0 if no backup can be read.
-std::uint64_t newest_revisions_used(const Backups& backups) {
+std::uint64_t newest_revisions_used(const Options& options, const Backups& backups) {
   for (const std::uint64_t number : std::views::reverse(backups.numbers)) {
     const auto chain = backups.open(number);
-    // With a key, only what the key vouches for counts.
+    if (!chain && chain.error().code == ErrorCode::refused) {
+      complain(options, exit_well,
+               chain.error().message +
+                   ". Without it, revisions may be given a second time if "
+                   "the cluster was restored before that backup.");
+    }
+    // With a key, ignore plain backups, because anyone could have written them.
     if (chain && (backups.keys.empty() || chain->summary.key))
       return revisions_used(Json::parse(chain->summary.description));
   }
@@ -408,8 +414,8 @@ int run_restore(const Options& options, const RestoreOptions& own) {
   }
   if (chain) {
     announce_restore(options, *backups, chain->summary);
-    return RestoreSteps(options, own, *std::move(chain), *pace, newest_revisions_used(*backups))
-        .run();
+    const std::uint64_t revisions = newest_revisions_used(options, *backups);
+    return RestoreSteps(options, own, *std::move(chain), *pace, revisions).run();
   }
   return backup_error(options, chain.error(),
                       "To see all backups: cluster-admin verify-backup " + own.directory);
