@@ -101,6 +101,19 @@ TEST_CASE("changes without promises meet restarts, time-outs, purges and new own
   }
 }
 
+TEST_CASE("ballots with a lead, and rounds that give way to them, keep one order") {
+  walk_through({.plans = {{0, 'a'},
+                          {1, 'b'},
+                          {.coordinator = 1, .letter = '?', .after = 0},
+                          {.coordinator = 0, .letter = 'c', .after = 2},
+                          {.coordinator = 1, .letter = '?', .after = 3}},
+                .rounds = 10,
+                .copies = 1,
+                .has_time_outs = true,
+                .has_leads = true,
+                .begins_leased = true});
+}
+
 TEST_CASE("an owner is replaced, and no answer goes back") {
   walk_through({.plans = {{0, 'a'},
                           {1, 'b'},

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/limits.h"
 #include "base/wire/batch.h"
 #include "ring/transition/step.h"
 #include "storage/records/record.h"
@@ -300,19 +301,21 @@ void World::begin(std::size_t coordinator) {
   ++self.rounds;
   if (self.proposer.is_in_doubt()) self.names.retire(key);
   self.configuration = static_cast<std::uint8_t>(home.copy.configuration().value - 1);
-  follow(coordinator, self.proposer.begin({.configuration = home.copy.configuration(),
-                                           .groups = groups(self.configuration),
-                                           .floor = replica::register_floor(home.copy.generation()),
-                                           .now = now,
-                                           .local = home.record.value_or(""),
-                                           .name = self.names.of(key),
-                                           .stored_page =
-                                               [coordinator](BytesView name) {
-                                                 return page_of(performing->owners_[coordinator],
-                                                                name);
-                                               },
-                                           .page_bytes = 1,
-                                           .held_bytes = 0}));
+  follow(coordinator,
+         self.proposer.begin(
+             {.configuration = home.copy.configuration(),
+              .groups = groups(self.configuration),
+              .floor = replica::register_floor(home.copy.generation()),
+              .now = now,
+              .local = home.record.value_or(""),
+              .name = self.names.of(key),
+              .stored_page =
+                  [coordinator](BytesView name) {
+                    return page_of(performing->owners_[coordinator], name);
+                  },
+              .page_bytes = 1,
+              .held_bytes = 0,
+              .lead = scope_->has_leads && self.rounds > 1 ? limits::register_lead : 0}));
 }
 
 void World::follow(std::size_t coordinator, Orders orders) {
@@ -321,6 +324,9 @@ void World::follow(std::size_t coordinator, Orders orders) {
   if (orders.ask == Ask::nothing) return;
   ++self.order;
   if (orders.ask == Ask::rest) return;
+  if (orders.ask == Ask::prepare && self.proposer.leader() && self.rounds % 2 == 0) {
+    return self.proposer.withdraw();
+  }
   const auto all = groups(self.configuration);
   for (std::size_t i = 0; i < owners_.size(); ++i) {
     if (((all.old_owners | all.new_owners) >> i & 1) == 0) continue;

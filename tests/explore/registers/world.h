@@ -48,6 +48,8 @@ struct Scope {
   bool has_restart = false;
   /// Coordinator 0 may give up a round although no owner has refused it.
   bool has_time_outs = false;
+  /// Later rounds use ballots with a lead, and every other round gives way to a rival's lead.
+  bool has_leads = false;
   /// If set, all owners begin with a register that coordinator 0 has changed last.
   bool begins_leased = false;
   /// Each change writes a second record too, and each record lies in a page of its own.
