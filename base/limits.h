@@ -110,7 +110,7 @@ inline constexpr std::size_t checkpoint_part_bytes = 8U << 20;
 inline constexpr std::size_t large_value_bytes = 4096;
 // An overlay takes over the memory of a value of this size or more, and does not copy it.
 inline constexpr std::size_t adopted_value_bytes = 32U << 10;
-inline constexpr std::size_t open_value_files = 64;  // on each shard's event loop
+inline constexpr std::size_t open_value_files = 64;  // at most, on each shard's event loop
 // A shard keeps its buffers for stored values if they are not larger than this.
 inline constexpr std::size_t value_buffer_bytes = 4U << 20;
 // No record or hint is larger, so a stored value that claims more is damaged.
@@ -435,11 +435,11 @@ inline constexpr unsigned register_race_period = 64;
 inline constexpr std::size_t register_late_owners = 256;
 // If only the first owner could serve a read, further reads of the key go there for this time.
 inline constexpr auto register_guest_pause = 100ms;
-// The keys share this many such notes.
+// Keys are hashed into this many groups, each with one pause.
 inline constexpr std::size_t register_guest_groups = 1024;
 // A call waits at most this often for pages from the disk. Further pages are read on the loop.
 inline constexpr unsigned register_page_fetches = 64;
-// The call is tried before each wait. It waits no more once these tries have taken this long.
+// A call runs on the local copy to find its pages. After this long in such runs, it is not parked.
 inline constexpr auto register_rehearsals = 20ms;
 // The maximum number of requests per shard that are watching registers for changes.
 inline constexpr std::size_t register_watches = 10000;

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <system_error>
 
+#include "base/limits.h"
+
 namespace coterie {
 namespace {
 
@@ -14,6 +16,11 @@ constexpr auto told_every = std::chrono::minutes(1);
 
 std::uint64_t descriptors_kept(std::uint64_t most) {
   return std::min(most / 4, kept_most);
+}
+
+std::uint64_t value_files_kept_open(std::uint64_t most, std::uint64_t shards) {
+  return std::clamp<std::uint64_t>(descriptors_kept(most) / 4 / shards, 1,
+                                   limits::open_value_files);
 }
 
 bool is_short(const DescriptorUse& use) {

@@ -12,6 +12,9 @@ namespace coterie {
 /// Returns the number of file descriptors that are reserved for files and for connections to other
 /// nodes. Clients may not use them. `most` is the process's file descriptor limit.
 [[nodiscard]] std::uint64_t descriptors_kept(std::uint64_t most);
+/// Returns how many value files each shard may keep open. Together they take at most a quarter of
+/// the reserved file descriptors, but each shard gets one.
+[[nodiscard]] std::uint64_t value_files_kept_open(std::uint64_t most, std::uint64_t shards);
 /// Returns true if so many file descriptors are open that new clients are refused, or soon will be.
 [[nodiscard]] bool is_short(const DescriptorUse& use);
 /// Returns a message for operators: how many file descriptors are in use and what to do.

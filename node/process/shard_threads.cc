@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "node/process/descriptor_watch.h"
 
 namespace coterie {
 
@@ -10,6 +11,8 @@ void ShardThreads::start(ShardLifecycle::Options options, Mesh& mesh, OnOpened o
   const std::uint64_t map_bytes = limits::map_bytes_a_node / options.shard.shards;
   options.shard.coordinator.functions = functions_;
   options.store.compaction_turn = compaction_turn_;
+  options.store.open_value_files =
+      value_files_kept_open(descriptor_use().most, options.shard.shards);
   threads_.push_back(std::make_unique<ShardThread>(
       ShardThread::Options{.shard = std::move(options),
                            .directory = data_directory_ + "/" + std::string(shard_prefix) +

@@ -63,6 +63,8 @@ void ShardLifecycle::begin(std::shared_ptr<const RingView> view) {
                                     std::to_string(missing) +
                                     " of its files in the folder `values`; a scrub now fetches "
                                     "their values from the other owners");
+    // An interrupted scrub would leave out the partitions that it has already read.
+    (void)shard_->scrub().cancel();
     (void)shard_->scrub().start();
   }
 }

@@ -78,6 +78,7 @@ struct LogStoreOptions {
   /// Begins the message of a write that is refused for lack of room, and names the node.
   std::string refusal_prefix{};
   std::size_t large_value_bytes = limits::large_value_bytes;
+  std::size_t open_value_files = limits::open_value_files;
   EncryptionOptions encryption{};
   /// The store waits for this turn if it compacts by itself, which it does after a change of the
   /// key.

@@ -29,7 +29,7 @@ void ShardValues::Buffers::release() {
 
 ShardValues::ShardValues(FileSystem& files, const LogStoreOptions& options, const DataKeys& keys)
     : packer_(keys, options.encryption.fill, options.large_value_bytes),
-      reader_(files, options.values_directory) {}
+      reader_(files, options.values_directory, options.open_value_files) {}
 
 std::span<Write> ShardValues::pack(std::span<Write> writes) {
   bool has_packed = false;

@@ -90,7 +90,7 @@ Result<LogSegment> LogWriter::take_first_segment() {
     auto unused = std::move(full_.back());
     full_.pop_back();
     previous_ = unused.chained_to;
-    // If the wipe fails, the log's first write fails too, and reports why.
+    // If the wipe fails, it is tried again when the segment is recycled.
     (void)wipe(unused);
     return unused;
   }
@@ -244,8 +244,11 @@ bool LogWriter::is_reusable(const LogSegment& segment) const {
 /// Overwrites an outdated segment with zeros. Returns false if that fails. Removing the segment
 /// would be simpler, but a full disk may have no room for a new one.
 bool LogWriter::wipe(LogSegment& segment) {
-  if (!std::exchange(segment.is_outdated, false)) return true;
-  return segment.file->write_at(0, Bytes(segment.size_bytes, '\0')) && segment.file->sync();
+  if (!segment.is_outdated) return true;
+  const bool is_wiped =
+      segment.file->write_at(0, Bytes(segment.size_bytes, '\0')) && segment.file->sync();
+  segment.is_outdated = !is_wiped;
+  return is_wiped;
 }
 
 /// Recycles full segments whose data has all been checkpointed, but keeps at least `kept` full

@@ -1,6 +1,7 @@
 #include "storage/values/value_collector.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/limits.h"
@@ -43,14 +44,17 @@ bool ValueCollector::is_worth_it(const value_ledger::Account& account,
 
 Result<ValueCollector::Inspection> ValueCollector::inspect(bool is_short_of_room) {
   if (++inspections_ % limits::inspections_before_retry == 0) failing_.clear();
+  std::vector<std::uint64_t> due;
+  for (const auto& [file, account] : values_.accounts()) {
+    if (is_worth_it(account, is_short_of_room)) due.push_back(file);
+  }
+  std::ranges::rotate(due, std::ranges::upper_bound(due, last_failed_));
   Inspection out;
-  for (const auto& [number, account] : values_.accounts()) {
-    if (!is_worth_it(account, is_short_of_room)) continue;
-    if (failing_.contains(number)) {
+  for (const std::uint64_t file : due) {
+    if (failing_.contains(file)) {
       out.has_skipped = true;
       continue;
     }
-    const std::uint64_t file = number;
     const auto opened = files_.open(values_.path_of(file), FileSystem::Mode::read);
     if (!opened && opened.error().code != ErrorCode::not_found) return skip(file, opened.error());
     const auto names = opened ? (*opened)->names() : 0;
@@ -70,6 +74,7 @@ Result<ValueCollector::Inspection> ValueCollector::inspect(bool is_short_of_room
 }
 
 std::unexpected<Error> ValueCollector::skip(std::uint64_t file, const Error& why) {
+  last_failed_ = file;
   if (why.code != ErrorCode::read_only) failing_.insert(file);
   return std::unexpected(why);
 }
@@ -80,11 +85,16 @@ Result<ValueCollector::Finding> ValueCollector::inspect_file(std::uint64_t file,
   const auto lists = value_ledger::read_lists(table_, file);
   if (!lists) return std::unexpected(lists.error());
   std::vector<Table::Entry> listed;
-  for (const auto& [key, list] : *lists) {
+  const auto add = [&](BytesView list) {
     const auto names = value_ledger::decode_list(list);
-    if (!names) return std::unexpected(names.error());
+    if (!names) return false;
     for (const ValueName& name : *names) listed.push_back({.space = name.space, .key = name.key});
-  }
+    return true;
+  };
+  const bool is_damaged = !std::ranges::all_of(*lists | std::views::values, add);
+  const auto complete = is_damaged ? value_ledger::list_by_scan(table_, file) : Bytes();
+  if (!complete) return std::unexpected(complete.error());
+  if (is_damaged) add(*complete);
   const auto values = living(file, std::move(listed));
   if (!values) return std::unexpected(values.error());
   std::vector<Range> ranges;
@@ -94,7 +104,8 @@ Result<ValueCollector::Finding> ValueCollector::inspect_file(std::uint64_t file,
   const std::uint64_t taken_bytes = file_bytes - (can_punch_ ? bytes_in(out.holes) : 0);
   const bool is_wasteful =
       taken_bytes > live_bytes + live_bytes / 2 || live_bytes < values_.options().file_bytes / 16;
-  if (!out.is_empty && is_wasteful && may_move && !values_.is_collecting(file)) {
+  // A damaged list is removed with its file.
+  if (!out.is_empty && (is_wasteful || is_damaged) && may_move && !values_.is_collecting(file)) {
     // If the values cannot be moved now, the holes still help.
     out.is_empty = move_out(file, *values).has_value();
   }

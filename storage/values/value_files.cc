@@ -128,7 +128,7 @@ Result<void> ValueFiles::place_values(const Commit& commit, Draft& draft) {
       place = keep(*commit.kept->at(name));
     }
     if (!place && has_room) {
-      // Holes free only whole blocks, so a form with an old key would never leave the file.
+      // Use the newest key now. Holes free only whole blocks, so parts of an old form would stay.
       if (packer_.reseal(name, *entry.value, resealed)) {
         entry.value = draft.made.emplace_back(std::move(resealed));
       }

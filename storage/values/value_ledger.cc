@@ -1,9 +1,11 @@
 #include "storage/values/value_ledger.h"
 
 #include <algorithm>
+#include <deque>
 
 #include "base/codec.h"
 #include "base/sealed_file.h"
+#include "storage/values/value_reference.h"
 
 namespace coterie::value_ledger {
 namespace {
@@ -89,6 +91,20 @@ Result<std::vector<std::pair<Bytes, Bytes>>> read_lists(const Table& table, std:
                                   });
   if (!scanned) return std::unexpected(std::move(scanned).error());
   return out;
+}
+
+Result<Bytes> list_by_scan(const Table& table, std::uint64_t file) {
+  std::deque<Bytes> keys;
+  std::vector<ValueName> names;
+  for (const Space space : {Space::records, Space::hints}) {
+    auto scanned = table.scan_apart(space, {}, {}, [&](BytesView key, BytesView stored) {
+      const auto place = ValueReference::decode(key, stored);
+      if (place && place->file == file) names.push_back({space, keys.emplace_back(key)});
+      return true;
+    });
+    if (!scanned) return std::unexpected(std::move(scanned).error());
+  }
+  return encode_list(names);
 }
 
 }  // namespace coterie::value_ledger

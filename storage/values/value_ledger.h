@@ -38,5 +38,8 @@ using Accounts = std::map<std::uint64_t, Account>;
 /// Returns each list of a file, encoded, with its key in `meta`. Any thread may call this.
 [[nodiscard]] Result<std::vector<std::pair<Bytes, Bytes>>> read_lists(const Table& table,
                                                                       std::uint64_t file);
+/// Makes an encoded list of all values in a file by reading the whole table. It can stand in for
+/// damaged lists. Any thread may call this.
+[[nodiscard]] Result<Bytes> list_by_scan(const Table& table, std::uint64_t file);
 
 }  // namespace coterie::value_ledger

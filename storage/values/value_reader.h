@@ -1,13 +1,12 @@
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/env/file.h"
-#include "base/limits.h"
 #include "storage/values/value_reference.h"
 
 namespace coterie {
@@ -15,8 +14,8 @@ namespace coterie {
 /// Reads from value files, and keeps some of them open. One thread at a time may use a reader.
 class ValueReader {
  public:
-  ValueReader(FileSystem& files, std::string directory)
-      : files_(files), directory_(std::move(directory)) {}
+  ValueReader(FileSystem& files, std::string directory, std::size_t open_files = 1)
+      : files_(files), directory_(std::move(directory)), slots_(open_files) {}
 
   /// Replaces `out` by the bytes that `reference` names. Returns false if the file is missing or
   /// too short. Errors: io.
@@ -32,7 +31,7 @@ class ValueReader {
 
   FileSystem& files_;
   const std::string directory_;
-  std::array<Slot, limits::open_value_files> slots_;
+  std::vector<Slot> slots_;
 };
 
 }  // namespace coterie

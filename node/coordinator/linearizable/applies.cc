@@ -654,8 +654,8 @@ bool Applies::yield(std::uint64_t id, Active& active, const Now& now) {
   if (!active.yields_since) active.yields_since = now.time;
   const Duration waited = now.time - *active.yields_since;
   const Instant until = now.time + std::max<Duration>(limits::register_yield_pause, waited / 8);
-  // A call keeps half of its time. Otherwise a dead rival would outlast each call with a short
-  // deadline.
+  // Wait for at most half of the time that a call has. Otherwise a dead rival would outlast each
+  // call with a short deadline.
   const auto is_urgent = [&](const Waiting& call) { return until + waited >= call.deadline; };
   if (waited >= limits::register_yield_most || std::ranges::any_of(active.calls, is_urgent)) {
     return false;

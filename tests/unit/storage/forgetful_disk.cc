@@ -55,6 +55,7 @@ class ForgetfulDisk::OpenFile final : public File {
 
   Result<void> punch(std::uint64_t offset, std::uint64_t size) override {
     if (disk_.is_simple_) return fail(ErrorCode::refused, "no holes");
+    if (disk_.reserves_nothing_) return fail(ErrorCode::read_only, "no room to note a hole");
     inode_->current.replace(offset, size, size, '\0');
     for (auto s = offset / sector_bytes; s * sector_bytes < offset + size; ++s) {
       inode_->dirty.insert(s);

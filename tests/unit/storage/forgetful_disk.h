@@ -28,6 +28,7 @@ class ForgetfulDisk final : public FileSystem {
 
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
   /// If set, every write fails after the first half of its bytes, even where space was reserved.
+  /// No hole can be punched either.
   void set_reserves_nothing(bool is_full) { reserves_nothing_ = is_full; }
   /// If set, the disk has neither hard links nor holes.
   void set_simple(bool is_simple) { is_simple_ = is_simple; }

@@ -11,6 +11,10 @@ using namespace std::chrono_literals;
 TEST_CASE("some descriptors are kept from clients, and the shortage begins before those") {
   CHECK(descriptors_kept(96) == 24);
   CHECK(descriptors_kept(1U << 20) == 1024);
+  CHECK(value_files_kept_open(1U << 20, 1) == 64);
+  CHECK(value_files_kept_open(1U << 20, 16) == 16);
+  CHECK(value_files_kept_open(1024, 8) == 8);
+  CHECK(value_files_kept_open(96, 8) == 1);
   CHECK_FALSE(is_short({.open = 60, .most = 96}));
   CHECK(is_short({.open = 70, .most = 96}));
   CHECK(is_short({.open = 96, .most = 96}));

@@ -43,6 +43,39 @@ TEST_CASE("no hole covers a value that is added after a short write") {
   CHECK((value == Bytes(20'000, 'c')));
 }
 
+TEST_CASE("on a full disk, a file that refuses holes does not keep a dead file from going") {
+  FilesRig rig;
+  REQUIRE(rig.put("lives", Bytes(600'000, 'a')));
+  REQUIRE(rig.put("dies", Bytes(600'000, 'b')));
+  REQUIRE(rig.put("dies", Bytes(600'000, 'c')));
+  REQUIRE(rig.put("dies", "small"));
+  REQUIRE(rig.files.accounts().size() == 2);
+  rig.disk.set_reserves_nothing(true);
+  ValueCollector collector(rig.disk, rig.table, rig.files);
+  CHECK(collector.reclaim(*collector.inspect(true)->finding).error().code == ErrorCode::read_only);
+  CHECK(collector.reclaim(*collector.inspect(true)->finding));
+  CHECK(rig.files.accounts().size() == 1);
+}
+
+TEST_CASE("a file with a damaged list is emptied, and its values stay") {
+  FilesRig rig;
+  REQUIRE(rig.put("lives", Bytes(600'000, 'a')));
+  REQUIRE(rig.put("dies", Bytes(100'000, 'b')));
+  REQUIRE(rig.put("dies", "small"));
+  rig.files.stop_collecting(1);
+  REQUIRE(rig.files.commit({.notes = {{value_ledger::list_key(1, 0), "damaged"}}}));
+  ValueCollector collector(rig.disk, rig.table, rig.files);
+  const auto inspection = collector.inspect(false);
+  REQUIRE(inspection);
+  REQUIRE(collector.reclaim(*inspection->finding));
+  CHECK_FALSE(rig.files.accounts().contains(1));
+  CHECK(value_ledger::read_lists(rig.table, 1)->empty());
+  const auto place = ValueReference::decode("lives", **rig.table.get(Space::records, "lives"));
+  Bytes value;
+  REQUIRE(*ValueReader(rig.disk, "values").read(*place, value));
+  CHECK((value == Bytes(600'000, 'a')));
+}
+
 TEST_CASE("after a failed sync of a value file, no commit succeeds") {
   FilesRig rig;
   rig.disk.set_sync_fails(true);
