@@ -186,6 +186,7 @@ class Backups(unittest.TestCase):
             for command in (["backup"], ["restore", "--replace"]):
                 self.assertIn("name its key", admin(cluster, *command, directory, code=1))
                 self.assertIn("not in the key", admin(cluster, *command, directory, new, code=1))
+            self.assertIn("is encrypted", admin(cluster, "backup", directory, "--full", code=1))
             self.assertIn("not encrypted",
                           admin(cluster, "restore", directory, old, "--number=1", code=1))
             admin(cluster, "backup", directory, "--key-file", "", code=2)

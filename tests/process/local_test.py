@@ -95,6 +95,15 @@ class Local(unittest.TestCase):
                 self.local(words, directory=copy)
         self.assertEqual(stranger.returncode, 0)
 
+    def test_an_error_is_shown_although_the_log_goes_on_after_it(self):
+        config = pathlib.Path(self.local("start --nodes 1 --free-ports")[0]["config"])
+        key, plain = self.scratch / "key", config.read_text()
+        key.write_text("1" * 64)
+        config.write_text(plain + f'[storage]\nkey_file = "{key}"\n')
+        self.local("restart 1")
+        config.write_text(plain)
+        self.assertIn("storage.key_file is not set", self.local("restart 1", 1))
+
     def test_a_node_that_cannot_start_says_why(self):
         node = self.local("start --nodes 1 --free-ports")[0]
         config = pathlib.Path(node["config"])

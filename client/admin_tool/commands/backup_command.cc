@@ -158,6 +158,14 @@ Result<void> check_buckets_remain(const Options& options, const Json& descriptio
   return {};
 }
 
+/// `directory` must have no keys.
+bool is_newest_encrypted(const backup::Directory& directory) {
+  const auto numbers = directory.numbers();
+  if (!numbers || numbers->empty()) return false;
+  const auto newest = directory.open(numbers->back());
+  return !newest && newest.error().code == ErrorCode::refused;
+}
+
 /// Returns the backup to build on, or an empty chain if the next backup must be a full one.
 Result<backup::Chain> base_for(const backup::Directory& directory, const Json& cluster) {
   const auto numbers = directory.numbers();
@@ -224,7 +232,12 @@ int run_backup(const Options& options, const BackupOptions& own) {
   const auto lock = DirectoryLock::take(own.directory);
   if (!lock) return backup_error(options, lock.error());
   backup::Directory directory(**files, *keys);
-  const auto base = own.is_full ? backup::Chain{} : base_for(directory, description->at("cluster"));
+  auto base = own.is_full ? backup::Chain{} : base_for(directory, description->at("cluster"));
+  if (own.is_full && keys->empty() && is_newest_encrypted(directory)) {
+    base = fail(ErrorCode::refused,
+                "the last backup is encrypted; name a key with --key-file, or choose another "
+                "directory for plain backups");
+  }
   if (!base) {
     return backup_error(options, base.error(),
                         base.error().code == ErrorCode::refused

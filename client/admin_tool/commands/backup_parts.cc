@@ -59,7 +59,8 @@ std::expected<std::vector<SecretKey>, int> keys_of(const Options& options,
   if (!text) return refuse(text.error().message);
   auto keys = parse_key_file(*text);
   if (!keys) return refuse(key_file + ": " + keys.error().message);
-  if (const auto warning = secret_file_warning(key_file)) complain(options, exit_well, *warning);
+  if (const auto warning = secret_file_warning(key_file))
+    complain(options, exit_well, "warning: " + *warning);
   return *std::move(keys);
 }
 

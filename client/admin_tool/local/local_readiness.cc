@@ -20,10 +20,16 @@ std::string why_node_ended(const LocalNode& node) {
   const auto path = node.directory / local_log_file;
   std::ifstream file(path);
   std::string last;
+  std::string error;  // of the latest start
   for (std::string line; std::getline(file, line);) {
+    if (line.contains("Z error ")) error = line;
+    if (line.contains(" node the data directory is ") || line.ends_with(" node ready"))
+      error.clear();
     if (!line.empty()) last = line;
   }
-  return node.name() + " has ended. The last line of " + path.string() + " is:\n" + last;
+  const bool shows_error = !error.empty() && last.contains("Z info ");
+  return node.name() + " has ended. The last " + (shows_error ? "error in " : "line of ") +
+         path.string() + " is:\n" + (shows_error ? error : last);
 }
 
 bool runs_with_gossip_door(std::span<const LocalNode> nodes, const std::string& door) {
