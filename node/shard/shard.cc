@@ -74,6 +74,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
                                 "have been compared with the other owners");
   }
   env_.store.set_progress_handler([this] { on_store_progress(); });
+  store_news_.tell_encryption(env_.store.status().encryption, options_.shard, env_.log);
 }
 
 Shard::~Shard() {

@@ -15,13 +15,7 @@ class StoreNews {
   /// Returns true if `status.state` is new.
   bool tell(const StoreStatus& status, ShardIndex shard, Log& log) {
     const auto which = [shard] { return "shard " + std::to_string(shard.value); };
-    if (const auto before = std::exchange(encryption_, status.encryption); before != encryption_) {
-      if (encryption_ == Encryption::converting) {
-        log.info("storage", which() + " encrypts its old data with the current key");
-      } else if (before == Encryption::converting) {
-        log.info("storage", which() + " has encrypted all its data with the current key");
-      }
-    }
+    tell_encryption(status.encryption, shard, log);
     if (!std::exchange(has_trouble_, !status.value_trouble.empty()) && has_trouble_) {
       log.warn("storage", which() +
                               " cannot free dead values or encrypt old ones, and tries again: " +
@@ -34,6 +28,18 @@ class StoreNews {
       log.error("storage", which() + ": " + status.reason);
     }
     return true;
+  }
+
+  /// Call this also when the shard starts, because the work may end before any other news.
+  void tell_encryption(Encryption encryption, ShardIndex shard, Log& log) {
+    const auto before = std::exchange(encryption_, encryption);
+    if (before == encryption) return;
+    const std::string which = "shard " + std::to_string(shard.value);
+    if (encryption == Encryption::converting) {
+      log.info("storage", which + " encrypts its old data with the current key");
+    } else if (before == Encryption::converting) {
+      log.info("storage", which + " has encrypted all its data with the current key");
+    }
   }
 
  private:

@@ -121,6 +121,7 @@ class Encryption(unittest.TestCase):
                     wait_until(lambda: peer.metric("coterie_store_encryption") == 2 * 2, "all done")
                     self.assertEqual([path for path in files_of(peer)
                                       if MARK.encode() in path.read_bytes()], [])
+                    self.assertIn("shard 1 has encrypted all its data", peer.log_text())
                 self.assertEqual(cluster.lines(), lines)
 
             peer = cluster.peers[0]
