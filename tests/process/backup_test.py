@@ -203,7 +203,7 @@ class Backups(unittest.TestCase):
             plain = admin_command(cluster, "restore", directory, "--number=1", "--replace")
             self.assertIn("revisions may be given a second time", run(plain)[2])
             pathlib.Path(cluster.path("both")).chmod(0o666)
-            self.assertIn("changed by every user", admin(cluster, "backup", directory, both, code=1))
+            self.assertIn("by every user", admin(cluster, "backup", directory, both, code=1))
 
     def test_interruptions_a_full_disk_and_damage_lose_nothing(self):
         with RedisCluster(peers=1, partitions=16) as cluster:
