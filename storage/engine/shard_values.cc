@@ -39,8 +39,8 @@ std::span<Write> ShardValues::pack(std::span<Write> writes) {
     const Compression compression = compression_of_ && holds_user_data(write.space)
                                         ? compression_of_(write.space, write.key)
                                         : Compression::none;
-    // An overlay that adopts this buffer counts its capacity. A small buffer grows to just the size
-    // of such a value, whatever it held before.
+    // An overlay adopts the buffer of a large value, and counts its capacity. A small buffer grows
+    // to exactly the size of a large value, whatever it held before.
     if (buffer_.capacity() > limits::adopted_value_bytes / 2) Bytes().swap(buffer_);
     if (!packer_.pack({.space = write.space, .key = write.key}, *write.value, compression,
                       buffer_)) {

@@ -66,8 +66,8 @@ class ValueCollector {
   bool can_punch_ = true;
   /// These files are left alone for a while, so that their errors do not hold up the other work.
   std::set<std::uint64_t> failing_;
-  /// Inspections begin after this file. On a full disk, the next one may free the space that it
-  /// needs.
+  /// Inspections begin after this file. On a full disk, another file may free the space that this
+  /// file needs.
   std::uint64_t last_failed_ = 0;
   std::uint64_t inspections_ = 0;
 };

@@ -201,7 +201,7 @@ class Backups(unittest.TestCase):
             self.assertEqual(buckets(cluster)["redis-eventual"]["compression"], "lz4")
 
             plain = admin_command(cluster, "restore", directory, "--number=1", "--replace")
-            self.assertIn("revisions may be given a second time", run(plain)[2])
+            self.assertEqual(run(plain)[2].count("revisions may be given a second time"), 1)
             pathlib.Path(cluster.path("both")).chmod(0o666)
             self.assertIn("by every user", admin(cluster, "backup", directory, both, code=1))
 

@@ -49,12 +49,13 @@ std::uint64_t revisions_used(const Json& description) {
 /// Returns a revision higher than any that the backed-up cluster has given to clients, as estimated
 /// from the newest readable backup. Returns 0 if no backup can be read.
 std::uint64_t newest_revisions_used(const Options& options, const Backups& backups) {
+  bool has_warned = false;
   for (const std::uint64_t number : std::views::reverse(backups.numbers)) {
     const auto chain = backups.open(number);
-    if (!chain && chain.error().code == ErrorCode::refused) {
+    if (!chain && chain.error().code == ErrorCode::refused && !std::exchange(has_warned, true)) {
       complain(options, exit_well,
                chain.error().message +
-                   ". Without it, revisions may be given a second time if "
+                   ". Without that key, revisions may be given a second time if "
                    "the cluster was restored before that backup.");
     }
     // With a key, ignore plain backups, because anyone could have written them.
