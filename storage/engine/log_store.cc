@@ -76,7 +76,10 @@ Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreParts& parts,
   std::unique_ptr<LogStore> store(new LogStore(parts, options, keys->keys));
   auto log = recover_log(parts, options, *keys, store->data_);
   if (!log) return std::unexpected(std::move(log).error());
-  if (auto done = store->value_upkeep_.open(log->new_format, log->writer->written()); !done) {
+  // After a clean stop, nothing is replayed, and no checkpoint follows that the upkeep could await.
+  const auto replayed =
+      store->data_.overlay_records() == 0 ? LogPosition{} : log->writer->written();
+  if (auto done = store->value_upkeep_.open(log->new_format, replayed); !done) {
     return std::unexpected(std::move(done).error());
   }
   if (parts.pages != nullptr) {

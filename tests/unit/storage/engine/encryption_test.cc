@@ -95,6 +95,21 @@ TEST_CASE("turning encryption on leaves no plain value behind, and takes none af
   CHECK(value_at(*rig.store, 0) == "damaged");
 }
 
+TEST_CASE("a write right after a clean start does not delay the encryption of old data") {
+  Rig rig;
+  rig.open_for_values();
+  put_secrets(rig);
+  rig.close();
+  rig.options.encryption.keys = {first_key};
+  rig.open_for_values();
+  rig.put_synced(secrets, 1, "new");
+  for (Duration passed{}; passed < rig.options.overlay_age / 4; passed += limits::reseal_pause) {
+    rig.settle();
+    rig.timers.advance(limits::reseal_pause);
+  }
+  CHECK(rig.store->status().encryption == Encryption::on);
+}
+
 TEST_CASE("a plain value of the replayed log does not hide among encrypted ones in a file") {
   Rig rig;
   rig.open_for_values();
