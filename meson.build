@@ -101,7 +101,7 @@ subdir('bench')
 version_args = ['-DCOTERIE_VERSION="' + meson.project_version() + '"']
 coterie_node = executable('coterie-node', 'node/main.cc', node_accounts, cpp_args: version_args,
   implicit_include_directories: false, override_options: unhurried,
-  dependencies: [node, admin, redis, cli11, jemalloc], install: true)
+  dependencies: [node, admin, redis, s3, cli11, jemalloc], install: true)
 coterie_tool = executable('coterie', 'client/tool/main.cc',
   implicit_include_directories: false, dependencies: [tool], install: true)
 cluster_admin = executable('cluster-admin', 'client/admin_tool/main.cc', cpp_args: version_args,

@@ -400,6 +400,12 @@ void BackupRequest::send(Client& client, Callback<Bytes> done) const {
       std::move(done));
 }
 
+Token BackupRequest::token_of(const Client& client, BucketId bucket, BytesView partition_key) {
+  return client.impl_->look([&](const ClientCore& core) {
+    return slotted_token_of(bucket, partition_key, core.epoch()->hash_seed());
+  });
+}
+
 void Client::poll(std::chrono::nanoseconds at_most) {
   impl_->turn(at_most);
 }

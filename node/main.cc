@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 // Only the programs' main files include CLI11, because it is slow to compile.
 #include <CLI/CLI.hpp>
@@ -26,6 +27,7 @@
 #include "node/process/signals.h"
 #include "node/process/storage_keys.h"
 #include "node/redis/redis_port.h"
+#include "node/s3/s3_port.h"
 
 namespace {
 
@@ -104,6 +106,16 @@ auto proposer_for(const std::unique_ptr<coterie::Node>& node) {
   };
 }
 
+coterie::s3::OrderFileStore file_store_order_for(const std::unique_ptr<coterie::Node>& node) {
+  return [&node](const std::function<void(coterie::Result<void>)>& done) {
+    const auto pass_on = [done](const auto& answer) {
+      done(answer ? coterie::Result<void>() : std::unexpected(answer.error()));
+    };
+    if (node->order(coterie::topology::CreateFileStore{}, pass_on)) return;
+    done(coterie::fail(coterie::ErrorCode::overloaded, "the node is too busy, or is stopping"));
+  };
+}
+
 int run_node(Config config, const std::string& config_path) {
   auto log = coterie::make_log(config.log.level, config.log.file, config.log.format);
   if (!log) return complain(log.error());
@@ -118,17 +130,24 @@ int run_node(Config config, const std::string& config_path) {
     if (auto opened = audit.open(); !opened) log.error("audit", opened.error().message);
   });
   coterie::Ports ports;
+  const auto of_redis = coterie::redis::register_functions();
+  std::vector functions(of_redis.begin(), of_redis.end());
   std::unique_ptr<coterie::Node> node;  // set before any shard starts
   if (config.redis.listen) {
     ports.push_back(coterie::redis::make_port(config, users.accounts(), proposer_for(node)));
   }
+  const auto files =
+      coterie::s3::make_file_service(config, users.accounts(), file_store_order_for(node), **log);
+  ports.push_back(files.port);
+  functions.push_back(files.function);
   auto opened_node = coterie::Node::open(std::move(config), std::move(ports), **log);
   if (!opened_node) {
     (*log)->error("node", opened_node.error().message);
     return 1;
   }
   node = *std::move(opened_node);
-  node->set_functions(coterie::redis::register_functions());
+  node->set_functions(functions);
+  node->report_files_with(files.status);
   if (auto opened = users.open(*node); !opened) {
     (*log)->error("accounts", opened.error().message);
     return 1;

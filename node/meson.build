@@ -10,7 +10,7 @@ node_lib = static_library('coterie_node',
   'common/cluster_name.cc', 'common/identity.cc', 'common/ring_view.cc',
   'common/shared_settings.cc',
   'config/address_checks.cc', 'config/cluster_settings.cc', 'config/config.cc',
-  'config/setting_rows.cc', 'config/setting_values.cc', 'config/settings.cc',
+  'config/host_rules.cc', 'config/setting_rows.cc', 'config/setting_values.cc', 'config/settings.cc',
   'control/control.cc', 'control/control_requests.cc',
   'control/epochs/birth.cc', 'control/epochs/change_driver.cc', 'control/epochs/epoch_decisions.cc',
   'control/epochs/epoch_fetcher.cc', 'control/epochs/epoch_log.cc', 'control/epochs/founding.cc',
@@ -68,3 +68,4 @@ node = declare_dependency(link_with: node_lib, include_directories: root,
 subdir('accounts')
 subdir('admin')
 subdir('redis')
+subdir('s3')

@@ -14,6 +14,9 @@ namespace coterie {
 /// The name of the bucket that holds the accounts. It cannot clash with a user's bucket, whose name
 /// may not contain a space.
 inline constexpr std::string_view system_bucket_name = "system accounts";
+/// The names of the two buckets of the file store (ring/file_store.h).
+inline constexpr std::string_view file_index_name = "coterie.s3.index";
+inline constexpr std::string_view file_blocks_name = "coterie.s3.blocks";
 /// The name of a staging bucket begins with this text.
 inline constexpr std::string_view staging_prefix = "restoring ";
 
@@ -70,10 +73,16 @@ struct Bucket {
   [[nodiscard]] bool is_staging() const { return name.starts_with(staging_prefix); }
   [[nodiscard]] bool is_linearizable() const { return kind == BucketKind::linearizable; }
   [[nodiscard]] bool is_system() const { return name == system_bucket_name; }
+  /// Returns true for a bucket of the file store that has the settings which the store needs.
+  [[nodiscard]] bool holds_files() const {
+    if (name != (is_linearizable() ? file_index_name : file_blocks_name)) return false;
+    return (is_linearizable() || resolver == Resolver::lww) && !sloppy &&
+           durability == Durability::commit && default_ttl.count() == 0 && !has_redis_settings();
+  }
   [[nodiscard]] std::uint32_t lowest_r() const { return least_r == 0 ? r : least_r; }
   [[nodiscard]] std::uint32_t lowest_w() const { return least_w == 0 ? w : least_w; }
   [[nodiscard]] bool suits_redis() const {
-    return !is_system() && (is_linearizable() || resolver == Resolver::lww);
+    return !is_system() && !holds_files() && (is_linearizable() || resolver == Resolver::lww);
   }
   [[nodiscard]] bool has_redis_settings() const {
     return redis_database || redis_layout != RedisLayout::none;

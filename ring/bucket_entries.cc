@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "ring/bucket_kinds.h"
 #include "ring/epoch_check.h"
+#include "ring/file_store.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -150,6 +151,12 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
   changed.default_ttl = settings.default_ttl.value_or(changed.default_ttl);
   changed.compression = settings.compression.value_or(changed.compression);
   if (auto fine = set_redis_settings(next, settings, changed); !fine) return fine;
+  if (found->holds_files() && !changed.holds_files()) {
+    return fail(ErrorCode::refused,
+                "bucket " + changed.name +
+                    " holds the files of the S3 port, so it cannot get a time to live or be a "
+                    "Redis database; lifecycle rules expire files");
+  }
   const Change* all = transition::change_of_all(next);
   if (all != nullptr && (changed.r != found->r || changed.w != found->w)) {
     return fail(ErrorCode::refused, "change " + std::to_string(all->id) +
@@ -177,12 +184,18 @@ Result<void> delete_bucket(EpochContents& next, std::string_view name) {
   }
   next.highest_deleted_bucket = std::max(next.highest_deleted_bucket, found->id);
   next.next_revision_base = std::max(next.next_revision_base, revision_base_after(*found));
+  const bool held_files = found->holds_files();
   next.buckets.erase(found);
+  const auto partner = std::ranges::find_if(next.buckets, &Bucket::holds_files);
+  if (held_files && partner != next.buckets.end()) {
+    return delete_bucket(next, std::string(partner->name));
+  }
   return {};
 }
 
 Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                             std::span<const std::string> names) {
+  if (auto fine = check_files_stay_together(names); !fine) return fine;
   std::vector<std::optional<std::uint32_t>> own_databases;
   for (std::size_t i = 0; i < names.size(); ++i) {
     const auto replaced = find_bucket(next, names[i]);

@@ -44,8 +44,8 @@ struct BucketSettings {
 [[nodiscard]] Result<void> set_bucket(EpochContents& next, std::string_view name,
                                       const BucketSettings& settings);
 
-/// Deletes a bucket. Its name can be used again, but not its id. Errors: `unknown_bucket`;
-/// `refused` for the system bucket.
+/// Deletes a bucket, or both buckets of the file store. A name can be used again, but no id.
+/// Errors: `unknown_bucket`; `refused` for the system bucket.
 [[nodiscard]] Result<void> delete_bucket(EpochContents& next, std::string_view name);
 
 /// Gives a restore's staging buckets their final `names`, and deletes any existing buckets with

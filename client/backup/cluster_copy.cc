@@ -4,10 +4,13 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
+#include "client/backup/file_hold.h"
 #include "client/backup/register_copy.h"
 #include "client/core/backup_request.h"
+#include "ring/file_store.h"
 #include "ring/token.h"
 
 namespace coterie::backup {
@@ -77,6 +80,7 @@ class Copier {
       : copy_(std::move(copy)), sink_(sink), known_(copy_.known) {}
 
   Result<Copied> run() {
+    if (auto read = read_indexes(); !read) return std::unexpected(read.error());
     const std::uint32_t partitions = copy_.client.partitions();
     for (PartitionId partition{0}; partition.value < partitions; ++partition.value) {
       const TokenRange tokens = bounds_of(partition, partitions);
@@ -85,11 +89,68 @@ class Copier {
       while (from && !from->empty()) from = copy_page(partition, *from, tokens.last);
       if (!from) return std::unexpected(from.error());
     }
+    if (auto held = hold_ ? hold_->renew() : Result<void>(); !held)
+      return std::unexpected(held.error());
     return copied_;
   }
 
  private:
+  /// Reads the catalog of the file store and each index that it lists. The scans leave them out.
+  Result<void> read_indexes() {
+    const auto bucket = std::ranges::find(copy_.buckets, file_index_name, &Bucket::name);
+    if (bucket == copy_.buckets.end() || !bucket->is_linearizable()) return {};
+    const BucketId id = bucket->id;
+    copy_.buckets.erase(bucket);
+    if (auto taken = hold_.emplace(copy_.client).take(); !taken) return taken;
+    const Bytes catalog = index_key(id, catalog_key);
+    if (auto read = read_index(catalog, *patched({})); !read) return read;
+    std::set<Bytes> keys;
+    auto listed = patched(indexes_.at(catalog).patches)->drain([&](const Item& item) {
+      const BytesView name = split_key(item).sort_key;
+      if (name.starts_with(catalog_entry_mark)) keys.insert(index_key(id, name.substr(1)));
+      return Result<void>();
+    });
+    const auto known = patched(copy_.known_patches);
+    for (auto key = keys.begin(); listed && key != keys.end(); ++key)
+      listed = read_index(*key, *known);
+    return listed;
+  }
+
+  [[nodiscard]] Bytes index_key(BucketId bucket, BytesView name) const {
+    return register_key(client::BackupRequest::token_of(copy_.client, bucket, name), bucket, name);
+  }
+
+  Result<void> read_index(const Bytes& key, Items& known) {
+    auto snapshot = read_register(register_copy(std::string(file_index_name), key, known));
+    if (!snapshot) return std::unexpected(snapshot.error());
+    copy_.scratch.begin = copy_.scratch.end = snapshot->patches.back().end;
+    indexes_.emplace(key, *std::move(snapshot));
+    return {};
+  }
+
+  RegisterCopy register_copy(const std::string& bucket, BytesView key, Items& known) {
+    const auto read = [this, bucket, key](const wire::ChangesRead& asked) {
+      return ask({.bucket = bucket,
+                  .partition_key = Bytes(split_key({key, {}}).partition_key),
+                  .arguments = wire::encode(asked)},
+                 bucket == file_index_name ? "" : key);
+    };
+    return {.key = key, .read = read, .known = known, .scratch = copy_.scratch, .pace = copy_.pace};
+  }
+
+  /// Passes on the indexes whose keys sort before `end`, and whose tokens are at most `last`.
+  Result<void> add_indexes(BytesView end, Token last) {
+    for (; !indexes_.empty(); indexes_.erase(indexes_.begin())) {
+      const auto& [key, snapshot] = *indexes_.begin();
+      if ((!end.empty() && key >= end) || ByteReader(key).u64_sorted() > last.value) break;
+      if (auto done = pass_on(key, snapshot, known_, sink_); !done) return done;
+    }
+    return {};
+  }
+
   Result<Bytes> ask(const client::BackupRequest& request, BytesView key) {
+    if (auto held = hold_ ? hold_->keep() : Result<void>(); !held)
+      return std::unexpected(held.error());
     auto answer = patiently([&] {
       copy_.progress(share_before(key));
       Result<Bytes> out;
@@ -144,10 +205,13 @@ class Copier {
       if (page->confirmed[i] != 0) values[known.keys[i]] = std::nullopt;
     }
     for (const auto& [key, value] : values) {
-      const auto done = value ? add({.key = key, .value = *value}) : keep(key);
+      auto done = add_indexes(key, last);
+      if (done) done = value ? add({.key = key, .value = *value}) : keep(key);
       if (!done) return std::unexpected(done.error());
     }
-    return page->next.empty() ? known.end : Bytes(page->next);
+    const Bytes next = page->next.empty() ? known.end : Bytes(page->next);
+    if (auto done = add_indexes(next, last); !done) return std::unexpected(done.error());
+    return next;
   }
 
   /// Copies an unchanged item from the previous backup to `sink_`. If the item is the head of a
@@ -170,24 +234,15 @@ class Copier {
     const ItemKey key = split_key(item);
     const auto bucket = std::ranges::find(copy_.buckets, key.bucket, &Bucket::id);
     if (bucket == copy_.buckets.end()) return fail(ErrorCode::corrupt, "a node sent a wrong key");
-    const auto read = [&](const wire::ChangesRead& asked) {
-      return ask({.bucket = bucket->name,
-                  .partition_key = Bytes(key.partition_key),
-                  .arguments = wire::encode(asked)},
-                 item.key);
-    };
-    return copy_register({.key = item.key,
-                          .read = read,
-                          .known = known_,
-                          .scratch = copy_.scratch,
-                          .pace = copy_.pace},
-                         sink_);
+    return copy_register(register_copy(bucket->name, item.key, known_), sink_);
   }
 
   ClusterCopy copy_;
   const ItemSink& sink_;
   KnownItems known_;
   Copied copied_;
+  std::optional<FileHold> hold_;
+  std::map<Bytes, RegisterSnapshot> indexes_;  // by their keys; they are read, but not passed on
 };
 
 }  // namespace

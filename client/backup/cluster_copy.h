@@ -14,6 +14,7 @@ struct ClusterCopy {
   client::Client& client;
   std::vector<Bucket> buckets;  ///< the buckets to back up, sorted by id
   Items& known;                 ///< the items of the previous backup; nodes do not send these again
+  std::vector<Blocks> known_patches;  ///< the patches that `known` comes from
   Blocks scratch;
   Pace pace;
   Progress progress;
@@ -24,7 +25,8 @@ struct Copied {
   std::uint64_t moved_bytes = 0;  ///< the size of all requests and answers
 };
 
-/// Reads the buckets from read quorums, one page at a time, and passes their items to `sink`.
+/// Reads the buckets from read quorums, one page at a time, and passes their items to `sink`. It
+/// reads the indexes of the file store before all else, so that each object comes with its blocks.
 [[nodiscard]] Result<Copied> copy_cluster(ClusterCopy copy, const ItemSink& sink);
 
 }  // namespace coterie::backup

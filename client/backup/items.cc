@@ -87,6 +87,15 @@ double share_before(BytesView key) {
   return static_cast<double>(ByteReader(key).u64_sorted()) / 0x1p64;
 }
 
+Bytes register_key(Token token, BucketId bucket, BytesView partition_key) {
+  Bytes key;
+  ByteWriter writer(key);
+  writer.u64_sorted(token.value);
+  writer.u32_sorted(bucket.value);
+  writer.u16_sorted(static_cast<std::uint16_t>(partition_key.size()));
+  return key.append(partition_key);
+}
+
 Bytes record_key(BytesView register_key, BytesView sort_key) {
   // Without the zero byte, a record with an empty sort key would get the key of the register's
   // head.

@@ -26,6 +26,8 @@ struct ItemKey {
 [[nodiscard]] ItemKey split_key(const Item& item);
 /// Returns the fraction of the ring that lies before the key's token, from 0 to 1.
 [[nodiscard]] double share_before(BytesView key);
+/// Returns the key of a register's head.
+[[nodiscard]] Bytes register_key(Token token, BucketId bucket, BytesView partition_key);
 /// Returns the key under which a backup stores one record of a register.
 [[nodiscard]] Bytes record_key(BytesView register_key, BytesView sort_key);
 

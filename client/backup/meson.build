@@ -1,4 +1,4 @@
 backup_lib = static_library('coterie_backup',
-  'blocks.cc', 'cipher.cc', 'cluster_copy.cc', 'directory.cc', 'items.cc', 'register_copy.cc', 'restore.cc',
+  'blocks.cc', 'cipher.cc', 'cluster_copy.cc', 'directory.cc', 'file_hold.cc', 'items.cc', 'register_copy.cc', 'restore.cc',
   include_directories: root, implicit_include_directories: false, dependencies: [client, packing, sodium])
 backup = declare_dependency(link_with: backup_lib, dependencies: [client, packing])

@@ -48,19 +48,25 @@ Result<Pass> read_pass(const RegisterCopy& copy, wire::ChangesRead read, bool is
   return pass;
 }
 
-Result<void> pass_on(const RegisterCopy& copy, const wire::RegisterHead& head, Items& records,
+}  // namespace
+
+Result<void> pass_on(BytesView key, const RegisterSnapshot& snapshot, Items& known,
                      const ItemSink& sink) {
-  if (head.records == 0) return {};
-  if (auto taken = sink({.key = copy.key, .value = wire::encode(head)}); !taken) return taken;
-  return records.drain([&](const Item& item) -> Result<void> {
-    if (item.key.starts_with(copy.key)) return sink(item);
+  if (snapshot.head.records == 0) return {};
+  if (auto taken = sink({.key = key, .value = wire::encode(snapshot.head)}); !taken) return taken;
+  return patched(snapshot.patches, &known)->drain([&](const Item& item) -> Result<void> {
+    if (item.key.starts_with(key)) return sink(item);
     return fail(ErrorCode::corrupt, "a partition key does not match the backup before");
   });
 }
 
-}  // namespace
-
 Result<void> copy_register(const RegisterCopy& copy, const ItemSink& sink) {
+  const auto snapshot = read_register(copy);
+  if (!snapshot) return std::unexpected(snapshot.error());
+  return pass_on(copy.key, *snapshot, copy.known, sink);
+}
+
+Result<RegisterSnapshot> read_register(const RegisterCopy& copy) {
   wire::ChangesRead read{.bytes = limits::backup_answer_bytes};
   if (const auto old = copy.known.seek(copy.key); old && old->key == copy.key) {
     if (const auto head = wire::decode_register_head(old->value)) {
@@ -77,7 +83,7 @@ Result<void> copy_register(const RegisterCopy& copy, const ItemSink& sink) {
     if (!pass) return std::unexpected(pass.error());
     patches.push_back(patch);
     if (pass->first.revision == pass->last.revision) {
-      return pass_on(copy, pass->first, *patched(std::move(patches), &copy.known), sink);
+      return RegisterSnapshot{pass->first, std::move(patches)};
     }
     read.page_version = pass->first.page_version;
     read.bytes = std::min<std::uint64_t>(2 * read.bytes, limits::backup_answer_bytes_most);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <vector>
 
 #include "client/backup/items.h"
 #include "client/backup/pace.h"
@@ -16,6 +17,17 @@ struct RegisterCopy {
   Blocks scratch;
   Pace& pace;
 };
+
+/// A register at one moment, as patches to the previous backup. They lie in the scratch file.
+struct RegisterSnapshot {
+  wire::RegisterHead head;
+  std::vector<Blocks> patches;
+};
+
+/// These are the two steps of copy_register().
+[[nodiscard]] Result<RegisterSnapshot> read_register(const RegisterCopy& copy);
+[[nodiscard]] Result<void> pass_on(BytesView key, const RegisterSnapshot& snapshot, Items& known,
+                                   const ItemSink& sink);
 
 /// Passes a consistent snapshot of a register's head and records to `sink`.
 ///

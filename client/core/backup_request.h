@@ -21,6 +21,9 @@ struct BackupRequest {
 
   /// Starts the request. `done` gets the encoded answer.
   void send(Client& client, Callback<Bytes> done) const;
+  /// Returns the place of a register on the ring.
+  [[nodiscard]] static Token token_of(const Client& client, BucketId bucket,
+                                      BytesView partition_key);
 };
 
 }  // namespace coterie::client

@@ -128,6 +128,9 @@ Result<void> Keeper::carry_out(const Edit& edit) {
   for (int i = 0; i < edit_tries; ++i) {
     auto table = edited(*accounts_.table(), edit);
     if (!table) return std::unexpected(table.error());
+    if (table->has_access_keys() && !accounts_.table()->has_access_keys()) {
+      if (auto fine = store_.allow_access_keys(); !fine) return fine;
+    }
     table->redis_buckets.insert(redis_buckets_.begin(), redis_buckets_.end());
     const Bytes bytes = encode(*table);
     const auto stamp = first_record(

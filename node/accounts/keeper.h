@@ -23,6 +23,8 @@ class UserStore {
   /// Replaces the local copy of the user accounts, a file in this node's data directory.
   [[nodiscard]] virtual Result<void> keep_copy(BytesView table) = 0;
   [[nodiscard]] virtual bool has_other_members() const = 0;
+  /// Fails unless all members, also future ones, can read users that have access keys.
+  [[nodiscard]] virtual Result<void> allow_access_keys() { return {}; }
 };
 
 /// Reads and changes the user accounts in the system bucket, on its own thread. If the bucket

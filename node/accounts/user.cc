@@ -6,6 +6,7 @@
 
 #include "base/account_limits.h"
 #include "base/limits.h"
+#include "base/s3_limits.h"
 
 namespace coterie::accounts {
 namespace {
@@ -74,6 +75,9 @@ Result<void> check_user(const User& user) {
   }
   if (user.grants.size() > limits::grants_a_user) {
     return wrong("a user may have " + std::to_string(limits::grants_a_user) + " grants");
+  }
+  if (user.access_keys.size() > limits::access_keys_a_user) {
+    return wrong("a user may have " + std::to_string(limits::access_keys_a_user) + " access keys");
   }
   for (const Grant& grant : user.grants) {
     if (auto fault = fault_of(grant); !fault.empty()) return wrong(std::move(fault));

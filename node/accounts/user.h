@@ -42,11 +42,20 @@ struct Grant {
   bool operator==(const Grant&) const = default;
 };
 
+/// Signs the requests of an S3 client. A node needs the secret itself to check a signature.
+struct AccessKey {
+  std::string id;
+  std::string secret;
+
+  bool operator==(const AccessKey&) const = default;
+};
+
 struct User {
   std::string name;
   bool is_enabled = true;
   std::vector<std::string> password_hashes = {};
   std::vector<Grant> grants = {};
+  std::vector<AccessKey> access_keys = {};
 
   [[nodiscard]] bool may(const Need& need) const;
   [[nodiscard]] bool is_administrator() const { return may({.role = Role::admin}); }

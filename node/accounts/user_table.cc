@@ -11,7 +11,8 @@
 namespace coterie::accounts {
 namespace {
 
-constexpr std::uint8_t user_table_format = 1;
+/// Only a table with access keys has this format. Any other has format 1, which older nodes read.
+constexpr std::uint8_t format_with_keys = 2;
 
 /// The ways in which an administrator can log in, from least to most certain to work. A certificate
 /// ranks below a password, because the node cannot know whether one was ever issued.
@@ -26,7 +27,7 @@ WayIn best_way_in(const UserTable& table) {
   return best;
 }
 
-User read_user(ByteReader& reader) {
+User read_user(ByteReader& reader, std::uint8_t format) {
   User user{.name = Bytes(reader.sized())};
   user.is_enabled = reader.u8() == 1;
   for (auto left = reader.varint(); left > 0 && reader.ok(); --left) {
@@ -39,6 +40,10 @@ User read_user(ByteReader& reader) {
     grant.bucket = reader.sized();
     grant.prefix = reader.sized();
   }
+  if (format < format_with_keys) return user;
+  for (auto left = reader.varint(); left > 0 && reader.ok(); --left) {
+    user.access_keys.push_back({.id = Bytes(reader.sized()), .secret = Bytes(reader.sized())});
+  }
   return user;
 }
 
@@ -47,6 +52,11 @@ User read_user(ByteReader& reader) {
 const User* UserTable::find(std::string_view name) const {
   const auto found = users.find(name);
   return found == users.end() ? nullptr : &found->second;
+}
+
+bool UserTable::has_access_keys() const {
+  return std::ranges::any_of(users,
+                             [](const auto& each) { return !each.second.access_keys.empty(); });
 }
 
 Result<UserTable> edited(const UserTable& before, const Edit& edit) {
@@ -73,7 +83,8 @@ Result<UserTable> edited(const UserTable& before, const Edit& edit) {
 Bytes encode(const UserTable& table) {
   Bytes out;
   ByteWriter writer(out);
-  writer.u8(user_table_format);
+  const bool has_keys = table.has_access_keys();
+  writer.u8(has_keys ? format_with_keys : 1);
   writer.varint(table.users.size());
   for (const auto& [name, user] : table.users) {
     writer.sized(name);
@@ -87,6 +98,11 @@ Bytes encode(const UserTable& table) {
       writer.sized(grant.bucket);
       writer.sized(grant.prefix);
     }
+    if (has_keys) writer.varint(user.access_keys.size());
+    for (const AccessKey& key : user.access_keys) {
+      writer.sized(key.id);
+      writer.sized(key.secret);
+    }
   }
   writer.varint(table.redis_buckets.size());
   for (const auto& bucket : table.redis_buckets) writer.sized(bucket);
@@ -97,12 +113,13 @@ Bytes encode(const UserTable& table) {
 Result<UserTable> decode_user_table(BytesView bytes) {
   const auto damaged = [] { return fail(ErrorCode::corrupt, "the list of users is damaged"); };
   ByteReader reader(bytes);
-  if (reader.u8() > user_table_format) {
+  const std::uint8_t format = reader.u8();
+  if (format > format_with_keys) {
     return fail(ErrorCode::unsupported_version, "a newer version has written the list of users");
   }
   UserTable table;
   for (auto left = reader.varint(); left > 0 && reader.ok(); --left) {
-    const User user = read_user(reader);
+    const User user = read_user(reader, format);
     if (!check_user(user) || !std::ranges::all_of(user.password_hashes, is_password_hash)) {
       return damaged();
     }

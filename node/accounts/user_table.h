@@ -19,6 +19,7 @@ struct UserTable {
 
   /// Returns the user with this name, or null if there is none.
   [[nodiscard]] const User* find(std::string_view name) const;
+  [[nodiscard]] bool has_access_keys() const;
   bool operator==(const UserTable&) const = default;
 };
 

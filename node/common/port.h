@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "base/env/mailbox.h"
 #include "base/env/timers.h"
 #include "base/env/turns.h"
+#include "base/env/worker.h"
 #include "base/error.h"
 #include "base/ids.h"
 
@@ -39,10 +41,14 @@ struct Port {
     ByteStreams& streams;
     std::shared_ptr<Mailbox> mailbox;  ///< lets other threads run tasks on the shard's thread
     std::uint64_t seed = 0;  ///< A seed for random numbers, different for each shard and each run.
+    /// Starts threads whose results return to the shard's thread.
+    std::function<std::unique_ptr<Worker>(const std::string& name, unsigned threads)> make_worker =
+        {};
   };
 
   std::string setting;  ///< the name of the setting that holds the address
-  Address address;
+  /// Without an address, the servers get no connections, and do only their background work.
+  std::optional<Address> address;
   /// Encodes the error that a client gets when the node refuses its connection.
   std::function<Bytes(const Error&)> refusal;
   std::function<std::unique_ptr<PortServer>(const Parts&)> make_server;

@@ -19,11 +19,12 @@ struct Door {
   /// Returns a configuration error with the message `what`. The error names this door's setting,
   /// such as redis.listen.
   [[nodiscard]] Complaint complaint(const std::string& what) const {
-    return key == "redis" ? Complaint{"redis", "listen", what} : Complaint{"listen", key, what};
+    return has_section() ? Complaint{key, "listen", what} : Complaint{"listen", key, what};
   }
   [[nodiscard]] std::string setting() const {
-    return key == "redis" ? "redis.listen" : "listen." + key;
+    return has_section() ? key + ".listen" : "listen." + key;
   }
+  [[nodiscard]] bool has_section() const { return key == "redis" || key == "s3"; }
 };
 
 std::vector<Door> doors_of(const Config& config) {
@@ -35,6 +36,11 @@ std::vector<Door> doors_of(const Config& config) {
                            {"admin", config.doors.admin, told.admin, said.admin.has_value()}};
   if (config.redis.listen) {
     out.push_back({"redis", *config.redis.listen, told.redis, said.redis.has_value()});
+  }
+  if (config.s3.listen) {
+    // This address is not announced to anybody, so it may be a wildcard.
+    const Address unannounced{.host = "", .port = config.s3.listen->port};
+    out.push_back({"s3", *config.s3.listen, unannounced});
   }
   return out;
 }
@@ -110,7 +116,7 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
     for (const Door& other : doors) {
       if (&other == &door) break;
       if (collide(door.listens, other.listens)) {
-        out.push_back(door.complaint("has the same port as listen." + other.key +
+        out.push_back(door.complaint("has the same port as " + other.setting() +
                                      "; give each of them its own port"));
       } else if (door.announced == other.announced) {
         out.push_back({"advertise", door.key,
@@ -118,6 +124,10 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
                            other.key + "; give each of them its own address"});
       }
     }
+  }
+  if (config.s3.listen && config.limits.value_bytes < limits::s3_block_bytes) {
+    out.push_back({"limits", "value_bytes",
+                   "is too small for the blocks of files, which have 1048576 bytes"});
   }
   if (is_wildcard_host(config.advertise.host)) {
     out.push_back({"advertise", "host",

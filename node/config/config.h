@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/packing/key_file.h"
+#include "base/s3_limits.h"
 #include "base/security_modes.h"
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 #include "ring/bucket.h"
@@ -59,6 +60,11 @@ struct Config {
     // If true, cluster clients see every node as a master. If false, they see only one master.
     bool route_to_owners = false;
   } redis;
+  struct S3 {
+    std::optional<Address> listen;
+    std::vector<std::string> domains;
+    std::uint32_t garbage_wait_seconds = ::coterie::limits::s3_garbage_wait_default.count();
+  } s3;
   struct Admin {
     // Additional host names that a request to the admin door may use, such as "node1.example.org"
     // or "*.example.org".

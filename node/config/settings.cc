@@ -191,6 +191,36 @@ void add_redis(std::vector<Setting>& out) {
        [](const Config& c) { return std::string(c.redis.route_to_owners ? "true" : "false"); }});
 }
 
+Result<std::vector<std::string>> domain_names(const SettingValue& value) {
+  auto names = host_names(value);
+  const auto is_pattern = [](const std::string& name) { return name.contains('*'); };
+  if (names && std::ranges::none_of(*names, is_pattern)) return names;
+  return should_be(R"(a list of host names without `*`, as in ["s3.example.org"])");
+}
+
+void add_s3(std::vector<Setting>& out) {
+  out.push_back(
+      {"s3", "listen", "host:port",
+       "The address at which the node listens for S3 clients. If it is empty, the node does not "
+       "serve the S3 protocol.",
+       set_with(
+           optional_address, [](Config & c) -> auto& { return c.s3.listen; }),
+       [](const Config& c) { return quoted(c.s3.listen ? c.s3.listen->text() : ""); }});
+  out.push_back({"s3", "domains", "names",
+                 "Further host names of the S3 port. With `s3.example.org`, the host name "
+                 "`photos.s3.example.org` means the bucket `photos`.",
+                 set_with(
+                     domain_names, [](Config & c) -> auto& { return c.s3.domains; }),
+                 [](const Config& c) { return list_of(c.s3.domains); }});
+  out.push_back(
+      {"s3", "garbage_wait_seconds", "seconds",
+       "How long the blocks of a replaced or deleted object stay, so that its downloads can end. "
+       "Write the same value on every node.",
+       set_with(
+           whole(1, 7 * 86400), [](Config & c) -> auto& { return c.s3.garbage_wait_seconds; }),
+       [](const Config& c) { return std::to_string(c.s3.garbage_wait_seconds); }});
+}
+
 void add_admin(std::vector<Setting>& out) {
   out.push_back({"admin", "allowed_hosts", "names",
                  "Further host names that a request to the admin port may use. `localhost` and the "
@@ -417,6 +447,7 @@ const std::vector<Setting>& all_settings() {
     add_doors(out);
     add_advertise(out);
     add_redis(out);
+    add_s3(out);
     add_admin(out);
     add_cluster(out);
     add_security_rows(out);

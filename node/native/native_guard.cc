@@ -90,7 +90,7 @@ std::optional<Error> objection_to(const accounts::Visitor& visitor, const Epoch&
   if (bucket == nullptr) {
     return Error{.code = ErrorCode::unknown_bucket, .message = "the bucket does not exist"};
   }
-  if (bucket->is_staging()) return lacks(*user, {});
+  if (bucket->is_staging() || bucket->holds_files()) return lacks(*user, {});
   accounts::Need need{use->role, accounts::Scope::bucket, bucket->name, use->partition_key};
   const bool is_redis = bucket->has_redis_settings() || visitor.is_redis_bucket(bucket->name);
   const bool is_by_key = !bucket->is_linearizable() || !is_redis;

@@ -8,12 +8,14 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/wire/batch.h"
 #include "base/wire/codec.h"
 #include "base/wire/feature_bits.h"
 #include "base/wire/messages_accounts.h"
 #include "node/control/orders/deletion_support.h"
 #include "ring/bucket_kinds.h"
 #include "ring/epoch_codec.h"
+#include "ring/file_store.h"
 
 namespace coterie {
 namespace {
@@ -83,6 +85,25 @@ bool is_errand(const auto& /*request*/) {
   return false;
 }
 
+/// Returns true for a request that would change the file store from outside. The only change that
+/// a client may make is a backup's hold on the garbage.
+bool meddles_with_files(const wire::Apply& apply) {
+  if (apply.function == "backup" || apply.function == "range" || apply.function == "goodbye") {
+    return false;
+  }
+  const auto batch = wire::decode_batch(apply.arguments);
+  const auto is_harmless = [&apply](const wire::Step& step) {
+    const bool is_hold =
+        apply.key.partition_key == catalog_key && step.sort_key.starts_with(catalog_hold_mark);
+    return step.action == wire::Action::read || (is_hold && step.action != wire::Action::clear);
+  };
+  return apply.function != "batch" || !batch || !std::ranges::all_of(batch->steps, is_harmless);
+}
+template <class Request>
+bool meddles_with_files(const Request& /*request*/) {
+  return std::is_same_v<Request, wire::Put>;
+}
+
 /// Encodes the epoch without its linearizable buckets. Returns no bytes if the epoch has no such
 /// buckets.
 Bytes encode_eventual(const Epoch& epoch) {
@@ -140,6 +161,13 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
     if (is_errand(*request) && parts_.connections.peer(connection) == nullptr) {
       return parts_.service.refuse(
           call, {.code = ErrorCode::invalid_argument, .message = "only nodes call this function"});
+    }
+    const Bucket* bucket = view_->epoch->bucket(bucket_asked(*request));
+    if (bucket != nullptr && bucket->holds_files() &&
+        parts_.connections.peer(connection) == nullptr && meddles_with_files(*request)) {
+      return parts_.service.refuse(
+          call, {.code = ErrorCode::refused,
+                 .message = "this bucket holds files; change them through the S3 port"});
     }
     parts_.service.serve(call, *request);
   };

@@ -70,7 +70,11 @@ Result<void> Listeners::open(const Config::Doors& at) {
 
 Result<void> Listeners::open_ports(int descriptors) {
   for (const Port& port : parts_.shards.ports()) {
-    const auto at = to_listen_on(port.setting, port.address);
+    if (!port.address) {
+      ports_.emplace_back();
+      continue;
+    }
+    const auto at = to_listen_on(port.setting, *port.address);
     if (!at) return std::unexpected(at.error());
     auto listener = UvListener::listen(
         parts_.loop, *at,

@@ -248,6 +248,7 @@ void Node::collect_status(Duration patience, std::function<void(NodeStatus)> don
   status->process = activity::measure_process();
   status->control_traffic = thread_traffic();
   if (tls_ != nullptr) status->tls = tls_->status();
+  if (report_files_) status->files = report_files_();
   const auto finish = [status, done = std::move(done)](std::vector<ShardStatus> shards) {
     std::ranges::sort(shards, {}, &ShardStatus::shard);
     status->shards = std::move(shards);

@@ -14,6 +14,7 @@
 #include "base/env/uv/uv_worker.h"
 #include "base/log.h"
 #include "gossip/counters.h"
+#include "node/common/file_status.h"
 #include "node/common/identity.h"
 #include "node/config/config.h"
 #include "node/control/control.h"
@@ -61,6 +62,7 @@ struct NodeStatus {
   activity::ProcessUse process;
   Traffic control_traffic;  // the TCP traffic of the control loop
   TlsStatus tls = {};
+  FileStatus files = {};
 };
 
 /// Returns the number of shards for open_identity(). `is_new` is true for an empty data directory.
@@ -91,6 +93,8 @@ class Node {
   void set_functions(std::span<const registers::Function> functions) {
     shards_.set_functions(functions);
   }
+  /// Sets the source of NodeStatus::files. Call this before run().
+  void report_files_with(std::function<FileStatus()> report) { report_files_ = std::move(report); }
   /// Serves requests until stop() is called. Returns an error if the node has to exit for another
   /// reason, for example because a shard cannot be opened.
   [[nodiscard]] Result<void> run();
@@ -148,6 +152,7 @@ class Node {
   ShardThreads shards_;
   Lifecycle lifecycle_;
   Listeners listeners_;
+  std::function<FileStatus()> report_files_;
   activity::Survey survey_{lifecycle_.control().survey(), lifecycle_.options().identity.node};
 };
 

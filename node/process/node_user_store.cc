@@ -7,6 +7,7 @@
 
 #include "node/process/node.h"
 #include "node/shard/shard.h"
+#include "ring/file_store.h"
 
 namespace coterie::accounts {
 
@@ -58,6 +59,7 @@ Result<Bytes> NodeUserStore::send(const wire::Batch& batch) {
                                        waiting = std::move(promise)](const Shard& shard) mutable {
     const Epoch& epoch = *shard.view().epoch;
     replicas_ = epoch.replicas();
+    has_file_store_ = file_store_in(epoch).has_value();
     has_other_members_ = epoch.members().size() > 1;
     const Bucket* bucket = epoch.bucket(system_bucket_name);
     if (bucket == nullptr) return waiting.set_value(fail(ErrorCode::unknown_bucket, ""));
@@ -72,14 +74,28 @@ Result<Bytes> NodeUserStore::send(const wire::Batch& batch) {
 }
 
 Result<Bytes> NodeUserStore::create_bucket() {
-  Promise promise;
-  auto answer = promise.get_future();
   const std::uint32_t majority = replicas_ / 2 + 1;
   const Bucket bucket{.name = std::string(system_bucket_name),
                       .kind = BucketKind::linearizable,
                       .r = majority,
                       .w = majority};
-  (void)node_.order(topology::CreateBucket{bucket},
+  return give_order(topology::CreateBucket{bucket});
+}
+
+// A cluster with a file store has only members that know access keys, and admits no others.
+Result<void> NodeUserStore::allow_access_keys() {
+  if (has_file_store_) return {};
+  const auto created = give_order(topology::CreateFileStore{});
+  if (created) return {};
+  // Another node may have created it. A read shows the newest epoch.
+  (void)send({.steps = {{.sort_key = "none"}}});
+  return has_file_store_ ? Result<void>() : std::unexpected(created.error());
+}
+
+Result<Bytes> NodeUserStore::give_order(topology::Order order) {
+  Promise promise;
+  auto answer = promise.get_future();
+  (void)node_.order(std::move(order),
                     [told = std::move(promise)](const Result<topology::Answer>& done) mutable {
                       told.set_value(done ? Result<Bytes>() : std::unexpected(done.error()));
                     });

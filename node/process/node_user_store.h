@@ -6,6 +6,7 @@
 
 #include "base/env/posix/posix_file.h"
 #include "node/accounts/keeper.h"
+#include "node/control/orders/topology.h"
 #include "node/service/local_client.h"
 
 namespace coterie {
@@ -35,12 +36,14 @@ class NodeUserStore final : public UserStore {
   [[nodiscard]] Result<Bytes> apply(const wire::Batch& batch) override;
   [[nodiscard]] Result<void> keep_copy(BytesView table) override;
   [[nodiscard]] bool has_other_members() const override { return has_other_members_; }
+  [[nodiscard]] Result<void> allow_access_keys() override;
 
  private:
   using Promise = std::promise<Result<Bytes>>;
 
   [[nodiscard]] Result<Bytes> send(const wire::Batch& batch);
   [[nodiscard]] Result<Bytes> create_bucket();
+  [[nodiscard]] Result<Bytes> give_order(topology::Order order);
   /// Waits for `answer`. Returns an error with the code `otherwise` if the answer can no longer
   /// arrive.
   [[nodiscard]] Result<Bytes> wait_for(std::future<Result<Bytes>> answer,
@@ -52,6 +55,7 @@ class NodeUserStore final : public UserStore {
   service::LocalClient* requests_ = nullptr;
   std::atomic<std::uint32_t> replicas_ = 0;
   std::atomic<bool> has_other_members_ = false;
+  std::atomic<bool> has_file_store_ = false;
   std::atomic<bool> is_interrupted_ = false;
 };
 

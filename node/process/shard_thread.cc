@@ -130,7 +130,10 @@ Transport& ShardThread::connect(Shard& shard) {
                        .turns = loop_.turns(),
                        .streams = *running_->streams,
                        .mailbox = loop_.lasting_mailbox(),
-                       .seed = random_bits()};
+                       .seed = random_bits(),
+                       .make_worker = [this](const std::string& name, unsigned threads) {
+                         return std::make_unique<UvWorker>(loop_, name, threads);
+                       }};
   };
   for (const Port& port : options_.ports) shard.add(port.make_server(parts()));
   if (options_.prepare) options_.prepare(parts());

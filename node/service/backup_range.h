@@ -15,6 +15,10 @@ namespace coterie::service {
   if (!asked) return std::unexpected(asked.error());
   for (const auto& wanted : asked->buckets) {
     const Bucket* bucket = epoch.bucket(wanted.id);
+    if (bucket != nullptr && bucket->holds_files() && bucket->is_linearizable()) {
+      // A program that scans the indexes along with their blocks would copy objects without blocks.
+      return fail(ErrorCode::refused, "this cluster holds files; use a newer cluster-admin");
+    }
     if (bucket != nullptr && !bucket->is_system()) continue;
     return fail(ErrorCode::unknown_bucket, "a bucket was deleted during the backup");
   }

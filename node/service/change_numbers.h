@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -17,13 +18,20 @@ namespace coterie::service {
 /// shard has received that answer and all with lower sequence numbers. If the shard had one
 /// counter, one slow change would make all registers keep their answers. So the partition keys are
 /// divided into groups, each with its own counter.
+///
+/// Thread-safe. If the shards of a node share one object, a register sees them as one client.
 class ChangeNumbers {
  public:
+  /// `client` must be random, because it tells these changes from those of all other clients.
+  explicit ChangeNumbers(std::uint64_t client) : client_(client) {}
+
+  [[nodiscard]] std::uint64_t client() const { return client_; }
   /// Returns the sequence number for a new change of a register. Returns nullopt if an old change
   /// in the same group of keys is still unfinished and too many have started since. Their stored
   /// answers could otherwise fill the register, and leave no room to retry the old change.
   [[nodiscard]] std::optional<std::uint64_t> take(BytesView partition_key) {
     const std::size_t index = hash64(partition_key) % group_count;
+    const std::scoped_lock lock(mutex_);
     Group& group = groups_[index];
     if (!group.open.empty() && group.next - group.open.front() / group_count >= window) {
       return std::nullopt;
@@ -34,9 +42,13 @@ class ChangeNumbers {
   /// shard has received them all. `number` identifies the unfinished change that will carry this
   /// value to the register.
   [[nodiscard]] std::uint64_t answered_through(std::uint64_t number) const {
+    const std::scoped_lock lock(mutex_);
     return groups_[number % group_count].open.front() - 1;
   }
-  void finish(std::uint64_t number) { std::erase(groups_[number % group_count].open, number); }
+  void finish(std::uint64_t number) {
+    const std::scoped_lock lock(mutex_);
+    std::erase(groups_[number % group_count].open, number);
+  }
 
  private:
   static constexpr std::size_t group_count = 1024;
@@ -46,6 +58,8 @@ class ChangeNumbers {
     std::uint64_t next = 1;
     std::vector<std::uint64_t> open;  // the sequence numbers of unfinished changes, ascending
   };
+  const std::uint64_t client_;
+  mutable std::mutex mutex_;
   std::vector<Group> groups_{group_count};
 };
 

@@ -62,11 +62,13 @@ Error decode_error(BytesView body) {
 
 }  // namespace
 
-RetryingClient::RetryingClient(const Parts& parts, std::string_view name, std::uint64_t id)
+RetryingClient::RetryingClient(const Parts& parts, std::string_view name, std::uint64_t id,
+                               std::shared_ptr<ChangeNumbers> numbers)
     : parts_(parts),
       name_(name),
       protocol_(parts.service.add(*this)),
       client_(id),
+      numbers_(numbers != nullptr ? std::move(numbers) : std::make_shared<ChangeNumbers>(id)),
       guest_pauses_(limits::register_guest_groups, Instant::min()),
       delivery_(parts.clock, parts.timers, [this] { deliver(); }) {}
 
@@ -115,7 +117,7 @@ void RetryingClient::try_once(std::uint64_t id) {
   Pending& pending = *pending_.find(id);
   ++pending.tries;
   if (!pending.plain && !pending.call.only_reads && pending.number == 0) {
-    pending.number = numbers_.take(pending.call.partition_key).value_or(0);
+    pending.number = numbers_->take(pending.call.partition_key).value_or(0);
     if (pending.number == 0) return send({}, id, to_answer(no_room_for("changes of this key")));
   }
   pending.may_be_guest = pending.call.is_plain_read && pending.call.until_revision == 0 &&
@@ -154,8 +156,8 @@ void RetryingClient::serve(std::uint64_t id, const Pending& pending) {
                         .arguments = call.arguments,
                         .until_revision = call.until_revision};
     if (!call.only_reads) {
-      request.id = {.high = client_, .low = pending.number};
-      request.answered_through = numbers_.answered_through(pending.number);
+      request.id = {.high = numbers_->client(), .low = pending.number};
+      request.answered_through = numbers_->answered_through(pending.number);
       request.age_ms = pending.may_have_run ? std::max(whole_ms(age), 1U) : 0;
     }
     return parts_.service.serve(from, request);
@@ -221,7 +223,7 @@ void RetryingClient::on_error(std::uint64_t id, Error error) {
 void RetryingClient::finish(std::uint64_t id, Result<AnyReply> reply) {
   Pending ended = std::move(*pending_.find(id));
   pending_.release(id);
-  if (ended.number != 0) numbers_.finish(ended.number);
+  if (ended.number != 0) numbers_->finish(ended.number);
   give_back(std::move(ended.call.arguments));
   ended.then(std::move(reply));
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -28,8 +29,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   };
 
   /// `name` must be a string literal. `id` must be random, because it tells this client's changes
-  /// from those of all other clients.
-  RetryingClient(const Parts& parts, std::string_view name, std::uint64_t id);
+  /// from those of all other clients. If `numbers` is null, the client numbers its changes alone.
+  RetryingClient(const Parts& parts, std::string_view name, std::uint64_t id,
+                 std::shared_ptr<ChangeNumbers> numbers = nullptr);
   RetryingClient(const RetryingClient&) = delete;
   RetryingClient& operator=(const RetryingClient&) = delete;
   ~RetryingClient() override;
@@ -82,9 +84,9 @@ class RetryingClient final : public LocalClient, public ClientProtocol {
   Parts parts_;
   std::string_view name_;
   ProtocolId protocol_;
-  std::uint64_t client_;  // the client id that this shard uses in its request ids
+  std::uint64_t client_;  // the client id in the request ids of puts
   std::uint64_t puts_ = 0;
-  ChangeNumbers numbers_;
+  std::shared_ptr<ChangeNumbers> numbers_;
   // For each group of keys, the time until which its reads go to the first owner. Reads of a key
   // that changes all the time would otherwise be tried twice.
   std::vector<Instant> guest_pauses_;

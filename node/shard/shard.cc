@@ -81,11 +81,11 @@ Shard::~Shard() {
   env_.store.set_progress_handler({});
 }
 
-std::unique_ptr<service::LocalClient> Shard::make_local_client(std::string_view name,
-                                                               std::uint64_t seed) {
+std::unique_ptr<service::LocalClient> Shard::make_local_client(
+    std::string_view name, std::uint64_t seed, std::shared_ptr<service::ChangeNumbers> numbers) {
   const service::RetryingClient::Parts parts{
       .clock = clock_, .timers = env_.timers, .turns = env_.turns, .service = service_};
-  return std::make_unique<service::RetryingClient>(parts, name, seed);
+  return std::make_unique<service::RetryingClient>(parts, name, seed, std::move(numbers));
 }
 
 service::Service::Parts Shard::service_parts() {

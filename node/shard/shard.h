@@ -24,6 +24,7 @@
 #include "node/peers/packing_transport.h"
 #include "node/peers/peer_calls.h"
 #include "node/peers/peer_links.h"
+#include "node/service/change_numbers.h"
 #include "node/service/local_client.h"
 #include "node/service/mesh.h"
 #include "node/service/parked_frames.h"
@@ -124,8 +125,10 @@ class Shard final : public TransportHandler {
   /// Returns a new client for code that runs on this shard. `name` is a string literal that labels
   /// its requests in metrics, and `seed` a random number. All shards of a node must make the same
   /// clients in the same order before they serve requests, and keep them until they stop.
-  [[nodiscard]] std::unique_ptr<service::LocalClient> make_local_client(std::string_view name,
-                                                                        std::uint64_t seed);
+  [[nodiscard]] std::unique_ptr<service::LocalClient> make_local_client(
+      std::string_view name, std::uint64_t seed,
+      std::shared_ptr<service::ChangeNumbers> numbers = nullptr);
+  [[nodiscard]] ParkedFrames& parked() { return parked_; }
   [[nodiscard]] Connections& connections() { return connections_; }
   [[nodiscard]] const RingView& view() const { return *view_; }
   [[nodiscard]] const Clock& clock() const { return clock_; }

@@ -6,7 +6,7 @@ wire_reencode = declare_dependency(
   dependencies: [wire, wire_schema])
 # Some libraries are compiled without the fuzzer's counters, so these files are compiled again with them.
 http_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
-  sources: files('../../node/admin/http/host_rules.cc', '../../node/admin/http/http_server.cc'))
+  sources: files('../../node/config/host_rules.cc', '../../node/admin/http/http_server.cc'))
 values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
   sources: files('../../node/redis/formats/hyperloglog.cc', '../../node/redis/lua/message_pack.cc',
     '../../node/redis/lua/structs.cc'))

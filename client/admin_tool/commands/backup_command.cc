@@ -128,6 +128,8 @@ std::vector<Bucket> buckets_to_copy(const Json& description) {
     out.push_back(
         {.id = BucketId{bucket.at("id").get<std::uint32_t>()},
          .name = bucket.at("name").get<std::string>(),
+         .kind = bucket.value("kind", "") == "linearizable" ? BucketKind::linearizable
+                                                            : BucketKind::eventual,
          .resolver = bucket.at("resolver") == "lww" ? Resolver::lww : Resolver::siblings});
   }
   return out;
@@ -251,6 +253,7 @@ int run_backup(const Options& options, const BackupOptions& own) {
     const auto copied = backup::copy_cluster({.client = *cluster,
                                               .buckets = buckets_to_copy(*description),
                                               .known = known,
+                                              .known_patches = base->patches,
                                               .scratch = scratch,
                                               .pace = *pace,
                                               .progress = progress_of("backing up")},

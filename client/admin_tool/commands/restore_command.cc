@@ -13,6 +13,7 @@
 #include "client/admin_tool/commands/changes.h"
 #include "client/admin_tool/views/table.h"
 #include "client/backup/restore.h"
+#include "ring/file_store.h"
 #include "ring/transition/resize.h"
 
 namespace coterie::admin_tool {
@@ -172,7 +173,8 @@ class RestoreSteps {
       if (std::ranges::count(names_, name) != 0) continue;
       return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
     }
-    return exit_well;
+    const auto whole = check_files_stay_together(names_);
+    return whole ? exit_well : usage_error(options_, whole.error().message);
   }
 
   /// Checks whether the backup's user accounts can be restored to this cluster, before the slow
@@ -204,7 +206,9 @@ class RestoreSteps {
     for (const auto& bucket : ring.at("buckets")) {
       const auto name = bucket.at("name").get<std::string>();
       const bool is_replaced = std::ranges::count(names_, name) != 0;
-      if (is_replaced && bucket.value("kind", "") == "linearizable") names += " " + name;
+      const bool may_have_locks =
+          bucket.value("kind", "") == "linearizable" && name != file_index_name;
+      if (is_replaced && may_have_locks) names += " " + name;
     }
     if (names.empty()) return exit_well;
     return complain(

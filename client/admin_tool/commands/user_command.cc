@@ -23,6 +23,7 @@ struct UserOptions {
   std::string action;
   std::string name;
   std::string role;
+  std::string key;
   std::string bucket;
   std::string prefix;
   std::string new_password_file;
@@ -113,6 +114,16 @@ void warn_of_missing_bucket(const Options& options, const Address& door, const s
   if (!asked || asked->status != 200) return;
   const Json ring = Json::parse(asked->body);
   std::string all;
+  const auto status = fetch(options.access, door, "/v1/status");
+  const Json files =
+      status && status->status == 200 ? Json::parse(status->body).value("files", Json()) : Json();
+  if (!files.is_null()) {
+    if (files.at("bucket_count") > files.at("buckets").size()) return;
+    for (const Json& bucket : files.at("buckets")) {
+      if (bucket.at("name") == name) return;
+      all += (all.empty() ? "" : ", ") + bucket.at("name").get<std::string>() + " (S3)";
+    }
+  }
   for (const Json& bucket : ring.at("buckets")) {
     if (bucket.at("name") == name) return;
     all += (all.empty() ? "" : ", ") + bucket.at("name").get<std::string>();
@@ -120,6 +131,43 @@ void warn_of_missing_bucket(const Options& options, const Address& door, const s
   complain(options, exit_well,
            "warning: there is no bucket \"" + name +
                "\", so the role has no effect until somebody creates it. The buckets are: " + all);
+}
+
+int list_access_keys(const Options& options, const std::string& wanted) {
+  const auto asked = ask(options, "/v1/users");
+  if (!asked) return asked.error();
+  const Json all = Json::parse(asked->body);
+  Json out = {{"format", 1}, {"keys", Json::array()}};
+  bool is_known = wanted.empty();
+  for (const Json& user : all.at("users")) {
+    if (!wanted.empty() && user.at("name") != wanted) continue;
+    is_known = true;
+    for (const Json& id : user.value("access_keys", Json::array())) {
+      out["keys"].push_back({{"user", user.at("name")}, {"access_key_id", id}});
+    }
+  }
+  if (!is_known) return usage_error(options, "there is no user \"" + wanted + '"');
+  return show(options, out.dump(2) + "\n", access_keys_view);
+}
+
+/// In `user key create NAME`, each argument stands one place later than in other actions.
+int run_user_key(const Options& options, UserOptions own) {
+  const std::string action = std::exchange(own.name, own.role);
+  own.role.clear();
+  own.action = action + "_key";
+  Json order = user_order(own);
+  if (!own.key.empty()) order["id"] = own.key;
+  if (action == "list" && order.size() == (own.name.empty() ? 1 : 2))
+    return list_access_keys(options, own.name);
+  if (own.name.empty() || action != (own.key.empty() ? "create" : "delete")) {
+    return usage_error(
+        options,
+        "write `user key create NAME`, `user key list [NAME]` or `user key delete NAME KEY`");
+  }
+  const auto door = Address::parse(options.node);
+  if (!door) return usage_error(options, "--node: " + door.error().message);
+  const auto answer = tell_one(options, *door, "/v1/users", order.dump());
+  return answer ? show(options, *answer, access_keys_view) : answer.error();
 }
 
 int run_user(const Options& typed, const UserOptions& own) {
@@ -136,6 +184,12 @@ int run_user(const Options& typed, const UserOptions& own) {
                        "Only the node's system user and root can read it.");
     }
     options.access.account = {.user = local_user, .password = *password};
+  }
+  if (own.action == "key") return run_user_key(options, own);
+  if (!own.key.empty()) return usage_error(options, "this argument is not expected: " + own.key);
+  const auto roles = {"", "read", "write", "admin", "monitor"};
+  if (std::ranges::count(roles, own.role) == 0) {
+    return usage_error(options, "ROLE must be read, write, admin or monitor, not " + own.role);
   }
   Json order = user_order(own);
   if (own.action == "list") {
@@ -169,13 +223,14 @@ int run_user(const Options& typed, const UserOptions& own) {
 void declare_user(OptionList& list, UserOptions& own) {
   list.add("ACTION", own.action, "what to do",
            {.is_required = true,
-            .choices = {"create", "grant", "revoke", "list", "password", "delete"}});
-  list.add("NAME", own.name, "the user");
-  list.add("ROLE", own.role, "for create, grant and revoke",
-           {.choices = {"read", "write", "admin", "monitor"}});
+            .choices = {"create", "grant", "revoke", "list", "password", "delete", "key"}});
+  list.add("NAME", own.name, "the user; after key: create, list or delete");
+  list.add("ROLE", own.role, "read, write, admin or monitor; after key: the user");
+  list.add("KEY", own.key, "for key delete: the id of the access key");
   // Refuse empty values. Otherwise `--prefix "$UNSET"` in a script would give rights to all keys.
   const OptionRule filled{.may_be_empty = false};
-  list.add("--bucket", own.bucket, "the role is for this bucket", filled);
+  list.add("--bucket", own.bucket, "the role is for this bucket, and for an S3 bucket of this name",
+           filled);
   list.add_flag("--all-buckets", own.all_buckets, "the role is for all buckets, also future ones");
   list.add_flag("--channels", own.channels, "the role is for the channels of the Redis protocol");
   list.add("--prefix", own.prefix, "the role is only for keys or channels that begin with this",
@@ -194,7 +249,7 @@ void declare_user(OptionList& list, UserOptions& own) {
 Command user_command() {
   return command_with<UserOptions>(
       {.name = "user",
-       .summary = "Manage users, their passwords and their roles",
+       .summary = "Manage users, their passwords, roles and access keys",
        .details =
            "The role write includes read. The role admin allows everything. The role monitor shows "
            "the state of the cluster, but no keys or values. To make the first administrator, or "
@@ -204,6 +259,7 @@ Command user_command() {
   cluster-admin user create root admin --data-directory /var/lib/coterie
   cluster-admin user create shop write --bucket carts
   cluster-admin user grant shop read --bucket prices --prefix eu:
+  cluster-admin user key create shop          make an access key for S3 clients
   cluster-admin user list                     show all users and their roles)"},
       declare_user, run_user);
 }

@@ -67,6 +67,7 @@ void print_local_json(const std::filesystem::path& directory, std::span<const Lo
     addresses["gossip"] = node.config->gossip.text();
     addresses["admin"] = node.config->admin.text();
     addresses["redis"] = node.config->redis ? Document(node.config->redis->text()) : Document();
+    addresses["s3"] = node.config->s3 ? Document(node.config->s3->text()) : Document();
   }
   std::printf("%s\n", out.dump(-1, ' ', false, Document::error_handler_t::replace).c_str());
 }
@@ -85,7 +86,8 @@ bool is_found_by_tools(LocalCluster& cluster) {
 }
 
 void print_local_table(LocalCluster& cluster) {
-  Table table({{"node", true}, {"state"}, {"process", true}, {"client"}, {"redis"}, {"admin"}});
+  Table table(
+      {{"node", true}, {"state"}, {"process", true}, {"client"}, {"redis"}, {"s3"}, {"admin"}});
   std::string console;
   for (const auto& node : cluster.nodes()) {
     const auto& config = node.config;
@@ -94,6 +96,7 @@ void print_local_table(LocalCluster& cluster) {
                {node.process ? std::to_string(node.process->id()) : ""},
                {config ? config->client.text() : "?"},
                {config && config->redis ? config->redis->text() : ""},
+               {config && config->s3 ? config->s3->text() : ""},
                {config ? config->admin.text() : "?"}});
     if (console.empty() && node.process && config) {
       console = (config->has_tls ? "https://" : "http://") + config->admin.text() + "/";
@@ -227,7 +230,7 @@ Command local_command() {
                   "them, and keep their data until you delete it. docs/guides/local.md describes "
                   "the JSON.",
        .examples = R"(
-  cluster-admin local start --nodes 5         clients at port 7400, Redis clients at 6379
+  cluster-admin local start --nodes 5         clients at port 7400, Redis at 6379, S3 at 9000
   cluster-admin local kill 3                  node 3 crashes
   cluster-admin local restart 3
   cluster-admin local stop

@@ -25,6 +25,7 @@ namespace {
 
 constexpr std::size_t usual_client_port = 7400;
 constexpr std::size_t usual_redis_port = 6379;
+constexpr std::size_t usual_s3_port = 9000;
 constexpr std::size_t ports_between_nodes = 10;
 // Free ports are chosen from this range, which is below Linux's ephemeral ports. Otherwise an
 // outgoing connection could take a node's port while the node is down.
@@ -47,6 +48,7 @@ Address on_loopback(std::size_t port) {
 std::vector<Address> listening_addresses(const LocalConfig& config) {
   std::vector out{config.client, config.peer, config.gossip, config.admin};
   if (config.redis) out.push_back(*config.redis);
+  if (config.s3) out.push_back(*config.s3);
   return out;
 }
 
@@ -78,8 +80,8 @@ Result<Address> draw_free_address(std::set<Address>& chosen) {
 
 Result<LocalConfig> with_free_ports(std::set<Address>& chosen) {
   LocalConfig config;
-  for (auto* address :
-       {&config.client, &config.peer, &config.gossip, &config.admin, &config.redis.emplace()}) {
+  for (auto* address : {&config.client, &config.peer, &config.gossip, &config.admin,
+                        &config.redis.emplace(), &config.s3.emplace()}) {
     const auto drawn = draw_free_address(chosen);
     if (!drawn) return std::unexpected(drawn.error());
     *address = *drawn;
@@ -95,14 +97,17 @@ Result<LocalConfig> with_usual_ports(std::size_t index, std::set<Address>& chose
     return fail(ErrorCode::refused, checked.error().message + ", or add --free-ports");
   }
   config.redis = on_loopback(usual_redis_port + index);
-  // A Redis server on this machine may already use the default port. If so, pick a free port
-  // instead of failing.
-  if (is_port_taken(*config.redis)) {
+  config.s3 = on_loopback(usual_s3_port + index);
+  // Another server on this machine may already use such a port. If so, pick a free port instead of
+  // failing.
+  for (const auto& [protocol, address] :
+       {std::pair{"Redis", &*config.redis}, {"S3", &*config.s3}}) {
+    if (!is_port_taken(*address)) continue;
     const auto drawn = draw_free_address(chosen);
     if (!drawn) return std::unexpected(drawn.error());
-    std::fprintf(stderr, "another program uses %s, so node %zu serves Redis clients at %s\n",
-                 config.redis->text().c_str(), index + 1, drawn->text().c_str());
-    config.redis = *drawn;
+    std::fprintf(stderr, "another program uses %s, so node %zu serves %s clients at %s\n",
+                 address->text().c_str(), index + 1, protocol, drawn->text().c_str());
+    *address = *drawn;
   }
   return config;
 }
@@ -159,6 +164,7 @@ Result<void> write_local_config(const std::filesystem::path& directory, const Lo
   toml::array databases{"redis"};
   for (int i = 1; i < local_databases; ++i) databases.push_back("redis-" + std::to_string(i));
   if (config.redis && is_initial) file << "databases = " << databases << "\n";
+  if (config.s3) file << "\n[s3]\nlisten = " << toml::value(config.s3->text()) << "\n";
   file << "\n[cluster]\nname = " << toml::value(config.cluster) << "\n";
   if (is_initial) {
     toml::array members;
@@ -218,6 +224,7 @@ Result<LocalConfig> read_local_config(const std::filesystem::path& directory) {
   if (const auto redis = Address::parse(file["redis"]["listen"].value_or(""))) {
     config.redis = *redis;
   }
+  if (const auto s3 = Address::parse(file["s3"]["listen"].value_or(""))) config.s3 = *s3;
   if (const auto* members = file["cluster"]["initial_members"].as_array()) {
     for (const auto& member : *members) config.initial_members.emplace_back(member.value_or(""));
   }

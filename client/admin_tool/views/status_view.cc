@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/admin_tool/views/fields.h"
+#include "client/admin_tool/views/file_views.h"
 #include "client/admin_tool/views/table.h"
 #include "client/admin_tool/views/views.h"
 
@@ -351,7 +352,8 @@ Result<Rendered> status_view(const std::string& document, bool use_color) {
     Rendered out{.is_well = status.at("verdict").at("level") == "ok"};
     out.text = headline(status, use_color) + "\n" + cluster_lines(status) +
                background_lines(status) + contention_line(status) + tls_lines(status) +
-               encryption_line(status) + "\n" + node_table(status, use_color);
+               encryption_line(status) + "\n" + node_table(status, use_color) +
+               file_lines(document, use_color);
     const std::string silent = silent_doors(status);
     if (!silent.empty()) out.text += "\n" + silent;
     return out;

@@ -18,8 +18,9 @@ std::string scope_of_grant(const Json& grant) {
 
 std::string means_of_user(const Json& user) {
   if (!user.at("enabled").get<bool>()) return "(disabled)";
-  if (user.at("passwords") == 0) return "certificate";
-  return user.at("passwords") == 1 ? "password" : "two passwords";
+  const std::string keys = user.value("access_keys", Json::array()).empty() ? "" : ", access key";
+  if (user.at("passwords") == 0) return "certificate" + keys;
+  return (user.at("passwords") == 1 ? "password" : "two passwords") + keys;
 }
 
 std::string table_of_users(const Json& users, bool use_color) {
@@ -61,6 +62,23 @@ Result<Rendered> users_view(const std::string& document, bool use_color) {
         "accounts.mode = \"required\" on every node.\n";
   }
   return Rendered{.text = text + silent_text(document, use_color)};
+}
+
+Result<Rendered> access_keys_view(const std::string& document, bool use_color) {
+  const Json all = Json::parse(document);
+  if (all.contains("secret_access_key")) {
+    return Rendered{.text = "# The secret is shown only now.\nexport AWS_ACCESS_KEY_ID=" +
+                            all.at("access_key_id").get<std::string>() +
+                            "\nexport AWS_SECRET_ACCESS_KEY=" +
+                            all.at("secret_access_key").get<std::string>() + "\n"};
+  }
+  if (!all.contains("keys")) return Rendered{.text = "the access key is deleted\n"};
+  if (all.at("keys").empty()) return Rendered{.text = "there are no access keys\n"};
+  Table table({{"user"}, {"access key"}});
+  for (const Json& key : all.at("keys")) {
+    table.add({{key.at("user").get<std::string>()}, {key.at("access_key_id").get<std::string>()}});
+  }
+  return Rendered{.text = table.text(use_color)};
 }
 
 Result<Rendered> changed_user_view(const std::string& document, bool use_color) {

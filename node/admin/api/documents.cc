@@ -102,6 +102,21 @@ Json scrub_report(const NodeStatus& status) {
 }
 
 /// Lists this node's TLS certificates and when they expire.
+Json s3_port_of(const NodeStatus& status) {
+  if (!status.config.s3.listen) return nullptr;
+  std::uint64_t requests = 0;
+  std::uint64_t failed = 0;
+  for (const auto& [operation, answers] : status.files.answers) {
+    requests += answers.good + answers.refused + answers.failed;
+    failed += answers.failed;
+  }
+  return {{"address", status.config.s3.listen->text()},
+          {"requests", requests},
+          {"failed", failed},
+          {"received_bytes", status.files.received_bytes},
+          {"sent_bytes", status.files.sent_bytes}};
+}
+
 Json certificates_of(const TlsStatus& tls) {
   Json out = Json::array();
   for (const auto& [what, expires] : tls.certificates) {
@@ -171,7 +186,39 @@ Json report_of(const NodeStatus& status, WallTime now) {
           {"certificates", certificates_of(status.tls)},
           {"tls_mode", tls_mode_of(status.config.tls)},
           {"tls_refusals", refusals_between_nodes(status.tls)},
+          {"s3", s3_port_of(status)},
           {"shards", std::move(shards)}};
+}
+
+Json files_of(const FileStatus& files) {
+  if (files.buckets == nullptr) return nullptr;
+  const auto sizes_of = [](const FileStatus::Bucket& bucket) {
+    return Json{{"objects", bucket.objects},
+                {"bytes", bucket.bytes},
+                {"unfinished_bytes", bucket.unfinished_bytes},
+                {"garbage_bytes", bucket.garbage_bytes}};
+  };
+  FileStatus::Bucket total;
+  std::vector<const FileStatus::Bucket*> living;
+  for (const FileStatus::Bucket& bucket : *files.buckets) {
+    total.objects += bucket.objects;
+    total.bytes += bucket.bytes;
+    total.unfinished_bytes += bucket.unfinished_bytes;
+    total.garbage_bytes += bucket.garbage_bytes;
+    if (!bucket.is_deleted) living.push_back(&bucket);
+  }
+  Json out = sizes_of(total);
+  out["bucket_count"] = living.size();
+  std::ranges::stable_sort(living, std::greater(), &FileStatus::Bucket::bytes);
+  living.resize(std::min(living.size(), limits::s3_buckets_shown));
+  out["buckets"] = Json::array();
+  for (const FileStatus::Bucket* bucket : living) {
+    out["buckets"].push_back({{"name", bucket->name}, {"public", bucket->is_public}});
+    out["buckets"].back().update(sizes_of(*bucket));
+  }
+  out["held_by_backup"] = files.is_held;
+  out["trouble"] = files.trouble.empty() ? Json() : Json(files.trouble);
+  return out;
 }
 
 /// The number of partitions that each node owns.
@@ -338,6 +385,7 @@ std::string status_document(const NodeStatus& status, const Verdict& verdict, Wa
     out["partitions"] = Json();
     out["may_fail"] = Json();
   }
+  out["files"] = files_of(status.files);
   out["nodes"] = nodes_of(status);
   for (auto& node : out["nodes"]) {
     node["report"] = node["self"].get<bool>() ? report_of(status, now) : Json();

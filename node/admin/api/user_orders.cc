@@ -1,6 +1,7 @@
 #include "node/admin/api/user_orders.h"
 
 #include <algorithm>
+#include <cctype>
 #include <functional>
 #include <utility>
 
@@ -85,6 +86,21 @@ Result<void> create(const Order& order, UserTable& table) {
   return {};
 }
 
+Result<void> create_key(const Order& /*order*/, User& user) {
+  // Some programs insist on the lengths that Amazon's keys have.
+  std::string id = "CK" + accounts::random_secret().substr(0, 18);
+  for (char& c : id) c = static_cast<char>(std::toupper(c));
+  user.access_keys.push_back({.id = id, .secret = accounts::random_secret().substr(0, 40)});
+  return {};
+}
+
+Result<void> delete_key(const Order& order, User& user) {
+  const auto is_named = [id = field(order, "id")](const auto& key) { return key.id == id; };
+  if (std::erase_if(user.access_keys, is_named) > 0) return {};
+  return fail(ErrorCode::not_found,
+              user.name + " has no such key; see `cluster-admin user key list`");
+}
+
 Result<void> no_such_user(const Order& order) {
   return fail(ErrorCode::not_found, "there is no user \"" + field(order, "name") + '"');
 }
@@ -121,6 +137,8 @@ constexpr Action actions[] = {
     {"revoke", on_one<revoke>, " name role bucket all_buckets channels prefix force "},
     {"password", on_one<set_password>, " name password no_password keep_old force "},
     {"delete", delete_one, " name force "},
+    {"create_key", on_one<create_key>, " name "},
+    {"delete_key", on_one<delete_key>, " name id "},
     {"import", import_part, " accounts "},
 };
 
@@ -132,7 +150,8 @@ Result<accounts::Edit> user_edit(const Order& order) {
   const auto* action = std::ranges::find(on_users::actions, asked, &on_users::Action::name);
   if (action == std::end(on_users::actions)) {
     return fail(ErrorCode::invalid_argument,
-                "\"action\" should be create, grant, revoke, password, delete, export or import");
+                "\"action\" should be create, grant, revoke, password, delete, create_key, "
+                "delete_key, export or import");
   }
   // Reject unknown fields. Ignoring a misspelled "prefix", for example, would grant access to the
   // whole bucket.

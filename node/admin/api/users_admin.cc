@@ -30,10 +30,13 @@ Json user_json(const accounts::User& user) {
                       {"channels", grant.scope == accounts::Scope::channels},
                       {"prefix", grant.prefix}});
   }
+  Json keys = Json::array();
+  for (const accounts::AccessKey& key : user.access_keys) keys.push_back(key.id);
   return {{"name", user.name},
           {"enabled", user.is_enabled},
           {"passwords", user.password_hashes.size()},
-          {"grants", std::move(grants)}};
+          {"grants", std::move(grants)},
+          {"access_keys", std::move(keys)}};
 }
 
 /// Exports all users. Each user is encoded as a separate part, so that no part is too large for one
@@ -92,13 +95,17 @@ Result<std::string> act_on_users(accounts::Accounts& accounts, const HttpRequest
   auto edit = user_edit(*order);
   if (!edit) return std::unexpected(edit.error());
   const auto document = std::make_shared<Json>(Json{{"format", 1}, {"action", action}});
-  edit->apply = [apply = edit->apply, document,
+  edit->apply = [apply = edit->apply, document, action,
                  called = field(*order, "name")](accounts::UserTable& table) {
     const std::size_t before = table.users.size();
     auto done = apply(table);
     const accounts::User* user = table.find(called);
     (*document)["added"] = std::max(table.users.size(), before) - before;
     (*document)["user"] = user == nullptr ? Json() : user_json(*user);
+    if (done && user != nullptr && action == "create_key") {
+      (*document)["access_key_id"] = user->access_keys.back().id;
+      (*document)["secret_access_key"] = user->access_keys.back().secret;
+    }
     return done;
   };
   if (auto done = change_users(accounts, *std::move(edit)); !done)

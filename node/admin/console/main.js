@@ -5,6 +5,7 @@ import {showCharts} from "./charts.js";
 import {logIn} from "./dialogs.js";
 import {byId, el, fill, labelOf, sentence} from "./dom.js";
 import {showBuckets} from "./explain.js";
+import {showFiles} from "./files.js";
 import {timeOfDay} from "./format.js";
 import {History} from "./history.js";
 import {showNodes} from "./nodes.js";
@@ -13,7 +14,8 @@ import {showRing} from "./ring.js";
 import {showVerdict} from "./verdict.js";
 import {showChanges, showWork} from "./work.js";
 
-const PANELS = [showHeader, showVerdict, showRing, showChanges, showNodes, showCharts, showWork,
+const PANELS = [showHeader, showVerdict, showRing, showChanges, showNodes, showCharts, showFiles,
+  showWork,
   showHotKeys, showHotPartitions, showSlowRequests, showBuckets];
 const PAUSE_LEAST_MS = 2000;
 // Each update asks all nodes, so the page asks less often in a large cluster.

@@ -8,7 +8,7 @@
 
 #include "base/address.h"
 #include "base/error.h"
-#include "node/admin/http/host_rules.h"
+#include "node/config/host_rules.h"
 
 namespace coterie {
 class Tls;

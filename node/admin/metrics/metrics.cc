@@ -5,6 +5,7 @@
 #include "node/admin/health/facts.h"
 #include "node/admin/health/tls_facts.h"
 #include "node/admin/metrics/activity_metrics.h"
+#include "node/admin/metrics/file_metrics.h"
 #include "node/admin/metrics/metrics_page.h"
 #include "node/admin/metrics/shard_metrics.h"
 
@@ -179,6 +180,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict) {
   write_gossip(page, status);
   write_clock(page, status);
   write_tls(page, status.tls);
+  write_files(page, status.files);
   return page.take();
 }
 

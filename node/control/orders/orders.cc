@@ -12,6 +12,7 @@
 #include "node/control/orders/redis_support.h"
 #include "ring/bucket_entries.h"
 #include "ring/bucket_kinds.h"
+#include "ring/file_store.h"
 #include "ring/transition/entries.h"
 
 namespace coterie {
@@ -62,8 +63,9 @@ Result<void> change_entry(EpochContents& next, const topology::FenceBuckets& /*o
   return transition::open_fence(next);
 }
 
-Result<void> change_entry(EpochContents& next, const topology::FinishRestore& order) {
-  return finish_restore(next, order.prefix, order.names);
+Result<void> check_files_support(const EpochContents& epoch, const Membership& members) {
+  return check_support(epoch, members, wire::files_feature,
+                       "the cluster can hold files only when all members know the S3 protocol");
 }
 
 Result<void> check_compression_support(const EpochContents& epoch, const Membership& members,
@@ -182,7 +184,29 @@ void Orders::carry_out(const topology::ForceLineage& order, Answered done) {
   });
 }
 
+void Orders::carry_out(const topology::CreateFileStore& /*order*/, Answered done) {
+  const auto create = [this](EpochContents& next) {
+    if (auto fine = check_files_support(next, members_); !fine) return fine;
+    return create_file_store(next);
+  };
+  propose_entry(create, std::move(done));
+}
+
+void Orders::carry_out(const topology::FinishRestore& order, Answered done) {
+  const auto finish = [this, order](EpochContents& next) {
+    if (std::ranges::count(order.names, file_index_name) != 0) {
+      if (auto fine = check_files_support(next, members_); !fine) return fine;
+      next.has_transactions = true;
+    }
+    return finish_restore(next, order.prefix, order.names);
+  };
+  propose_entry(finish, std::move(done));
+}
+
 void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
+  if (order.bucket.name == file_index_name || order.bucket.name == file_blocks_name) {
+    return done(fail(ErrorCode::refused, "this name is reserved for the files of the S3 port"));
+  }
   const auto propose = [this, order](const FactsByAddress& facts, Answered then) {
     const auto create = [this, order, facts](EpochContents& next) -> Result<void> {
       if (order.bucket.is_staging()) {

@@ -73,6 +73,8 @@ class Orders {
   void carry_out(const topology::Commit& order, Answered done);
   void carry_out(const topology::ForceLineage& order, Answered done);
   void carry_out(const topology::CreateBucket& order, Answered done);
+  void carry_out(const topology::CreateFileStore& order, Answered done);
+  void carry_out(const topology::FinishRestore& order, Answered done);
   void carry_out(const topology::SetBucket& order, Answered done);
   void carry_out(const topology::AdoptRedis& order, Answered done);
   void carry_out(const topology::DeleteBucket& order, Answered done);

@@ -80,6 +80,9 @@ struct CreateBucket {
   Bucket bucket;
 };
 
+/// Creates the two buckets of the file store (ring/file_store.h).
+struct CreateFileStore {};
+
 /// Changes settings of a bucket. See set_bucket in ring/bucket_entries.h.
 struct SetBucket {
   std::string name;
@@ -118,9 +121,9 @@ struct ForceLineage {
   bool is_confirmed = false;
 };
 
-using Order =
-    std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket, SetBucket,
-                 AdoptRedis, DeleteBucket, FinishRestore, FenceBuckets, ForceLineage>;
+using Order = std::variant<Look, Stage, Unstage, Clear, Commit, Abort, Pause, CreateBucket,
+                           SetBucket, AdoptRedis, DeleteBucket, FinishRestore, FenceBuckets,
+                           ForceLineage, CreateFileStore>;
 
 /// The state of the ring after an order was carried out.
 struct Answer {

@@ -1,10 +1,10 @@
-#include "node/admin/http/host_rules.h"
+#include "node/config/host_rules.h"
 
 #include <doctest/doctest.h>
 
 using namespace coterie;
-using coterie::admin::host_rules;
-using coterie::admin::HostRules;
+using coterie::host_rules;
+using coterie::HostRules;
 
 TEST_CASE("who asks for an IP address, localhost or a known name is answered") {
   const HostRules rules({"node1.example.org", "*.Pods.example.org", "::1", "0.0.0.0"});

@@ -32,7 +32,7 @@ TEST_CASE("a shortened partition key keeps the slot of its key, in every slot") 
 }
 
 TEST_CASE("a slow change keeps room in its register, and does not hold up other keys") {
-  service::ChangeNumbers numbers;
+  service::ChangeNumbers numbers(1);
   const std::uint64_t slow = *numbers.take("a");
   std::uint64_t last = slow;
   for (std::size_t kept = 1; const auto next = numbers.take("a"); ++kept) {

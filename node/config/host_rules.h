@@ -7,7 +7,11 @@
 #include "base/error.h"
 #include "node/config/config.h"
 
-namespace coterie::admin {
+namespace coterie {
+
+/// Extracts the host from "host", "host:port" or "[::1]:port". Converts it to lower case and
+/// removes a trailing dot.
+[[nodiscard]] std::string host_of(std::string_view text);
 
 /// Checks the `Host` and `Origin` headers of requests to the admin door. A web page cannot forge
 /// these headers. So other sites cannot use the admin door through an operator's browser, even if
@@ -33,4 +37,4 @@ class HostRules {
 /// of the configuration, those in admin.allowed_hosts, and the name of this machine (`machine`).
 [[nodiscard]] HostRules host_rules(const Config& config, const std::string& machine);
 
-}  // namespace coterie::admin
+}  // namespace coterie

@@ -1,4 +1,4 @@
-#include "node/admin/http/host_rules.h"
+#include "node/config/host_rules.h"
 
 #include <arpa/inet.h>
 
@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-namespace coterie::admin {
+namespace coterie {
 namespace {
 
 std::string lower(std::string_view text) {
@@ -15,15 +15,6 @@ std::string lower(std::string_view text) {
     return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   });
   return out;
-}
-
-/// Extracts the host from "host", "host:port" or "[::1]:port". Converts it to lower case and
-/// removes a trailing dot.
-std::string host_of(std::string_view text) {
-  if (text.starts_with('[')) return lower(text.substr(1, text.find(']') - 1));
-  text = text.substr(0, text.find(':'));
-  if (text.ends_with('.')) text.remove_suffix(1);
-  return lower(text);
 }
 
 bool is_ip_address(const std::string& host) {
@@ -39,6 +30,13 @@ std::string shown(std::string_view header) {
 }
 
 }  // namespace
+
+std::string host_of(std::string_view text) {
+  if (text.starts_with('[')) return lower(text.substr(1, text.find(']') - 1));
+  text = text.substr(0, text.find(':'));
+  if (text.ends_with('.')) text.remove_suffix(1);
+  return lower(text);
+}
 
 HostRules::HostRules(std::vector<std::string> names) : names_(std::move(names)) {
   // Drop IP addresses from the list, because they are always allowed. Besides, host_of() would
@@ -93,4 +91,4 @@ HostRules host_rules(const Config& config, const std::string& machine) {
   return HostRules(std::move(names));
 }
 
-}  // namespace coterie::admin
+}  // namespace coterie

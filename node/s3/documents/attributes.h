@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstddef>
+
+#include "node/s3/formats/http.h"
+#include "node/s3/formats/xml.h"
+#include "node/s3/index/records.h"
+
+/// Metadata, tags and ACLs, as clients write them.
+namespace coterie::s3 {
+
+/// The headers besides the metadata that an object keeps.
+inline constexpr std::string_view kept_headers[] = {"cache-control",    "content-disposition",
+                                                    "content-encoding", "content-language",
+                                                    "content-type",     "expires"};
+
+[[nodiscard]] Outcome<Attributes> attributes_of(const Request& request);
+/// Reads the document Tagging.
+[[nodiscard]] Outcome<Pairs> tags_of(const Element& tagging, std::size_t most);
+/// Reads the header x-amz-acl, or else the document AccessControlPolicy, if there is one. Only two
+/// ACLs exist: private, and public-read.
+[[nodiscard]] Outcome<Visibility> visibility_of(const Request& request, const Element& policy = {});
+
+/// Buckets and objects have no owners. Answers name this one, because clients expect the element.
+void add_owner(XmlWriter& xml, std::string_view element = "Owner");
+[[nodiscard]] XmlWriter acl_document(bool is_public);
+
+}  // namespace coterie::s3

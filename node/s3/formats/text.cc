@@ -1,0 +1,210 @@
+#include "node/s3/formats/text.h"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+
+namespace coterie::s3 {
+namespace {
+
+constexpr std::string_view month_names = "JanFebMarAprMayJunJulAugSepOctNovDec";
+constexpr std::string_view day_names = "SunMonTueWedThuFriSat";
+
+// In the shape of a date, each of these letters stands for a digit of one field. `N` stands for a
+// letter of the month's name, and `W` for one of the weekday's.
+constexpr std::string_view date_letters = "ymdhis";
+constexpr std::string_view http_shape = "WWW, dd NNN yyyy hh:ii:ss GMT";
+constexpr std::string_view iso_shape = "yyyy-mm-ddThh:ii:ss.000Z";
+
+std::string format_date(std::uint64_t time_ms, std::string_view shape) {
+  const std::uint64_t seconds = time_ms / 1000;
+  const std::chrono::sys_days day{std::chrono::days(seconds / 86400)};
+  const std::chrono::year_month_day date(day);
+  const unsigned month = static_cast<unsigned>(date.month());
+  std::uint64_t values[] = {static_cast<std::uint64_t>(static_cast<int>(date.year())),
+                            month,
+                            static_cast<unsigned>(date.day()),
+                            seconds / 3600 % 24,
+                            seconds / 60 % 60,
+                            seconds % 60};
+  std::string out(shape);
+  for (std::size_t i = out.size(); i-- > 0;) {
+    const std::size_t field = date_letters.find(out[i]);
+    if (field == std::string_view::npos) continue;
+    out[i] = static_cast<char>('0' + values[field] % 10);
+    values[field] /= 10;
+  }
+  if (shape != http_shape) return out;
+  out.replace(shape.find('N'), 3, month_names.substr(std::size_t{month - 1} * 3, 3));
+  return out.replace(0, 3,
+                     day_names.substr(std::size_t{std::chrono::weekday(day).c_encoding()} * 3, 3));
+}
+
+/// Reads a date that begins with this shape. Returns its time, and removes it from `text`.
+std::optional<std::uint64_t> take_date(std::string_view& text, std::string_view shape) {
+  if (text.size() < shape.size()) return std::nullopt;
+  unsigned values[date_letters.size()] = {};
+  for (std::size_t i = 0; i < shape.size(); ++i) {
+    const std::size_t field = date_letters.find(shape[i]);
+    if (field != std::string_view::npos && text[i] >= '0' && text[i] <= '9') {
+      values[field] = values[field] * 10 + static_cast<unsigned>(text[i] - '0');
+    } else if (shape[i] != 'W' && shape[i] != 'N' &&
+               (field != std::string_view::npos || shape[i] != text[i])) {
+      return std::nullopt;
+    }
+  }
+  if (shape.contains('N')) {
+    const std::size_t at = month_names.find(text.substr(shape.find('N'), 3));
+    if (at == std::string_view::npos || at % 3 != 0) return std::nullopt;
+    values[1] = static_cast<unsigned>(at / 3 + 1);
+  }
+  const auto [year, month, day, hour, minute, second] = values;
+  const auto date =
+      std::chrono::year(static_cast<int>(year)) / std::chrono::month(month) / std::chrono::day(day);
+  if (!date.ok() || year < 1970 || hour > 23 || minute > 59 || second > 60) return std::nullopt;
+  text.remove_prefix(shape.size());
+  const auto days = std::chrono::sys_days(date).time_since_epoch().count();
+  return (((static_cast<std::uint64_t>(days) * 24 + hour) * 60 + minute) * 60 + second) * 1000;
+}
+
+}  // namespace
+
+const std::string* find_value(const Pairs& pairs, std::string_view name) {
+  for (const auto& [each, value] : pairs) {
+    if (each == name) return &value;
+  }
+  return nullptr;
+}
+
+std::string_view value_in(const Pairs& pairs, std::string_view name) {
+  const std::string* value = find_value(pairs, name);
+  return value == nullptr ? std::string_view() : *value;
+}
+
+std::string lower_case(std::string_view text) {
+  std::string out(text);
+  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return out;
+}
+
+std::string_view trimmed(std::string_view text) {
+  while (text.starts_with(' ') || text.starts_with('\t')) text.remove_prefix(1);
+  while (text.ends_with(' ') || text.ends_with('\t')) text.remove_suffix(1);
+  return text;
+}
+
+std::pair<std::string_view, std::string_view> cut_at(std::string_view text, char separator) {
+  const std::size_t at = text.find(separator);
+  if (at == std::string_view::npos) return {text, {}};
+  return {text.substr(0, at), text.substr(at + 1)};
+}
+
+std::vector<std::string_view> pieces_of(std::string_view text, char separator) {
+  std::vector<std::string_view> out;
+  while (!text.empty()) {
+    const auto [piece, rest] = cut_at(text, separator);
+    if (!trimmed(piece).empty()) out.push_back(trimmed(piece));
+    text = rest;
+  }
+  return out;
+}
+
+std::string_view unquoted(std::string_view text) {
+  const bool is_quoted = text.size() >= 2 && text.front() == '"' && text.back() == '"';
+  return is_quoted ? text.substr(1, text.size() - 2) : text;
+}
+
+std::optional<std::uint64_t> whole_number(std::string_view text, int base) {
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return number;
+}
+
+std::string hex_of(BytesView bytes) {
+  std::string out;
+  out.reserve(2 * bytes.size());
+  for (const char c : bytes) {
+    out += "0123456789abcdef"[static_cast<unsigned char>(c) >> 4];
+    out += "0123456789abcdef"[c & 15];
+  }
+  return out;
+}
+
+std::optional<Bytes> bytes_of_hex(std::string_view text) {
+  if (text.size() % 2 != 0) return std::nullopt;
+  Bytes out;
+  for (; !text.empty(); text.remove_prefix(2)) {
+    const auto byte = whole_number(text.substr(0, 2), 16);
+    if (!byte) return std::nullopt;
+    out += static_cast<char>(*byte);
+  }
+  return out;
+}
+
+std::string percent_encoded(std::string_view text, Slashes slashes) {
+  std::string out;
+  for (const char c : text) {
+    if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
+        c == '.' || c == '_' || c == '~' || (c == '/' && slashes == Slashes::kept)) {
+      out += c;
+      continue;
+    }
+    out += '%';
+    out += "0123456789ABCDEF"[static_cast<unsigned char>(c) >> 4];
+    out += "0123456789ABCDEF"[c & 15];
+  }
+  return out;
+}
+
+std::optional<std::string> percent_decoded(std::string_view text) {
+  std::string out;
+  while (text.contains('%')) {
+    const auto [plain, rest] = cut_at(text, '%');
+    const auto byte = bytes_of_hex(rest.substr(0, 2));
+    if (!byte || byte->empty()) return std::nullopt;
+    out.append(plain).append(*byte);
+    text = rest.substr(2);
+  }
+  return out.append(text);
+}
+
+std::optional<Pairs> parse_query(std::string_view text) {
+  Pairs out;
+  for (const std::string_view piece : pieces_of(text, '&')) {
+    std::string spaced(piece);
+    std::ranges::replace(spaced, '+', ' ');
+    const auto [raw_name, raw_value] = cut_at(spaced, '=');
+    auto name = percent_decoded(raw_name);
+    auto value = percent_decoded(raw_value);
+    if (!name || !value) return std::nullopt;
+    out.emplace_back(*std::move(name), *std::move(value));
+  }
+  return out;
+}
+
+std::string http_date(std::uint64_t time_ms) {
+  return format_date(time_ms, http_shape);
+}
+
+std::string iso_date(std::uint64_t time_ms) {
+  return format_date(time_ms, iso_shape);
+}
+
+std::optional<std::uint64_t> parse_date(std::string_view text) {
+  for (const std::string_view shape : {"yyyymmddThhiiss", "yyyy-mm-ddThh:ii:ss",
+                                       "WWW, dd NNN yyyy hh:ii:ss ", "WWW, d NNN yyyy hh:ii:ss "}) {
+    const auto time_ms = take_date(text, shape);
+    if (!time_ms) continue;
+    if (text.starts_with('.')) {
+      text.remove_prefix(std::min(text.find_first_not_of("0123456789", 1), text.size()));
+    }
+    for (const std::string_view utc : {"Z", "GMT", "UTC", "+0000", "-0000", "+00:00"}) {
+      if (text == utc) return time_ms;
+    }
+    break;
+  }
+  return std::nullopt;
+}
+
+}  // namespace coterie::s3

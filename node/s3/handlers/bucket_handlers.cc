@@ -1,0 +1,195 @@
+#include <string>
+#include <utility>
+
+#include "node/s3/documents/arguments.h"
+#include "node/s3/documents/attributes.h"
+#include "node/s3/documents/cors.h"
+#include "node/s3/documents/lifecycle_rules.h"
+#include "node/s3/handlers/handlers.h"
+
+namespace coterie::s3 {
+namespace {
+
+struct SettingFacts {
+  std::string_view root;
+  Fault absent;
+  int stored_status;
+};
+
+const SettingFacts& facts_of(Setting setting) {
+  static constexpr SettingFacts facts[] = {
+      {"CORSConfiguration", Fault::no_such_cors, 200},
+      {"LifecycleConfiguration", Fault::no_such_lifecycle, 200},
+      {"Tagging", Fault::no_such_tags, 204}};
+  return facts[std::to_underlying(setting)];
+}
+
+Outcome<WriteSetting> setting_in(Element& document, Setting setting) {
+  WriteSetting call{.setting = setting};
+  if (setting == Setting::cors) {
+    if (auto fine = check_cors(document); !fine) return std::unexpected(fine.error());
+  } else if (setting == Setting::tags) {
+    const auto tags = tags_of(document, limits::s3_bucket_tags);
+    if (!tags) return std::unexpected(tags.error());
+  } else {
+    auto rules = read_lifecycle(document);
+    if (!rules) return std::unexpected(rules.error());
+    call.rules = *std::move(rules);
+  }
+  XmlWriter xml(facts_of(setting).root);
+  for (const Element& each : document.children) xml.add(each);
+  call.document = xml.finish();
+  if (call.document.size() <= limits::s3_setting_bytes) return call;
+  return refusal(Fault::entity_too_large, "a setting of a bucket may have 64 KiB of XML");
+}
+
+void show_buckets(Exchange& exchange, const Catalog& catalog, std::uint32_t most) {
+  const std::string_view prefix = exchange.request().parameter("prefix");
+  const std::string_view after = exchange.request().parameter("continuation-token");
+  XmlWriter xml("ListAllMyBucketsResult");
+  add_owner(xml);
+  xml.open("Buckets");
+  std::string_view last;
+  bool has_more = false;
+  for (const auto& [name, head] : catalog.buckets) {
+    if (!head.is_open || name <= after || !name.starts_with(prefix) ||
+        !exchange.caller().sees(name)) {
+      continue;
+    }
+    has_more = most-- == 0;
+    if (has_more) break;
+    xml.open("Bucket").add("Name", name).add("CreationDate", iso_date(head.created_ms)).close();
+    last = name;
+  }
+  xml.close();
+  if (has_more) xml.add("ContinuationToken", last);
+  if (!prefix.empty()) xml.add("Prefix", prefix);
+  exchange.respond(xml);
+}
+
+/// Answers once it is known that the bucket exists.
+void respond_if_bucket(Exchange& exchange, Response response) {
+  exchange.call(ReadBucket{},
+                [&exchange, kept = std::move(response)](const auto& /*bucket*/) mutable {
+                  exchange.respond(std::move(kept));
+                });
+}
+
+}  // namespace
+
+void list_buckets(Exchange& exchange) {
+  if (exchange.caller().user == nullptr) {
+    return exchange.refuse({Fault::access_denied,
+                            "this is the S3 port of a Coterie node; the request must be signed"});
+  }
+  const auto most = count_of(exchange.request().parameter("max-buckets"), limits::s3_buckets);
+  if (!exchange.accepts(most)) return;
+  exchange.with_bucket([&exchange, most] {
+    exchange.call(
+        exchange.bucket().catalog(), ReadCatalog{},
+        [&exchange, most](const Catalog& catalog) { show_buckets(exchange, catalog, *most); });
+  });
+}
+
+// As in Amazon's first region, creating a bucket that exists succeeds and changes nothing. Many
+// clients do that before each upload, also with rights for only a part of the bucket.
+void create_bucket(Exchange& exchange) {
+  using accounts::Role;
+  const auto visibility = visibility_of(exchange.request());
+  if (!exchange.accepts(visibility)) return;
+  const CreateBucket call{exchange.bucket_name(), *visibility == Visibility::shown};
+  const auto allowed =
+      exchange.caller().may(call.is_public ? Role::admin : Role::write, call.bucket, {});
+  const Response created{.headers = {{"Location", '/' + call.bucket}}};
+  exchange.attempt(ReadBucket{}, [&exchange, call, allowed, created](const auto& bucket) {
+    if (bucket && call.is_public && !bucket->first.is_public) {
+      return exchange.refuse({Fault::bucket_exists, "the bucket exists already, and is private"});
+    }
+    if (bucket) return exchange.respond(created);
+    if (bucket.error().fault != Fault::no_such_bucket) return exchange.refuse(bucket.error());
+    if (!exchange.accepts(allowed)) return;
+    exchange.attempt(call, [&exchange, created](const Outcome<Done>& done) {
+      if (!done && done.error().fault == Fault::bucket_exists) return create_bucket(exchange);
+      if (exchange.accepts(done)) exchange.respond(created);
+    });
+  });
+}
+
+void head_bucket(Exchange& exchange) {
+  exchange.with_bucket([&exchange] {
+    exchange.call(ReadBucket{}, [&exchange](const ReplyTo<ReadBucket>& bucket) {
+      if (!bucket.first.is_public && !exchange.caller().sees(exchange.bucket_name())) {
+        return exchange.refuse({Fault::access_denied});
+      }
+      exchange.respond({});
+    });
+  });
+}
+
+void delete_bucket(Exchange& exchange) {
+  exchange.call(DeleteBucket{exchange.bucket_name()}, [&exchange](bool is_deleted) {
+    is_deleted ? exchange.respond({.status = 204}) : delete_bucket(exchange);
+  });
+}
+
+void get_location(Exchange& exchange) {
+  respond_if_bucket(exchange, {.headers = {{"Content-Type", "application/xml"}},
+                               .body = XmlWriter("LocationConstraint").finish()});
+}
+
+void get_versioning(Exchange& exchange) {
+  respond_if_bucket(exchange, {.headers = {{"Content-Type", "application/xml"}},
+                               .body = XmlWriter("VersioningConfiguration").finish()});
+}
+
+void get_absent(Exchange& exchange, Fault fault) {
+  exchange.call(ReadBucket{},
+                [&exchange, fault](const auto& /*bucket*/) { exchange.refuse({fault}); });
+}
+
+void get_bucket_acl(Exchange& exchange) {
+  exchange.call(ReadBucket{}, [&exchange](const ReplyTo<ReadBucket>& bucket) {
+    XmlWriter xml = acl_document(bucket.first.is_public);
+    exchange.respond(xml);
+  });
+}
+
+void put_bucket_acl(Exchange& exchange) {
+  const auto visibility = visibility_of(exchange.request(), exchange.document());
+  if (!exchange.accepts(visibility)) return;
+  exchange.call(SetPublic{*visibility == Visibility::shown},
+                [&exchange](Done) { exchange.respond({}); });
+}
+
+void get_setting(Exchange& exchange, Setting setting) {
+  exchange.call(ReadBucket{setting}, [&exchange, setting](ReplyTo<ReadBucket> bucket) {
+    if (bucket.second.empty()) return exchange.refuse({facts_of(setting).absent});
+    exchange.respond(
+        {.headers = {{"Content-Type", "application/xml"}}, .body = std::move(bucket.second)});
+  });
+}
+
+void put_setting(Exchange& exchange, Setting setting) {
+  const auto call = setting_in(exchange.document(), setting);
+  if (!exchange.accepts(call)) return;
+  exchange.call(*call, [&exchange, setting](Done) {
+    exchange.respond({.status = facts_of(setting).stored_status});
+  });
+}
+
+void delete_setting(Exchange& exchange, Setting setting) {
+  exchange.call(WriteSetting{.setting = setting},
+                [&exchange](Done) { exchange.respond({.status = 204}); });
+}
+
+void preflight(Exchange& exchange) {
+  const Request& request = exchange.request();
+  if (!request.has_header("origin") || !request.has_header("access-control-request-method")) {
+    return exchange.refuse(
+        {Fault::bad_request, "OPTIONS needs Origin and Access-Control-Request-Method"});
+  }
+  if (exchange.is_allowed_page()) return exchange.respond({});
+  exchange.refuse({Fault::access_denied, "no CORS rule of the bucket allows this request"});
+}
+
+}  // namespace coterie::s3

@@ -1,0 +1,177 @@
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "node/s3/documents/arguments.h"
+#include "node/s3/documents/attributes.h"
+#include "node/s3/handlers/handlers.h"
+
+namespace coterie::s3 {
+namespace {
+
+/// Returns the stored headers, and those that the URL asks for in their place.
+Pairs shown_headers(const Request& request, Pairs headers) {
+  for (const std::string_view name : kept_headers) {
+    const auto* asked =
+        request.query.empty() ? nullptr : find_value(request.query, "response-" + Bytes(name));
+    if (asked == nullptr) continue;
+    std::erase_if(headers, [name](const auto& header) { return header.first == name; });
+    headers.emplace_back(name, *asked);
+  }
+  if (find_value(headers, "content-type") == nullptr) {
+    headers.emplace_back("content-type", "binary/octet-stream");
+  }
+  return headers;
+}
+
+Response head_of(const Request& request, Found& found) {
+  Object& object = found.object;
+  Response out{.status = found.is_partial ? 206 : 200,
+               .headers = shown_headers(request, std::move(object.attributes.headers))};
+  Pairs& headers = out.headers;
+  headers.emplace_back("ETag", object.stamp.etag());
+  headers.emplace_back("Last-Modified", http_date(object.stamp.modified_ms));
+  headers.emplace_back("Accept-Ranges", "bytes");
+  add_expiry(headers, found.expiry);
+  if (found.is_partial) {
+    headers.emplace_back("Content-Range", "bytes " + std::to_string(found.offset) + '-' +
+                                              std::to_string(found.offset + found.bytes - 1) + '/' +
+                                              std::to_string(object.stamp.bytes));
+  }
+  if (!object.attributes.tags.empty()) {
+    headers.emplace_back("x-amz-tagging-count", std::to_string(object.attributes.tags.size()));
+  }
+  if (!found.parts.empty() && object.stamp.parts != 0) {
+    headers.emplace_back("x-amz-mp-parts-count", std::to_string(object.stamp.parts));
+  }
+  const bool wants_checksum = request.header("x-amz-checksum-mode") == "ENABLED";
+  if (object.checksum.algorithm == Algorithm::none) return out;
+  if (!found.parts.empty()) {
+    add_checksum(headers, found.parts.front().checksum, 0);
+  } else if (wants_checksum && !found.is_partial) {
+    add_checksum(headers, object.checksum, object.stamp.parts);
+  } else {
+    return out;
+  }
+  headers.emplace_back("x-amz-checksum-type", checksum_type(object.checksum));
+  return out;
+}
+
+/// The head is sent with the first block. So a client gets a clear error if that block is missing.
+void send_blocks(Exchange& exchange, Found found, Response head) {
+  Download& download = exchange.begin_download(exchange.bucket(), found);
+  exchange.repeat([&exchange, &download, length = found.bytes,
+                   kept = std::make_shared<Response>(std::move(head))] {
+    Connection& connection = exchange.connection();
+    while (!connection.is_sending()) {
+      Bytes piece = download.take();
+      if (piece.empty()) return;
+      if (!connection.has_begun_answer()) exchange.begin_answer(*kept, length);
+      connection.send(std::move(piece));
+      if (download.is_drained()) return exchange.end(kept->status);
+    }
+  });
+}
+
+void show_object(Exchange& exchange, Found found) {
+  const Verdict verdict = judge_read(exchange.request(), "", found.object.stamp);
+  if (verdict == Verdict::failed) return exchange.refuse({Fault::precondition_failed});
+  if (verdict == Verdict::holds && found.is_partial && found.bytes == 0) {
+    return exchange.refuse(
+        {Fault::invalid_range},
+        {{"Content-Range", "bytes */" + std::to_string(found.object.stamp.bytes)}});
+  }
+  if (verdict == Verdict::not_modified) found.is_partial = false;
+  Response head = head_of(exchange.request(), found);
+  if (verdict == Verdict::not_modified) return exchange.respond({304, std::move(head.headers)});
+  if (found.extents.empty()) {
+    const int status = head.status;
+    head.body = std::move(found.data);
+    exchange.begin_answer(std::move(head), found.bytes);
+    return exchange.end(status);
+  }
+  exchange.with_slot([&exchange, kept = std::move(found), response = std::move(head)]() mutable {
+    send_blocks(exchange, std::move(kept), std::move(response));
+  });
+}
+
+void add_parts(XmlWriter& xml, const Found& found, std::uint32_t after, std::uint32_t most) {
+  const std::size_t end = std::min<std::size_t>(found.parts.size(), std::size_t{after} + most);
+  xml.open("ObjectParts").add("PartsCount", found.parts.size()).add("PartNumberMarker", after);
+  xml.add("NextPartNumberMarker", end).add("MaxParts", most);
+  xml.add_flag("IsTruncated", end < found.parts.size());
+  for (std::size_t i = after; i < end; ++i) {
+    xml.open("Part").add("PartNumber", i + 1).add("Size", found.parts[i].stamp.bytes);
+    if (found.object.checksum.algorithm != Algorithm::none)
+      add_checksum(xml, found.parts[i].checksum, 0);
+    xml.close();
+  }
+  xml.close();
+}
+
+}  // namespace
+
+void get_object(Exchange& exchange) {
+  const Request& request = exchange.request();
+  Read call{.name = exchange.name(),
+            .needs_public = exchange.needs_public(),
+            .want = request.method == "GET" ? Read::Want::bytes : Read::Want::head,
+            .range = range_of(request.header("range")),
+            .if_range = Bytes(request.header("if-range"))};
+  // Otherwise anybody could make a link that shows a public text file as a web page.
+  const auto overrides = [](const auto& each) { return each.first.starts_with("response-"); };
+  if (exchange.caller().user == nullptr && std::ranges::any_of(request.query, overrides)) {
+    return exchange.refuse(
+        {Fault::invalid_request, "only a signed request may choose the headers"});
+  }
+  if (request.has_parameter("partNumber")) {
+    const auto number = part_number_of(request.parameter("partNumber"));
+    if (!exchange.accepts(number)) return;
+    if (call.range) return exchange.refuse({Fault::invalid_request, "ask for a range or a part"});
+    call.part = *number;
+  }
+  exchange.call(call, [&exchange](Found found) { show_object(exchange, std::move(found)); });
+}
+
+void get_attributes(Exchange& exchange) {
+  const auto after = count_of(exchange.request().header("x-amz-part-number-marker"), 0);
+  const auto most = count_of(exchange.request().header("x-amz-max-parts"), limits::s3_page);
+  if (!exchange.accepts(after) || !exchange.accepts(most)) return;
+  const Read call{exchange.name(), exchange.needs_public(), Read::Want::parts};
+  exchange.call(call, [&exchange, after, most](const Found& found) {
+    const auto& [stamp, upload, is_inline, checksum, attributes] = found.object;
+    const std::string_view wanted = exchange.request().header("x-amz-object-attributes");
+    XmlWriter xml("GetObjectAttributesResponse");
+    if (wanted.contains("ETag")) xml.add("ETag", unquoted(stamp.etag()));
+    if (wanted.contains("Checksum") && checksum.algorithm != Algorithm::none) {
+      add_checksum(xml.open("Checksum"), checksum, stamp.parts);
+      xml.add("ChecksumType", checksum_type(checksum)).close();
+    }
+    if (wanted.contains("ObjectParts") && stamp.parts != 0) {
+      add_parts(xml, found, *after, std::min(*most, limits::s3_page));
+    }
+    if (wanted.contains("StorageClass")) xml.add("StorageClass", "STANDARD");
+    if (wanted.contains("ObjectSize")) xml.add("ObjectSize", stamp.bytes);
+    exchange.respond(xml, {{"Last-Modified", http_date(stamp.modified_ms)}});
+  });
+}
+
+void get_tags(Exchange& exchange) {
+  exchange.call(Read{exchange.name()}, [&exchange](const Found& found) {
+    XmlWriter xml("Tagging");
+    xml.open("TagSet");
+    for (const auto& [key, value] : found.object.attributes.tags) {
+      xml.open("Tag").add("Key", key).add("Value", value).close();
+    }
+    exchange.respond(xml);
+  });
+}
+
+void get_object_acl(Exchange& exchange) {
+  exchange.call(Read{exchange.name()}, [&exchange](const Found& found) {
+    XmlWriter xml = acl_document(found.is_public);
+    exchange.respond(xml);
+  });
+}
+
+}  // namespace coterie::s3

@@ -1,0 +1,304 @@
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "node/s3/documents/arguments.h"
+#include "node/s3/documents/attributes.h"
+#include "node/s3/formats/form.h"
+#include "node/s3/handlers/handlers.h"
+#include "node/s3/index/conditions.h"
+
+namespace coterie::s3 {
+namespace {
+
+/// Where uploaded data goes: into an object, or into a part if `multipart` is set.
+struct Destination {
+  Conditions conditions = {};
+  Attributes attributes = {};
+  UploadId multipart = {};
+  std::uint32_t part = 0;
+  void (*answer)(Exchange&, const Stored&) = nullptr;
+};
+
+void commit(Exchange& exchange, Destination to, const UploadId& upload, Received facts,
+            Bytes data) {
+  const Stamp stamp{.bytes = facts.bytes, .md5 = std::move(facts.md5)};
+  const auto then = [&exchange, answer = to.answer](const Stored& stored) {
+    answer(exchange, stored);
+  };
+  if (!to.multipart.empty()) {
+    return exchange.call(
+        CommitPart{exchange.name(), to.multipart, {to.part, stamp, upload, facts.checksum}}, then);
+  }
+  Object object{stamp, upload, upload.empty(), std::move(facts.checksum), std::move(to.attributes)};
+  exchange.call(
+      Commit{exchange.name(), std::move(to.conditions), std::move(object), std::move(data)}, then);
+}
+
+void receive_and_commit(Exchange& exchange, Source& source, BodyTerms terms, Destination to,
+                        UploadId upload) {
+  exchange.receive(source, std::move(terms),
+                   [&exchange, kept = std::move(to), id = std::move(upload)](Received facts,
+                                                                             Bytes data) mutable {
+                     commit(exchange, std::move(kept), id, std::move(facts), std::move(data));
+                   });
+}
+
+void store_in_blocks(Exchange& exchange, Source& source, BodyTerms terms, Destination to,
+                     std::uint64_t bound) {
+  const Open call{.name = exchange.name(),
+                  .conditions = to.conditions,
+                  .multipart = to.multipart,
+                  .bytes = std::min(bound, exchange.context().store.options.reserved_bytes),
+                  .salt = exchange.context().random.next(),
+                  .visibility = to.attributes.visibility};
+  exchange.call(call, [&exchange, &source, body = std::move(terms), kept = std::move(to),
+                       reserved = call.bytes](const ReplyTo<Open>& opened) mutable {
+    const auto& [id, algorithm] = opened;
+    exchange.begin_upload(id, reserved);
+    if (body.algorithm == Algorithm::none) body.algorithm = algorithm;
+    if (algorithm != Algorithm::none && algorithm != body.algorithm) {
+      return exchange.refuse(
+          {Fault::invalid_request,
+           "the parts of this upload need the checksum " + std::string(name_of(algorithm))});
+    }
+    receive_and_commit(exchange, source, std::move(body), std::move(kept), id);
+  });
+}
+
+void store(Exchange& exchange, Source& source, BodyTerms terms, Destination to) {
+  if (!exchange.accepts(check_size(terms.bytes.value_or(0), terms))) return;
+  const std::uint64_t bound =
+      terms.bytes.value_or(exchange.request().body_bytes.value_or(UINT64_MAX));
+  if (to.multipart.empty() && bound <= limits::s3_inline_bytes) {
+    return receive_and_commit(exchange, source, std::move(terms), std::move(to), {});
+  }
+  exchange.with_slot(
+      [&exchange, &source, body = std::move(terms), kept = std::move(to), bound]() mutable {
+        store_in_blocks(exchange, source, std::move(body), std::move(kept), bound);
+      });
+}
+
+Outcome<Destination> object_destination(const Request& request) {
+  auto conditions = conditions_of(request);
+  if (!conditions) return std::unexpected(conditions.error());
+  auto attributes = attributes_of(request);
+  if (!attributes) return std::unexpected(attributes.error());
+  return Destination{*std::move(conditions), *std::move(attributes)};
+}
+
+Outcome<Destination> part_destination(const Request& request) {
+  const auto number = part_number_of(request.parameter("partNumber"));
+  if (!number) return std::unexpected(number.error());
+  const auto id = multipart_of(request);
+  if (!id) return std::unexpected(id.error());
+  return Destination{.multipart = *id, .part = *number};
+}
+
+Pairs headers_of(const Stored& stored) {
+  Pairs headers = {{"ETag", stored.stamp.etag()}};
+  add_checksum(headers, stored.checksum, 0);
+  add_expiry(headers, stored.expiry);
+  return headers;
+}
+
+void store_body(Exchange& exchange, Outcome<Destination> to) {
+  const Request& request = exchange.request();
+  if (!request.body_bytes && !request.is_chunked)
+    return exchange.refuse({Fault::missing_content_length});
+  auto terms = terms_of(request, exchange.caller().signer);
+  if (!exchange.accepts(to) || !exchange.accepts(terms)) return;
+  to->answer = [](Exchange& done, const Stored& stored) {
+    done.respond({.headers = headers_of(stored)});
+  };
+  store(exchange, exchange.connection(), *std::move(terms), *std::move(to));
+}
+
+// ---- Copies
+
+void answer_copy(Exchange& exchange, const Stored& stored) {
+  XmlWriter xml(exchange.request().has_parameter("uploadId") ? "CopyPartResult"
+                                                             : "CopyObjectResult");
+  xml.add("LastModified", iso_date(stored.stamp.modified_ms)).add("ETag", stored.stamp.etag());
+  add_checksum(xml, stored.checksum, stored.stamp.parts);
+  exchange.respond(xml);
+}
+
+/// Checks the rights and the conditions, and calls `then` with the source and what is found of it.
+template <class Then>
+void read_source(Exchange& exchange, std::optional<Range> range, Then then) {
+  const auto source = copy_source_of(exchange.request());
+  if (!exchange.accepts(source)) return;
+  const bool may_read =
+      exchange.caller().may(accounts::Role::read, source->bucket, source->name).has_value();
+  exchange.call(exchange.bucket().other(source->bucket),
+                Read{source->name, !may_read, Read::Want::bytes, range},
+                [&exchange, source, kept = std::move(then)](Found found) mutable {
+                  if (judge_read(exchange.request(), "x-amz-copy-source-", found.object.stamp) !=
+                      Verdict::holds) {
+                    return exchange.refuse({Fault::precondition_failed});
+                  }
+                  kept(*source, found);
+                });
+}
+
+/// Blocks are never shared, so a copy reads and writes all bytes.
+void store_copy(Exchange& exchange, const Target& source, Found& found, Destination to,
+                Algorithm algorithm) {
+  to.answer = answer_copy;
+  exchange.keep_client_waiting();
+  store(exchange, exchange.begin_download(exchange.bucket().other(source.bucket), found),
+        {.bytes = found.bytes, .algorithm = algorithm}, std::move(to));
+}
+
+Outcome<bool> replaces(const Request& request, const std::string& directive) {
+  const std::string_view value = request.header(directive);
+  if (value.empty() || value == "COPY" || value == "REPLACE") return value == "REPLACE";
+  return refusal(Fault::invalid_argument, directive + " must be COPY or REPLACE");
+}
+
+/// Changes only the attributes, and only of the object that was found.
+void copy_onto_itself(Exchange& exchange, const Found& found, Destination to) {
+  if (!exchange.accepts(check_conditions(to.conditions, found.object))) return;
+  const Amend call{exchange.name(),
+                   {.match = found.object.stamp.etag()},
+                   std::move(to.attributes.headers),
+                   std::move(to.attributes.tags),
+                   to.attributes.visibility};
+  exchange.attempt(call, [&exchange](const Outcome<Stored>& stored) {
+    if (!stored && stored.error().fault == Fault::precondition_failed) return copy_object(exchange);
+    if (exchange.accepts(stored)) answer_copy(exchange, *stored);
+  });
+}
+
+// ---- Forms
+
+void answer_form(Exchange& exchange, const Stored& stored) {
+  const Pairs& fields = exchange.form();
+  const std::string name = percent_encoded(exchange.name(), Slashes::encoded);
+  Response response{.status = 204, .headers = headers_of(stored)};
+  std::string next(value_in(fields, "success_action_redirect"));
+  if (next.empty()) next = value_in(fields, "redirect");
+  const std::string location =
+      exchange.request().raw_path + (exchange.request().raw_path.ends_with('/') ? "" : "/") + name;
+  if (!next.empty()) {
+    response.status = 303;
+    next += (next.contains('?') ? "&bucket=" : "?bucket=") + exchange.bucket_name() +
+            "&key=" + name + "&etag=" + percent_encoded(stored.stamp.etag(), Slashes::encoded);
+  } else if (value_in(fields, "success_action_status") == "200") {
+    response.status = 200;
+  } else if (value_in(fields, "success_action_status") == "201") {
+    XmlWriter xml("PostResponse", XmlWriter::Space::none);
+    xml.add("Location", location).add("Bucket", exchange.bucket_name()).add("Key", exchange.name());
+    response.status = 201;
+    response.body = xml.add("ETag", stored.stamp.etag()).finish();
+    response.headers.emplace_back("Content-Type", "application/xml");
+  }
+  response.headers.emplace_back("Location", next.empty() ? location : next);
+  exchange.respond(std::move(response));
+}
+
+Outcome<Destination> form_destination(Request fields) {
+  fields.headers.emplace_back("x-amz-acl", Bytes(fields.header("acl")));
+  if (auto fine = check_features(fields.headers); !fine) return std::unexpected(fine.error());
+  auto to = object_destination(fields);
+  if (!to || !fields.has_header("tagging")) return to;
+  const auto tagging = parse_xml(fields.header("tagging"));
+  auto tags =
+      tagging ? tags_of(*tagging, limits::s3_object_tags) : std::unexpected(tagging.error());
+  if (!tags) return std::unexpected(tags.error());
+  to->attributes.tags = *std::move(tags);
+  return to;
+}
+
+void store_form(Exchange& exchange, FormHead head) {
+  const Request fields{.headers = std::move(head.fields)};
+  if (fields.header("key").empty())
+    return exchange.refuse({Fault::invalid_argument, "the form needs a key"});
+  const auto claim = claim_of_form(fields.headers);
+  auto terms = terms_of(fields, std::nullopt);
+  auto to = form_destination(fields);
+  if (!exchange.accepts(claim) || !exchange.accepts_form(*claim, fields.headers) ||
+      !exchange.accepts(terms) || !exchange.accepts(to)) {
+    return;
+  }
+  if (*claim && !exchange.accepts(check_policy(fields.headers, exchange.bucket_name(),
+                                               exchange.context().now_ms(), *terms))) {
+    return;
+  }
+  terms->has_chunks = false;
+  terms->bytes.reset();
+  terms->terminator = std::move(head.terminator);
+  to->answer = answer_form;
+  exchange.with_bucket([&exchange, body = *std::move(terms), kept = *std::move(to)]() mutable {
+    store(exchange, exchange.connection(), std::move(body), std::move(kept));
+  });
+}
+
+}  // namespace
+
+void put_object(Exchange& exchange) {
+  store_body(exchange, object_destination(exchange.request()));
+}
+
+void put_part(Exchange& exchange) {
+  store_body(exchange, part_destination(exchange.request()));
+}
+
+void post_object(Exchange& exchange) {
+  exchange.repeat([&exchange] {
+    Bytes* start = exchange.connection().peek();
+    if (start == nullptr) return;
+    exchange.repeat(nullptr);
+    auto head = parse_form_head(exchange.request().header("content-type"), *start);
+    if (!exchange.accepts(head)) return;
+    start->erase(0, head->bytes);
+    store_form(exchange, *std::move(head));
+  });
+}
+
+void copy_object(Exchange& exchange) {
+  const Request& request = exchange.request();
+  auto asked = object_destination(request);
+  const auto has_headers = replaces(request, "x-amz-metadata-directive");
+  const auto has_tags = replaces(request, "x-amz-tagging-directive");
+  if (!exchange.accepts(asked) || !exchange.accepts(has_headers) || !exchange.accepts(has_tags))
+    return;
+  read_source(exchange, std::nullopt,
+              [&exchange, to = *std::move(asked), has_headers, has_tags](const Target& source,
+                                                                         Found& found) mutable {
+                if (!*has_headers) to.attributes.headers = found.object.attributes.headers;
+                if (!*has_tags) to.attributes.tags = found.object.attributes.tags;
+                const auto algorithm =
+                    algorithm_named(exchange.request().header("x-amz-checksum-algorithm"))
+                        .value_or(found.object.checksum.algorithm);
+                if (source.bucket != exchange.bucket_name() || source.name != exchange.name() ||
+                    algorithm != found.object.checksum.algorithm) {
+                  return store_copy(exchange, source, found, std::move(to), algorithm);
+                }
+                if (*has_headers || *has_tags)
+                  return copy_onto_itself(exchange, found, std::move(to));
+                exchange.refuse(
+                    {Fault::invalid_request, "a copy onto itself must replace metadata or tags"});
+              });
+}
+
+void copy_part(Exchange& exchange) {
+  auto asked = part_destination(exchange.request());
+  if (!exchange.accepts(asked)) return;
+  const auto* text = find_value(exchange.request().headers, "x-amz-copy-source-range");
+  const auto range = text == nullptr ? std::nullopt : range_of(*text);
+  if (text != nullptr && !(range && range->first && range->last)) {
+    return exchange.refuse(
+        {Fault::invalid_argument, "x-amz-copy-source-range must be bytes=FIRST-LAST"});
+  }
+  read_source(
+      exchange, range,
+      [&exchange, to = *std::move(asked), range](const Target& source, Found& found) mutable {
+        if (range && range->last >= found.object.stamp.bytes)
+          return exchange.refuse({Fault::invalid_range});
+        store_copy(exchange, source, found, std::move(to), Algorithm::none);
+      });
+}
+
+}  // namespace coterie::s3

@@ -1,0 +1,103 @@
+#include <algorithm>
+
+#include "base/s3_limits.h"
+#include "node/s3/index/serve.h"
+
+namespace coterie::s3 {
+namespace {
+
+bool is_held(Index& catalog) {
+  for (std::size_t first = catalog.seek(Kind::hold);
+       const auto row = catalog.at(Kind::hold, first);) {
+    // This removes a hold that has expired. So a backup learns that it has lost its hold, whatever
+    // the clocks say.
+    if (catalog.has(Kind::hold, row->name)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+Outcome<Done> serve(Index& index, const CreateBucket& call) {
+  if (index.stored_head() && index.head().is_open) return refusal(Fault::bucket_exists);
+  Index catalog(index.draft().other(catalog_key));
+  if (catalog.draft().size() > limits::s3_buckets && !catalog.has(Kind::entry, call.bucket)) {
+    return refusal(Fault::too_many_buckets);
+  }
+  Head& head = index.head();
+  head = {.is_open = true,
+          .is_public = call.is_public,
+          .created_ms = index.now_ms(),
+          .sizes = head.sizes};
+  catalog.put(Kind::witness, {}, Done{});
+  catalog.put(Kind::entry, call.bucket, head);
+  return {};
+}
+
+Outcome<bool> serve(Index& index, const DeleteBucket& call) {
+  if (!index.stored_head() || !index.head().is_open) return refusal(Fault::no_such_bucket);
+  if (index.has_any(Kind::object)) return refusal(Fault::bucket_not_empty);
+  while (const auto row = index.at(Kind::multipart, index.seek(Kind::multipart))) {
+    if (index.is_full()) return false;
+    abort_multipart(index, row->name);
+  }
+  index.draft().remove_range(sort_key(Kind::rules, {}), sort_key(Kind::contents, {}));
+  index.head() = {.sizes = index.head().sizes};
+  return serve(index, Publish{call.bucket}).has_value();
+}
+
+Outcome<ReplyTo<ReadBucket>> serve(Index& index, const ReadBucket& call) {
+  if (!call.setting) return {{index.head(), {}}};
+  return {{index.head(), index.get<Bytes>(Kind::setting, encoded(*call.setting)).value_or("")}};
+}
+
+Outcome<Done> serve(Index& index, const WriteSetting& call) {
+  const Bytes name = encoded(call.setting);
+  call.document.empty() ? index.remove(Kind::setting, name)
+                        : index.put(Kind::setting, name, call.document);
+  if (call.setting != Setting::lifecycle) return {};
+  call.rules.empty() ? index.remove(Kind::rules, {}) : index.put(Kind::rules, {}, call.rules);
+  index.head().rules_revision = call.rules.empty() ? 0 : index.draft().next_revision();
+  return {};
+}
+
+Outcome<Done> serve(Index& index, const SetPublic& call) {
+  index.head().is_public = call.is_public;
+  return {};
+}
+
+Outcome<Catalog> serve(Index& catalog, const ReadCatalog& call) {
+  Catalog out{.is_held = is_held(catalog)};
+  if (!call.wants_buckets) return out;
+  for (std::size_t i = catalog.seek(Kind::entry); const auto row = catalog.at(Kind::entry, i);
+       ++i) {
+    out.buckets.emplace_back(row->name, catalog.decode<Head>(row->value));
+  }
+  return out;
+}
+
+Outcome<Done> serve(Index& catalog, const ReportSizes& call) {
+  if (auto entry = catalog.get<Head>(Kind::entry, call.bucket)) {
+    entry->sizes = call.sizes;
+    catalog.put(Kind::entry, call.bucket, *entry);
+  }
+  return {};
+}
+
+Outcome<Done> serve(Index& index, const Publish& call) {
+  Index catalog(index.draft().other(catalog_key));
+  const auto entry = catalog.get<Head>(Kind::entry, call.bucket);
+  // An index that is lost keeps its entry, which protects its blocks from the sweep.
+  if (!index.stored_head() && (!entry || entry->is_open)) return {};
+  // A backup that has copied the catalog must still find each index that the catalog lists.
+  if (index.head().is_open || index.has_any(Kind::open) || index.has_any(Kind::garbage) ||
+      is_held(catalog)) {
+    if (entry != index.head()) catalog.put(Kind::entry, call.bucket, index.head());
+  } else {
+    index.stored_head().reset();
+    catalog.remove(Kind::entry, call.bucket);
+  }
+  return {};
+}
+
+}  // namespace coterie::s3

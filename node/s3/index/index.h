@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "node/registers/draft.h"
+#include "node/s3/index/calls.h"
+#include "ring/file_store.h"
+
+namespace coterie::s3 {
+
+/// The first byte of a sort key. The head lies next to the newest contents and uploads, so that a
+/// put changes few pages.
+enum class Kind : char {
+  rules = 'a',                 ///< the lifecycle rules
+  entry = catalog_entry_mark,  ///< in the catalog: name -> Head
+  setting = 'c',               ///< Setting -> document
+  contents = 'd',              ///< upload -> the data of an inline object, or the list of parts
+  head = 'e',
+  open = 'f',                ///< upload -> OpenUpload
+  garbage = 'g',             ///< time, first upload -> Extents
+  hold = catalog_hold_mark,  ///< in the catalog
+  kept = 'k',                ///< upload -> nothing; from its commit until its blocks are erased
+  multipart = 'm',           ///< name, zero byte, upload -> Multipart
+  object = 'o',              ///< name -> Object
+  part = 'p',                ///< multipart upload, number -> Part
+  witness = 'w',             ///< in the catalog; it stays when the last bucket goes
+};
+
+[[nodiscard]] inline Bytes sort_key(Kind kind, BytesView name) {
+  return Bytes(1, std::to_underlying(kind)).append(name);
+}
+
+/// Gives typed access to the records of an index or of the catalog, during one call.
+class Index {
+ public:
+  explicit Index(registers::Draft& draft);
+
+  template <class T>
+  [[nodiscard]] std::optional<T> get(Kind kind, BytesView name) {
+    const auto entry = draft_.get(sort_key(kind, name));
+    return entry ? std::optional(decode<T>(entry->value)) : std::nullopt;
+  }
+  template <class T>
+  void put(Kind kind, BytesView name, const T& value) {
+    draft_.put(sort_key(kind, name), encoded(value), 0);
+  }
+  [[nodiscard]] bool has(Kind kind, BytesView name) {
+    return draft_.get(sort_key(kind, name)).has_value();
+  }
+  void remove(Kind kind, BytesView name) { draft_.remove(sort_key(kind, name)); }
+
+  /// A record, whose name is its sort key without the kind.
+  struct Row {
+    BytesView name;
+    BytesView value;
+  };
+  /// Returns the position of the first record of this kind whose name is not less than `name`.
+  [[nodiscard]] std::size_t seek(Kind kind, BytesView name = {}) {
+    return draft_.position(sort_key(kind, name));
+  }
+  /// Returns the record at a position, or nullopt if there is none of this kind.
+  [[nodiscard]] std::optional<Row> at(Kind kind, std::size_t position);
+  [[nodiscard]] bool has_any(Kind kind) { return at(kind, seek(kind)).has_value(); }
+  /// If the value is malformed, the call fails in the end, and its writes are undone.
+  template <class T>
+  [[nodiscard]] T decode(BytesView value) {
+    auto out = decoded<T>(value);
+    if (!out) is_damaged_ = true;
+    return out ? *std::move(out) : T{};
+  }
+
+  /// Returns nullopt if the register has no head. Call finish() to store a change of the head.
+  [[nodiscard]] std::optional<Head>& stored_head() { return head_; }
+  [[nodiscard]] Head& head() { return head_ ? *head_ : head_.emplace(); }
+  /// Stores the head. Errors: corrupt.
+  [[nodiscard]] Result<void> finish();
+
+  [[nodiscard]] UploadId new_id(std::uint64_t salt) const;
+  /// Makes whole uploads garbage.
+  void discard(const Extents& uploads);
+  /// Returns true if the change is so large that a call should leave further work to the next one.
+  [[nodiscard]] bool is_full() const;
+  [[nodiscard]] std::uint64_t now_ms() const { return draft_.now_ms(); }
+  [[nodiscard]] registers::Draft& draft() { return draft_; }
+
+ private:
+  registers::Draft& draft_;
+  bool is_damaged_ = false;
+  std::optional<Head> head_before_;
+  std::optional<Head> head_;
+  std::uint64_t writes_before_;
+};
+
+}  // namespace coterie::s3

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "node/s3/index/conditions.h"
+#include "node/s3/index/index.h"
+
+/// What each call does. calls.h has the contracts.
+namespace coterie::s3 {
+
+// buckets.cc
+Outcome<Done> serve(Index& index, const CreateBucket& call);
+Outcome<bool> serve(Index& index, const DeleteBucket& call);
+Outcome<ReplyTo<ReadBucket>> serve(Index& index, const ReadBucket& call);
+Outcome<Done> serve(Index& index, const WriteSetting& call);
+Outcome<Done> serve(Index& index, const SetPublic& call);
+Outcome<Catalog> serve(Index& catalog, const ReadCatalog& call);
+Outcome<Done> serve(Index& catalog, const ReportSizes& call);
+Outcome<Done> serve(Index& index, const Publish& call);
+
+// uploads.cc
+Outcome<ReplyTo<Open>> serve(Index& index, const Open& call);
+Outcome<Done> serve(Index& index, const Renew& call);
+Outcome<Done> serve(Index& index, const Abandon& call);
+Outcome<Tended> serve(Index& index, const Tend& call);
+Outcome<Done> serve(Index& index, const Forget& call);
+Outcome<std::vector<UploadId>> serve(Index& index, const FindOrphans& call);
+/// Ends an open upload of this size, and keeps its blocks. It changes nothing if it fails.
+[[nodiscard]] Outcome<void> keep_upload(Index& index, const UploadId& upload, std::uint64_t bytes);
+
+// objects.cc
+Outcome<Stored> serve(Index& index, const Commit& call);
+Outcome<Found> serve(Index& index, const Read& call);
+Outcome<Stored> serve(Index& index, const Amend& call);
+Outcome<std::vector<Fault>> serve(Index& index, const Delete& call);
+Outcome<Listing> serve(Index& index, const List& call);
+[[nodiscard]] Outcome<void> check_visibility(Index& index, Visibility visibility);
+/// Stores an object with the current time. `former` is the object that has the name now.
+[[nodiscard]] Stored replace_object(Index& index, BytesView name,
+                                    const std::optional<Object>& former, Object object);
+void remove_object(Index& index, BytesView name, const Object& object);
+
+// multiparts.cc
+Outcome<UploadId> serve(Index& index, const BeginMultipart& call);
+Outcome<Stored> serve(Index& index, const CommitPart& call);
+Outcome<Stored> serve(Index& index, const Complete& call);
+Outcome<Done> serve(Index& index, const AbortMultipart& call);
+Outcome<ReplyTo<ListParts>> serve(Index& index, const ListParts& call);
+/// Returns the name of a multipart upload's record.
+[[nodiscard]] Bytes multipart_name(BytesView name, const UploadId& multipart);
+/// Takes the name of the record, and makes all parts garbage.
+void abort_multipart(Index& index, BytesView record_name);
+
+// lifecycle.cc
+Outcome<Bytes> serve(Index& index, const Expire& call);
+[[nodiscard]] std::optional<Expiry> expiry_of(Index& index, BytesView name, const Object& object);
+
+}  // namespace coterie::s3

@@ -1,0 +1,128 @@
+#include "node/s3/s3_port.h"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/env/posix/system.h"
+#include "node/process/node.h"
+#include "node/s3/index/function.h"
+#include "node/s3/server/server.h"
+#include "node/s3/store/collector.h"
+#include "node/s3/store/sweep.h"
+#include "node/shard/shard.h"
+
+namespace coterie::s3 {
+namespace {
+
+/// The state that the shards of a node share.
+struct NodeState {
+  Config config;
+  accounts::Accounts& accounts;
+  OrderFileStore order;
+  Log& log;
+  Ledger ledger = {};
+  /// An index remembers each client that has changed it lately. So a node counts as one client.
+  std::shared_ptr<service::ChangeNumbers> numbers =
+      std::make_shared<service::ChangeNumbers>(random_bits());
+};
+
+std::vector<std::string> domains_of(const Config& config) {
+  std::vector<std::string> out = {"localhost"};
+  for (const std::string& domain : config.s3.domains) out.push_back(host_of(domain));
+  return out;
+}
+
+HostRules hosts_of(Config config) {
+  auto& names = config.admin.allowed_hosts;
+  names = {config.s3.listen->host};
+  for (const std::string& domain : config.s3.domains)
+    names.insert(names.end(), {domain, "*." + domain});
+  return host_rules(config, machine_name());
+}
+
+StoreOpener::Create creation_on(NodeState& node, std::shared_ptr<Mailbox> mailbox) {
+  return [&node, mailbox = std::move(mailbox)](std::function<void(const Result<void>&)> done) {
+    node.order([mailbox, done = std::move(done)](const Result<void>& result) {
+      // If the mailbox is full, the opener's time runs out.
+      (void)mailbox->post([done, result] { done(result); });
+    });
+  };
+}
+
+/// The parts of the file store on one shard.
+class ShardFiles final : public PortServer {
+ public:
+  ShardFiles(NodeState& node, const Port::Parts& parts)
+      : requests_(parts.shard.make_local_client("s3", parts.seed, node.numbers)),
+        // Without a name, the requests of this client do not count as those of users.
+        upkeep_requests_(parts.shard.make_local_client("", parts.seed + 1, node.numbers)),
+        store_{*requests_, parts.shard.clock(), parts.timers},
+        upkeep_{*upkeep_requests_,
+                parts.shard.clock(),
+                parts.timers,
+                {.garbage_wait = std::chrono::seconds(node.config.s3.garbage_wait_seconds)}},
+        sweep_(upkeep_, parts.shard, node.ledger) {
+    const auto view = [&shard = parts.shard]() -> const RingView& { return shard.view(); };
+    if (parts.shard.options().shard.value == 0) {
+      collector_.emplace(upkeep_, parts.shard.options().node, view, node.ledger, node.log);
+    }
+    if (!node.config.s3.listen) return;
+    hasher_ = parts.make_worker("hash " + std::to_string(parts.shard.options().shard.value),
+                                limits::s3_hash_threads_a_shard);
+    context_.reset(new Context{.store = store_,
+                               .streams = parts.streams,
+                               .hasher = *hasher_,
+                               .accounts = node.accounts,
+                               .ledger = node.ledger,
+                               .hosts = hosts_of(node.config),
+                               .domains = domains_of(node.config),
+                               .random = Random(parts.seed),
+                               .opener = {store_, view, creation_on(node, parts.mailbox)}});
+    server_ = std::make_unique<Server>(*context_);
+  }
+
+  void drain() override {
+    if (server_ != nullptr) server_->drain();
+  }
+  [[nodiscard]] bool is_drained() const override {
+    return server_ == nullptr || server_->is_drained();
+  }
+  void on_open(ConnectionId id, const StreamEnds& ends) override { server_->on_open(id, ends); }
+  void on_bytes(ConnectionId id, BytesView bytes) override { server_->on_bytes(id, bytes); }
+  void on_input_end(ConnectionId id) override { server_->on_input_end(id); }
+  void on_sent(ConnectionId id) override { server_->on_sent(id); }
+  void on_closed(ConnectionId id) override { server_->on_closed(id); }
+
+ private:
+  std::unique_ptr<service::LocalClient> requests_;
+  std::unique_ptr<service::LocalClient> upkeep_requests_;
+  StoreParts store_;
+  StoreParts upkeep_;
+  Sweep sweep_;
+  std::optional<Collector> collector_;
+  // These three are null without s3.listen.
+  std::unique_ptr<Worker> hasher_;
+  std::unique_ptr<Context> context_;
+  std::unique_ptr<Server> server_;
+};
+
+}  // namespace
+
+FileService make_file_service(const Config& config, accounts::Accounts& accounts,
+                              OrderFileStore order, Log& log) {
+  const auto node = std::make_shared<NodeState>(config, accounts, std::move(order), log);
+  return {.port = {.setting = "s3.listen",
+                   .address = config.s3.listen,
+                   .refusal = [](const Error& why) { return last_words(failure_of(why)); },
+                   .make_server =
+                       [node](const Port::Parts& parts) {
+                         return std::make_unique<ShardFiles>(*node, parts);
+                       }},
+          .function = index_function(),
+          .status = [node] { return node->ledger.status(); }};
+}
+
+}  // namespace coterie::s3

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <functional>
+
+#include "base/log.h"
+#include "node/accounts/accounts.h"
+#include "node/common/file_status.h"
+#include "node/common/port.h"
+#include "node/config/config.h"
+#include "node/registers/functions.h"
+
+namespace coterie::s3 {
+
+/// What a node needs for the file store. Every node has it, also one without s3.listen, because it
+/// may own an index.
+struct FileService {
+  Port port;
+  registers::Function function;
+  std::function<FileStatus()> status;  ///< any thread may call it
+};
+
+/// Gives the order topology::CreateFileStore. Its callback may run on any thread.
+using OrderFileStore = std::function<void(std::function<void(Result<void>)>)>;
+
+[[nodiscard]] FileService make_file_service(const Config& config, accounts::Accounts& accounts,
+                                            OrderFileStore order, Log& log);
+
+}  // namespace coterie::s3

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/env/byte_streams.h"
+#include "base/env/worker.h"
+#include "base/random.h"
+#include "node/accounts/accounts.h"
+#include "node/config/host_rules.h"
+#include "node/s3/server/slots.h"
+#include "node/s3/server/store_opener.h"
+#include "node/s3/store/ledger.h"
+
+namespace coterie::s3 {
+
+/// The state that the connections of one shard share.
+struct Context {
+  const StoreParts& store;
+  ByteStreams& streams;
+  Worker& hasher;
+  accounts::Accounts& accounts;
+  Ledger& ledger;
+  /// Without accounts, only these host names may be used.
+  HostRules hosts;
+  /// A host name that ends with a dot and one of these begins with the name of a bucket.
+  std::vector<std::string> domains;
+  Random random;
+  StoreOpener opener;
+  Slots slots{store.clock, store.timers};
+
+  [[nodiscard]] std::uint64_t now_ms() const {
+    return static_cast<std::uint64_t>(store.clock.wall_now().time_since_epoch().count());
+  }
+};
+
+}  // namespace coterie::s3

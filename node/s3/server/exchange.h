@@ -1,0 +1,126 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "node/s3/formats/xml.h"
+#include "node/s3/server/caller.h"
+#include "node/s3/server/connection.h"
+#include "node/s3/server/operations.h"
+#include "node/s3/server/pump.h"
+#include "node/s3/server/target.h"
+#include "node/s3/store/download.h"
+
+namespace coterie::s3 {
+
+/// One request and its answer. It finds the operation, checks the rights, and calls the handler,
+/// for which it then does all that takes time. Any failure becomes the answer. Once the request is
+/// answered or cancelled, no callback is called.
+class Exchange {
+ public:
+  Exchange(Context& context, Connection& connection, Request request);
+
+  // The connection calls these functions.
+  void start();
+  /// Says that more of the body has arrived, or that the client has read the answer so far.
+  void advance();
+  void cancel();
+
+  // Handlers call the rest.
+  [[nodiscard]] Context& context() const { return context_; }
+  [[nodiscard]] Connection& connection() const { return connection_; }
+  [[nodiscard]] const Request& request() const { return request_; }
+  [[nodiscard]] const std::string& bucket_name() const { return target_.bucket; }
+  [[nodiscard]] const std::string& name() const { return target_.name; }
+  [[nodiscard]] const Caller& caller() const { return caller_; }
+  /// Returns the body, for Needs::document. Its name is empty if there is no body.
+  [[nodiscard]] Element& document() { return document_; }
+  /// Returns true if the operation has Right::anyone, and the caller has no right of its own.
+  [[nodiscard]] bool needs_public() const { return needs_public_; }
+  /// Returns true if the request has the header Origin, and a CORS rule allows it.
+  [[nodiscard]] bool is_allowed_page() const { return is_allowed_page_; }
+  [[nodiscard]] const BucketClient& bucket() const { return *bucket_; }
+
+  /// Returns true if the outcome is good. Otherwise it answers with the failure.
+  template <class T>
+  [[nodiscard]] bool accepts(const Outcome<T>& outcome) {
+    if (!outcome) refuse(outcome.error());
+    return outcome.has_value();
+  }
+  /// Checks the signature of a form and its sender's rights, and takes the object's name from it.
+  [[nodiscard]] bool accepts_form(const std::optional<Claim>& claim, Pairs fields);
+  [[nodiscard]] const Pairs& form() const { return form_; }
+  /// Unlike call(), this passes a failure to `then`.
+  template <class Call, class Then>
+  void attempt(const Call& call, Then then) {
+    bucket_->call(call, lifeline_.guard(std::move(then)));
+  }
+  template <class Call, class Then>
+  void call(const BucketClient& bucket, const Call& call, Then then) {
+    bucket.call(call, lifeline_.guard([this, kept = std::move(then)](auto reply) mutable {
+      if (accepts(reply)) kept(*std::move(reply));
+    }));
+  }
+  template <class Call, class Then>
+  void call(const Call& call, Then then) {
+    this->call(*bucket_, call, std::move(then));
+  }
+  void with_slot(std::move_only_function<void()> then);
+  /// Calls `then` once bucket() is ready. That is so in all handlers without Right::own.
+  void with_bucket(std::move_only_function<void()> then);
+  /// Calls `step` now, and whenever the connection or the download has made progress.
+  void repeat(std::function<void()> step);
+  /// An upload is abandoned unless the answer is a success.
+  void begin_upload(UploadId id, std::uint64_t reserved);
+  [[nodiscard]] Download& begin_download(const BucketClient& from, Found& found);
+  /// Moves a source into the upload, if one has begun, or into memory.
+  void receive(Source& source, BodyTerms terms,
+               std::move_only_function<void(Received, Bytes)> then);
+  /// If the answer takes long, this begins it with the status 200, and then sends spaces.
+  void keep_client_waiting();
+
+  void respond(Response response);
+  void respond(XmlWriter& xml, Pairs headers = {});
+  void refuse(const Failure& failure, Pairs headers = {});
+  /// Begins an answer whose body has `length` bytes. The handler sends them, and calls end().
+  void begin_answer(Response response, std::optional<std::uint64_t> length);
+  void end(int status);
+
+ private:
+  void look_at_cors(std::move_only_function<void()> then);
+  void authorize();
+  [[nodiscard]] bool accepts_claim(const std::optional<Claim>& claim);
+  [[nodiscard]] Outcome<void> check_right();
+  void prepare();
+  void read_document();
+  void audit(int status) const;
+  [[nodiscard]] TransferHooks hooks();
+  void pulse();
+
+  Context& context_;
+  Connection& connection_;
+  Request request_;
+  std::string id_;
+  Target target_;
+  const Operation* operation_ = nullptr;
+  Caller caller_;
+  bool needs_public_ = false;
+  bool is_allowed_page_ = false;
+  bool is_over_ = false;
+  Pairs cors_headers_;
+  std::optional<BucketClient> bucket_;
+  Element document_;
+  Pairs form_;
+  std::unique_ptr<Upload> upload_;
+  std::unique_ptr<Download> download_;
+  std::unique_ptr<Pump> pump_;
+  std::function<void()> step_;
+  std::unique_ptr<Alarm> pulse_;
+  Lifeline lifeline_;
+};
+
+}  // namespace coterie::s3

@@ -1,0 +1,166 @@
+#include "node/s3/store/collector.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "node/s3/store/erasure.h"
+
+namespace coterie::s3 {
+namespace {
+
+std::uint64_t whole_ms(Duration duration) {
+  return static_cast<std::uint64_t>(duration / std::chrono::milliseconds(1));
+}
+
+}  // namespace
+
+Collector::Collector(const StoreParts& parts, NodeId self, std::function<const RingView&()> view,
+                     Ledger& ledger, Log& log)
+    : parts_(parts),
+      self_(self),
+      view_(std::move(view)),
+      ledger_(ledger),
+      log_(log),
+      alarm_(parts.clock, parts.timers, [this] { begin_round(); }) {
+  alarm_.set(parts_.clock.now() + limits::s3_collector_pause);
+}
+
+template <class Then>
+auto Collector::step(Then then) {
+  return lifeline_.guard([this, kept = std::move(then)](auto reply) mutable {
+    if (reply) return kept(*std::move(reply));
+    if (reply.error().fault != Fault::no_such_bucket) trouble_ = message_of(reply.error());
+    next_bucket();
+  });
+}
+
+void Collector::begin_round() {
+  trouble_.clear();
+  round_end_ = parts_.clock.now() + limits::s3_collector_pause;
+  const auto ids = file_store_in(*view_().epoch);
+  if (!ids) {
+    ledger_.update([](FileStatus& status) { status.buckets = nullptr; });
+    return end_round();
+  }
+  const BucketClient catalog(parts_, *ids, std::string(catalog_key));
+  catalog.call(ReadCatalog{},
+               step([this, catalog](Catalog read) { on_catalog(catalog, std::move(read)); }));
+}
+
+void Collector::on_catalog(const BucketClient& catalog, Catalog read) {
+  auto shown = std::make_shared<std::vector<FileStatus::Bucket>>();
+  std::map<std::string, Pass> passes;
+  for (auto& [name, head] : read.buckets) {
+    const auto& [objects, bytes, unfinished, garbage] = head.sizes;
+    shown->push_back(
+        {name, !head.is_open, head.is_public, is_ours(name), objects, bytes, unfinished, garbage});
+    if (!shown->back().is_tended_here) continue;
+    passes.insert(passes_.extract(name));
+    queue_.emplace_back(std::move(name), head);
+  }
+  passes_ = std::move(passes);
+  ledger_.update([&](FileStatus& status) {
+    status.buckets = shown;
+    status.is_held = read.is_held;
+  });
+  // Each node reads the whole catalog, so large clusters and catalogs need longer pauses.
+  const std::size_t factor = std::max(view_().epoch->members().size() / 10, shown->size() / 100);
+  round_end_ =
+      parts_.clock.now() + limits::s3_collector_pause * static_cast<std::int64_t>(factor + 1);
+  bucket_ = catalog;
+  next_bucket();
+}
+
+bool Collector::is_ours(const std::string& name) const {
+  const RingView& view = view_();
+  const Bucket* index = view.epoch->bucket(file_index_name);
+  if (index == nullptr) return false;
+  for (const NodeId owner :
+       view.epoch->readers(view.epoch->partition(view.epoch->token(*index, name)))) {
+    if (owner == self_) return true;
+    const PeerView* peer = view.peer(owner);
+    if (peer != nullptr && peer->liveness == wire::Liveness::alive) return false;
+  }
+  return false;
+}
+
+void Collector::next_bucket() {
+  if (queue_.empty()) return end_round();
+  bucket_ = bucket_->other(std::move(queue_.back().first));
+  listed_ = queue_.back().second;
+  queue_.pop_back();
+  bucket_->call(
+      Tend{whole_ms(parts_.options.upload_silence), whole_ms(parts_.options.garbage_wait)},
+      step([this](Tended tended) {
+        if (tended.garbage.empty()) return report(tended.head);
+        // The hold is read after the garbage. A backup that begins later copies an index
+        // in which these uploads are garbage already.
+        bucket_->catalog().call(
+            ReadCatalog{.wants_buckets = false},
+            step([this, found = std::move(tended)](const Catalog& catalog) mutable {
+              catalog.is_held ? report(found.head) : erase_garbage(std::move(found));
+            }));
+      }));
+}
+
+/// Gives the current bucket another turn after the others, unless the time of this round is over.
+void Collector::come_again() {
+  const bool is_queued = !queue_.empty() && queue_.front().first == bucket_->name();
+  if (!is_queued && parts_.clock.now() < round_end_) queue_.emplace_front(bucket_->name(), listed_);
+}
+
+void Collector::erase_garbage(Tended tended) {
+  Forget forget;
+  Extents all;
+  for (auto& [key, extents] : tended.garbage) {
+    forget.keys.push_back(std::move(key));
+    all.insert(all.end(), extents.begin(), extents.end());
+  }
+  erase_blocks(
+      *bucket_, std::move(all), step([this, forget, head = tended.head](std::uint64_t blocks) {
+        ledger_.update([blocks](FileStatus& status) { status.collected_blocks += blocks; });
+        bucket_->call(forget, step([this, head](Done) {
+                        come_again();
+                        report(head);
+                      }));
+      }));
+}
+
+void Collector::report(const std::optional<Head>& head) {
+  const auto go_on = [this, head](auto /*reply*/) { head ? expire(*head) : next_bucket(); };
+  const bool is_gone = !head || (!head->is_open && head->sizes.garbage_bytes == 0);
+  if (is_gone || head->is_open != listed_.is_open || head->is_public != listed_.is_public) {
+    return bucket_->call(Publish{bucket_->name()}, step(go_on));
+  }
+  if (head->sizes == listed_.sizes) return go_on(Done{});
+  // On full disks, this call may fail. The lifecycle rules must still make room.
+  bucket_->catalog().call(ReportSizes{bucket_->name(), head->sizes}, lifeline_.guard(go_on));
+}
+
+void Collector::expire(const Head& head) {
+  if (head.rules_revision == 0) return next_bucket();
+  Pass& pass = passes_[bucket_->name()];
+  if (pass.rules_revision != head.rules_revision) pass = {head.rules_revision, {}, Instant::min()};
+  if (parts_.clock.now() < pass.due) return next_bucket();
+  bucket_->call(Expire{pass.next}, step([this, &pass](Bytes next) {
+                  pass.next = std::move(next);
+                  if (pass.next.empty()) {
+                    pass.due = parts_.clock.now() + limits::s3_lifecycle_interval;
+                  } else {
+                    come_again();
+                  }
+                  next_bucket();
+                }));
+}
+
+void Collector::end_round() {
+  bool is_new_trouble = false;
+  ledger_.update([&](FileStatus& status) {
+    is_new_trouble = std::exchange(status.trouble, trouble_).empty() && !trouble_.empty();
+  });
+  if (is_new_trouble) log_.warn("s3", "garbage cannot be collected now: " + trouble_);
+  alarm_.set(round_end_);
+}
+
+}  // namespace coterie::s3

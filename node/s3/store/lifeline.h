@@ -1,0 +1,25 @@
+#pragma once
+
+#include <memory>
+#include <utility>
+
+namespace coterie::s3 {
+
+/// Lets an object end while its calls are still under way.
+class Lifeline {
+ public:
+  /// Returns a callback that calls `function`, unless this object is destroyed or cut by then.
+  template <class Function>
+  [[nodiscard]] auto guard(Function function) const {
+    return [alive = std::weak_ptr(alive_),
+            kept = std::move(function)]<class... Arguments>(Arguments&&... arguments) mutable {
+      if (!alive.expired()) kept(std::forward<Arguments>(arguments)...);
+    };
+  }
+  void cut() { alive_.reset(); }
+
+ private:
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace coterie::s3
