@@ -3,6 +3,7 @@
 import glob
 import json
 import os
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -210,6 +211,14 @@ class SideBySide(unittest.TestCase):
         plain, packed = (float(rows[f"JSON documents, `{method}`"][0])
                          for method in ("none", "zstd"))
         self.assertLess(packed, plain)
+
+    @unittest.skipUnless(shutil.which("garage"), "garage is not installed; conda-forge has it")
+    def test_files_measures_both_systems(self):
+        rows = self.rows("files", "--duration", "0.1", "--kib", "1500", "--connections", "3",
+                         "--no-listing")
+        for name in ("put of 1,500 KiB", "get of 1,500 KiB"):
+            ours, theirs, ratio = map(float, rows[name][:3])
+            self.assertAlmostEqual(ours / theirs, ratio, delta=0.01 + ratio / 50)
 
     def test_transactions_measures_both_systems(self):
         rows = self.rows("transactions", "--duration", "0.2", "--parts", "contention")
