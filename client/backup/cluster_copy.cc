@@ -143,7 +143,12 @@ class Copier {
     for (; !indexes_.empty(); indexes_.erase(indexes_.begin())) {
       const auto& [key, snapshot] = *indexes_.begin();
       if ((!end.empty() && key >= end) || ByteReader(key).u64_sorted() > last.value) break;
-      if (auto done = pass_on(key, snapshot, known_, sink_); !done) return done;
+      const auto without_holds = [this](const Item& item) {
+        const ItemKey parts = split_key(item);
+        const bool is_hold = parts.partition_key == catalog_key && parts.sort_key.starts_with(catalog_hold_mark);
+        return is_hold ? Result<void>() : sink_(item);
+      };
+      if (auto done = pass_on(key, snapshot, known_, without_holds); !done) return done;
     }
     return {};
   }

@@ -6,7 +6,7 @@
 
 #include "base/hash.h"
 #include "base/limits.h"
-#include "base/local_client_limits.h"
+#include "node/service/local_client_limits.h"
 #include "base/spare_buffers.h"
 #include "base/wire/codec.h"
 

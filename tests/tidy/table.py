@@ -12,6 +12,7 @@ CONTROL = (*NODE, "gossip/*", "node/config", "node/control/*")
 ADMIN = (*MACHINE, *SHARD, "gossip", "node/accounts", "node/admin/*", "node/config",
          "node/control/*", "node/process", "node/service/activity", "node/shard", "node/transfer/*")
 REDIS = (*SHARD, "node/accounts", "node/config", "node/redis/*", "node/service", "node/shard")
+S3 = (*NODE, "node/accounts", "node/config", "node/s3/*", "node/service")
 TRANSFER = (*SEAMS, "ring/*", *STORE, "node/replica", "node/transfer")
 SDK = (*MACHINE, "ring/*", "client", "client/core")
 ADMIN_TOOL = (*SDK, "client/cli", "client/admin_tool", "client/admin_tool/views")
@@ -48,7 +49,8 @@ ARROWS = {
     "storage/fakes": (*SEAMS, *STORE, "storage/engine", "storage/table"),
 
     # Only main.cc, which puts the program together.
-    "node": (*MACHINE, "node/admin/*", "node/config", "node/process", "node/redis"),
+    "node": (*MACHINE, "node/admin/*", "node/config", "node/process", "node/redis",
+             "node/registers", "node/s3"),
     "node/accounts": (*MACHINE, "ring/*"),
     "node/admin": ADMIN,
     "node/admin/api": ADMIN,
@@ -86,6 +88,13 @@ ARROWS = {
     "node/registers": (*RING, "storage/records", "node/registers/transactions"),
     "node/registers/transactions": (*RING, "storage/records", "node/registers"),
     "node/replica": (*RING, "storage/records"),
+    "node/s3": (*MACHINE, *S3, "node/process", "node/registers", "node/shard"),
+    "node/s3/documents": (*BASE, "node/s3/formats", "node/s3/index"),
+    "node/s3/formats": BASE,
+    "node/s3/handlers": S3,
+    "node/s3/index": (*RING, "node/registers", "node/s3/formats"),
+    "node/s3/server": S3,
+    "node/s3/store": (*NODE, "node/s3/formats", "node/s3/index", "node/service", "node/shard"),
     "node/service": (*SHARD, "node/service/activity", "node/transfer/hinted_handoff"),
     "node/service/activity": (*MACHINE, "ring/*", *STORE, "node/coordinator/common"),
     "node/shard": (*SHARD, "storage/engine", "storage/table", "node/native", "node/replica",
@@ -148,7 +157,8 @@ TESTS = "tests"
 
 # Decisions only: no clock, socket, thread, file or random device, and no unordered iteration.
 PURE_FOLDERS = ("ring/*", "gossip/*", "storage/records", "node/coordinator/*", "node/replica",
-                "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua")
+                "node/registers/*", "node/redis/commands/*", "node/redis/formats", "node/redis/lua",
+                "node/s3/documents", "node/s3/formats", "node/s3/index")
 # The pure files of folders that also do I/O.
 PURE_FILES = ("node/transfer/purge/purge_round",)
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/local_client_limits.h"
+#include "node/service/local_client_limits.h"
 #include "base/redis_limits.h"
 #include "node/redis/formats/notices.h"
 #include "node/redis/lua/catalog.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "base/local_client_limits.h"
+#include "node/service/local_client_limits.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/server/acl_command.h"
 #include "node/redis/server/connection_commands.h"

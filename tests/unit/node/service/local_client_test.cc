@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/limits.h"
-#include "base/local_client_limits.h"
+#include "node/service/local_client_limits.h"
 #include "base/wire/batch.h"
 #include "tests/unit/node/shard/shard_world.h"
 
