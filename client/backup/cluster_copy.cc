@@ -145,7 +145,8 @@ class Copier {
       if ((!end.empty() && key >= end) || ByteReader(key).u64_sorted() > last.value) break;
       const auto without_holds = [this](const Item& item) {
         const ItemKey parts = split_key(item);
-        const bool is_hold = parts.partition_key == catalog_key && parts.sort_key.starts_with(catalog_hold_mark);
+        const bool is_hold =
+            parts.partition_key == catalog_key && parts.sort_key.starts_with(catalog_hold_mark);
         return is_hold ? Result<void>() : sink_(item);
       };
       if (auto done = pass_on(key, snapshot, known_, without_holds); !done) return done;

@@ -6,9 +6,9 @@
 
 #include "base/hash.h"
 #include "base/limits.h"
-#include "node/service/local_client_limits.h"
 #include "base/spare_buffers.h"
 #include "base/wire/codec.h"
+#include "node/service/local_client_limits.h"
 
 namespace coterie::service {
 namespace {

@@ -4,11 +4,11 @@
 #include <chrono>
 #include <utility>
 
-#include "node/service/local_client_limits.h"
 #include "base/redis_limits.h"
 #include "node/redis/formats/notices.h"
 #include "node/redis/lua/catalog.h"
 #include "node/redis/lua/script.h"
+#include "node/service/local_client_limits.h"
 #include "ring/redis/partition_key.h"
 
 namespace coterie::redis {

@@ -6,11 +6,11 @@
 #include <string>
 #include <utility>
 
-#include "node/service/local_client_limits.h"
 #include "node/redis/commands/arguments.h"
 #include "node/redis/server/acl_command.h"
 #include "node/redis/server/connection_commands.h"
 #include "node/redis/server/operator_commands.h"
+#include "node/service/local_client_limits.h"
 
 namespace coterie::redis {
 namespace {

@@ -81,7 +81,11 @@ void show_object(Exchange& exchange, Found found) {
         {Fault::invalid_range},
         {{"Content-Range", "bytes */" + std::to_string(found.object.stamp.bytes)}});
   }
-  if (verdict == Verdict::not_modified) found.is_partial = false;
+  if (verdict == Verdict::not_modified) {
+    // A client would check the missing body against a checksum.
+    found.object.checksum = {};
+    found.is_partial = false;
+  }
   Response head = head_of(exchange.request(), found);
   if (verdict == Verdict::not_modified) return exchange.respond({304, std::move(head.headers)});
   if (found.extents.empty()) {

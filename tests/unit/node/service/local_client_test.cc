@@ -6,8 +6,8 @@
 #include <string>
 
 #include "base/limits.h"
-#include "node/service/local_client_limits.h"
 #include "base/wire/batch.h"
+#include "node/service/local_client_limits.h"
 #include "tests/unit/node/shard/shard_world.h"
 
 using namespace coterie;
