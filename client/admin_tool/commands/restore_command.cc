@@ -174,7 +174,18 @@ class RestoreSteps {
       return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
     }
     const auto whole = check_files_stay_together(names_);
-    return whole ? exit_well : usage_error(options_, whole.error().message);
+    if (!whole) return usage_error(options_, whole.error().message);
+    return std::ranges::count(names_, file_index_name) == 0 ? exit_well : check_node_knows_files();
+  }
+
+  /// The asked node checks the other members when it finishes the restore. An older one would not.
+  int check_node_knows_files() {
+    const auto asked = ask(options_, "/v1/status");
+    if (!asked) return asked.error();
+    if (Json::parse(asked->body).contains("files")) return exit_well;
+    return complain(options_, exit_degraded,
+                    "the backup has files, which this node does not know; upgrade all nodes first\n"
+                    "Nothing was changed.");
   }
 
   /// Checks whether the backup's user accounts can be restored to this cluster, before the slow

@@ -192,6 +192,13 @@ Outcome<Claim> header_claim_2(const Request& request, std::string_view bucket,
 Outcome<Claim> url_claim_2(const Request& request, std::string_view bucket, std::uint64_t now_ms) {
   const auto end_s = whole_number(request.parameter("Expires"));
   if (!end_s) return refusal(Fault::access_denied, "the URL needs the parameter Expires");
+  for (const auto& [name, value] : request.query) {
+    // Otherwise one parameter could stand for two signed headers, and so hide one of them.
+    const bool is_header =
+        lower_case(name).starts_with("x-amz-") || lower_case(name).starts_with("content-");
+    if (!is_header || (is_token(name) && !value.contains('\n'))) continue;
+    return refusal(Fault::invalid_argument, "a parameter of the URL is not a valid header");
+  }
   if (*end_s <= now_ms / 1000) return expired_url(*end_s * 1000);
   return Claim{std::string(request.parameter("AWSAccessKeyId")),
                std::string(request.parameter("Signature")),

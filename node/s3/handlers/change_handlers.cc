@@ -48,6 +48,9 @@ Outcome<Conditions> check_deletion(const Exchange& exchange, const Element& obje
   if (!object.text_of("VersionId").empty() && object.text_of("VersionId") != "null") {
     return refusal(Fault::not_implemented, "Coterie does not implement versions");
   }
+  if (object.child("ETag") != nullptr && object.text_of("ETag").empty()) {
+    return refusal(Fault::invalid_argument, "the ETag is empty");
+  }
   return conditions_of(object.text_of("ETag"), object.text_of("Size"),
                        object.text_of("LastModifiedTime"));
 }
@@ -150,7 +153,8 @@ void delete_tags(Exchange& exchange) {
 void put_object_acl(Exchange& exchange) {
   const auto visibility = visibility_of(exchange.request(), exchange.document());
   if (!exchange.accepts(visibility)) return;
-  amend(exchange, {.name = exchange.name(), .visibility = *visibility}, 200);
+  const Visibility chosen = *visibility == Visibility::shown ? *visibility : Visibility::hidden;
+  amend(exchange, {.name = exchange.name(), .visibility = chosen}, 200);
 }
 
 void begin_multipart(Exchange& exchange) {

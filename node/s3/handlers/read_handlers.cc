@@ -94,6 +94,10 @@ void show_object(Exchange& exchange, Found found) {
     exchange.begin_answer(std::move(head), found.bytes);
     return exchange.end(status);
   }
+  // A request that waits for a slot must not hold a long list. It reads the object again instead.
+  if (found.extents.size() > limits::s3_blocks_a_shard && !exchange.has_slot()) {
+    return exchange.with_slot([&exchange] { get_object(exchange); });
+  }
   exchange.with_slot([&exchange, kept = std::move(found), response = std::move(head)]() mutable {
     send_blocks(exchange, std::move(kept), std::move(response));
   });

@@ -269,6 +269,11 @@ void copy_object(Exchange& exchange) {
                                                                          Found& found) mutable {
                 if (!*has_headers) to.attributes.headers = found.object.attributes.headers;
                 if (!*has_tags) to.attributes.tags = found.object.attributes.tags;
+                // A rename or a change of metadata must not publish a private object.
+                if (to.attributes.visibility == Visibility::like_bucket &&
+                    found.object.attributes.visibility == Visibility::hidden) {
+                  to.attributes.visibility = Visibility::hidden;
+                }
                 const auto algorithm =
                     algorithm_named(exchange.request().header("x-amz-checksum-algorithm"))
                         .value_or(found.object.checksum.algorithm);

@@ -41,6 +41,13 @@ Outcome<bool> serve(Index& index, const DeleteBucket& call) {
     if (index.is_full()) return false;
     abort_multipart(index, row->name);
   }
+  // An upload in progress must not commit into a later bucket with this name.
+  for (std::size_t i = index.seek(Kind::open); const auto row = index.at(Kind::open, i); ++i) {
+    if (index.is_full()) return false;
+    const auto open = index.decode<OpenUpload>(row->value);
+    if (!open.is_given_up)
+      index.put(Kind::open, row->name, OpenUpload{index.now_ms(), open.bytes, true});
+  }
   index.draft().remove_range(sort_key(Kind::rules, {}), sort_key(Kind::contents, {}));
   index.head() = {.sizes = index.head().sizes};
   return serve(index, Publish{call.bucket}).has_value();

@@ -13,7 +13,9 @@ Outcome<OpenUpload> living_upload(Index& index, const UploadId& upload) {
   if (open) return *open;
 #endif
   if (open && !open->is_given_up) return *open;
-  return refusal(Fault::request_timeout, "the upload was silent for too long, and was given up");
+  return refusal(
+      Fault::request_timeout,
+      "the upload was given up, because it was silent for too long or its bucket was deleted");
 }
 
 }  // namespace

@@ -46,6 +46,7 @@ void Connection::on_closed() {
   is_closed_ = true;
   if (exchange_ != nullptr) exchange_->cancel();
   context_.slots.release(id_);
+  context_.download_slots.release(id_);
 }
 
 void Connection::on_second() {
@@ -110,6 +111,7 @@ void Connection::begin_request() {
 void Connection::end_request() {
   exchange_.reset();
   context_.slots.release(id_);
+  context_.download_slots.release(id_);
   turn_ = {};
   Bytes().swap(body_);
   waited_seconds_ = 0;

@@ -29,6 +29,8 @@ struct Context {
   Random random;
   StoreOpener opener;
   Slots slots{store.clock, store.timers};
+  /// Downloads have slots of their own, so that slow readers cannot hold up all other requests.
+  Slots download_slots{store.clock, store.timers};
 
   [[nodiscard]] std::uint64_t now_ms() const {
     return static_cast<std::uint64_t>(store.clock.wall_now().time_since_epoch().count());

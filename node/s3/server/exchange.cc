@@ -5,10 +5,12 @@
 namespace coterie::s3 {
 namespace {
 
-/// Browsers send these headers, and a page cannot keep them from it.
+/// A browser sends Sec-Fetch-Site only to some addresses. Its value `none` means that the user has
+/// typed the URL. Without that header, any request of a browser may come from a page.
 bool is_from_page(const Request& request) {
-  const std::string_view site = request.header("sec-fetch-site");
-  return request.has_header("origin") || (!site.empty() && site != "none");
+  if (request.has_header("origin")) return true;
+  if (request.has_header("sec-fetch-site")) return request.header("sec-fetch-site") != "none";
+  return request.has_header("referer") || request.header("user-agent").starts_with("Mozilla/");
 }
 
 Level level_of(const Target& target) {
@@ -128,11 +130,15 @@ void Exchange::prepare() {
   });
 }
 
+Slots& Exchange::slots() const {
+  return operation_->name == "GetObject" ? context_.download_slots : context_.slots;
+}
+
 void Exchange::with_slot(std::move_only_function<void()> then) {
-  context_.slots.request(connection_.id(),
-                         lifeline_.guard([this, kept = std::move(then)](bool is_granted) mutable {
-                           is_granted ? kept() : refuse({Fault::slow_down});
-                         }));
+  slots().request(connection_.id(),
+                  lifeline_.guard([this, kept = std::move(then)](bool is_granted) mutable {
+                    is_granted ? kept() : refuse({Fault::slow_down});
+                  }));
 }
 
 void Exchange::read_document() {
@@ -173,7 +179,7 @@ void Exchange::advance() {
 }
 
 TransferHooks Exchange::hooks() {
-  return {.window = [this] { return context_.slots.window(); },
+  return {.window = [this] { return slots().window(); },
           .on_progress = [this] { advance(); },
           .on_failure = [this](const Failure& failure) { refuse(failure); }};
 }

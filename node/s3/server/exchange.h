@@ -69,6 +69,7 @@ class Exchange {
   void call(const Call& call, Then then) {
     this->call(*bucket_, call, std::move(then));
   }
+  [[nodiscard]] bool has_slot() const { return slots().holds(connection_.id()); }
   void with_slot(std::move_only_function<void()> then);
   /// Calls `then` once bucket() is ready. That is so in all handlers without Right::own.
   void with_bucket(std::move_only_function<void()> then);
@@ -95,6 +96,7 @@ class Exchange {
   void authorize();
   [[nodiscard]] bool accepts_claim(const std::optional<Claim>& claim);
   [[nodiscard]] Outcome<void> check_right();
+  [[nodiscard]] Slots& slots() const;
   void prepare();
   void read_document();
   void audit(int status) const;
