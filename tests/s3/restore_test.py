@@ -1,0 +1,138 @@
+"""Backups of files while they change, and their restore into another cluster."""
+
+import contextlib
+import json
+import pathlib
+import signal
+import subprocess
+import unittest
+
+from digests import etag
+from s3_cluster import BLOCKS, INDEX, MIB, S3Cluster, noise
+
+from cluster import ADMIN, PATIENCE, wait_until
+
+SIZES = (100, 20_000, 200_000, 200_000)
+
+
+class Files:
+    """Changes the bucket "files", and remembers what it must hold."""
+
+    def __init__(self, client):
+        self.client, self.etags, self.writes = client, {}, 0
+        client.create_bucket(Bucket="files")
+
+    def put(self, name, size):
+        self.writes += 1
+        data = noise(size, self.writes)
+        self.client.put_object(Bucket="files", Key=name, Body=data)
+        self.etags[name] = etag(data)
+
+    def fill(self):
+        for i in range(12):
+            self.put(f"file{i}", SIZES[i % len(SIZES)])
+        self.put("large", MIB + 1)
+
+    def delete(self, name):
+        self.client.delete_object(Bucket="files", Key=name)
+        del self.etags[name]
+
+
+def etags_of_contents(client):
+    return {each["Key"]: etag(client.get_object(Bucket="files", Key=each["Key"])["Body"].read())
+            for each in client.list_objects_v2(Bucket="files")["Contents"]}
+
+
+class Restores(unittest.TestCase):
+    def start(self, **options):
+        """Returns a running cluster and a client."""
+        cluster = self.enterContext(S3Cluster(**options))
+        cluster.start()
+        return cluster, self.enterContext(contextlib.closing(cluster.client()))
+
+    def back_up_beside_changes(self, cluster, files, directory):
+        """Replaces or deletes every object while a backup stands still among the blocks."""
+        def wait_for_round():
+            """The status shows a new object after the collector has visited its bucket."""
+            files.put(f"mark{files.writes}", 1)
+            wait_until(lambda: cluster.total("objects") == len(files.etags), "the collector")
+
+        unfinished = pathlib.Path(directory, "unfinished.backup")
+        command = [ADMIN, "backup", directory, "--rate=1", "--json",
+                   "--node", cluster.peers[0].address("admin")]
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as backup:
+            try:
+                wait_until(lambda: unfinished.exists() and unfinished.stat().st_size > 100_000,
+                           "the first blocks in the backup")
+                backup.send_signal(signal.SIGSTOP)
+                files.fill()
+                for name in ("file2", "large"):
+                    files.delete(name)
+                # The second round comes after the garbage's wait.
+                wait_for_round()
+                wait_for_round()
+                self.assertTrue(cluster.files()["held_by_backup"])
+                backup.send_signal(signal.SIGCONT)
+                out = backup.communicate(timeout=PATIENCE)[0]
+            finally:
+                backup.kill()
+        self.assertEqual(backup.returncode, 0, out)
+        return json.loads(out)
+
+    def test_a_backup_has_the_files_of_its_beginning(self):
+        old, client = self.start()
+        files, directory, expected = Files(client), old.path("backups"), []
+        upload = {"Bucket": "files", "Key": "parts"}
+        upload["UploadId"] = client.create_multipart_upload(**upload)["UploadId"]
+        part = {"PartNumber": 1, "ETag": client.upload_part(PartNumber=1, Body=b"part",
+                                                            **upload)["ETag"]}
+        files.put("unchanged", 20_000)
+        for is_full in (True, False):
+            files.fill()
+            expected.append(dict(files.etags))
+            self.assertEqual(self.back_up_beside_changes(old, files, directory)["full"], is_full)
+
+        new, restored = self.start(peers=1, shards=2)
+        for name in (INDEX, BLOCKS):
+            code, _, errors = new.try_admin("restore", directory, "--bucket", name)
+            self.assertEqual(code, 2)
+            self.assertIn("only together", errors)
+        for words, etags in zip(("--number=1", "--replace"), expected):
+            new.admin("restore", directory, words)
+            self.assertEqual(etags_of_contents(restored), etags)
+        restored.complete_multipart_upload(MultipartUpload={"Parts": [part]}, **upload)
+        later = Files(restored)
+        later.put("later", 20_000)
+        self.assertEqual(etags_of_contents(restored),
+                         expected[1] | later.etags | {"parts": etag(b"part")})
+        wait_until(lambda: old.total("collected_blocks_total") > 0 == old.total("garbage_bytes"),
+                   "the garbage goes after the backups")
+        self.assertEqual(etags_of_contents(client), files.etags)
+
+    def test_a_restored_store_is_not_held_by_its_backup(self):
+        cluster, client = self.start(peers=1)
+        Files(client).put("name", 20_000)
+        cluster.admin("backup", cluster.path("backups"))
+        new, restored = self.start(peers=1)
+        new.admin("restore", cluster.path("backups"))
+        wait_until(new.files, "the files in the status")
+        self.assertFalse(new.files()["held_by_backup"])
+
+    def test_access_keys_come_back(self):
+        old, client = self.start(peers=1, accounts=True, tls=True)
+        files = Files(client)
+        files.put("name", 20_000)
+        old.admin("user", "create", "shop", "read", "--bucket=files",
+                  f"--new-password-file={old.password}")
+        key = old.make_key("shop")
+        old.admin("backup", old.path("backups"))
+
+        new, _ = self.start(peers=1, accounts=True, tls=True)
+        new.admin("restore", old.path("backups"))
+        new.wait_for_outcome(key, 200)
+        with contextlib.closing(new.client(key=key)) as restored:
+            self.assertEqual(etags_of_contents(restored), files.etags)
+
+
+if __name__ == "__main__":
+    unittest.main()
