@@ -86,9 +86,11 @@ class FirstSession(unittest.TestCase):
             code, shown = self.shell(LOCAL + "start")
         self.assertEqual(code, 1, shown)
         self.assertRegex(shown, "127.0.0.1:7411.*--free-ports")
-        with socket.create_server(("127.0.0.1", 6379)):
+        with socket.create_server(("127.0.0.1", 6379)), socket.create_server(("127.0.0.1", 9000)):
             code, shown = self.shell(LOCAL + "start --nodes 1")
         self.assertEqual(code, 0, shown)
+        port = re.search(r"serves S3 clients at 127.0.0.1:(\d+)", shown)[1]
+        socket.create_connection(("127.0.0.1", int(port))).close()
         port = re.search(r"serves Redis clients at 127.0.0.1:(\d+)", shown)[1]
         self.assertEqual(self.shell(f"redis-cli -p {port} set a b")[1], "OK\n")
 

@@ -11,6 +11,8 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.error
+import urllib.request
 
 import redis
 
@@ -49,6 +51,11 @@ class Local(unittest.TestCase):
         for number in (0, 1, 15):
             with redis.from_url(f"redis://{nodes[0]['addresses']['redis']}/{number}") as database:
                 self.assertEqual(database.incr("visits"), 1)
+        for node in nodes:
+            with self.assertRaises(urllib.error.HTTPError) as refusal:
+                urllib.request.urlopen("http://" + node["addresses"]["s3"], timeout=60)
+            with refusal.exception as answer:
+                self.assertIn(b"the S3 port of a Coterie node", answer.read())
         self.assertEqual(self.local("start"), nodes)
         self.assertIn("has 5 nodes", self.local("start --nodes 3", 1))
         self.assertIn("no node 6", self.local("kill 6", 2))

@@ -49,26 +49,58 @@ def signed_some_time_ago(**time):
     return unittest.mock.patch("datetime.datetime", Earlier)
 
 
-class Access(WithBucket):
-    options = {"peers": 2, "accounts": True, "tls": True}
+class Keys(WithBucket):
+    # The audit log takes only a few refusals from a host, so this test has its own peer.
+    options = {"peers": 1, "accounts": True, "tls": True}
 
-    def user(self, name, *grant):
-        """Creates a user with a key that all peers know. Returns the key."""
-        self.cluster.admin("user", "create", name, *grant,
-                           f"--new-password-file={self.cluster.password}")
-        key = self.cluster.make_key(name)
-        self.cluster.wait_for_outcome(key, 200)
-        return key
-
-    def logs(self, ending=""):
-        return "".join(pathlib.Path(peer.log + ending).read_text() for peer in self.cluster.peers)
+    def audit(self):
+        with open(self.cluster.peers[0].log + ".audit", encoding="ascii") as lines:
+            return [line | line.get("details", {}) for line in map(json.loads, lines)]
 
     def wait_for_audit(self, **fields):
-        def is_there():
-            return any(fields.items() <= json.loads(line).items()
-                       for line in self.logs(".audit").split("\n")[:-1])
+        wait_until(lambda: any(fields.items() <= line.items() for line in self.audit()),
+                   f"{fields} in the audit log")
 
-        wait_until(is_there, f"{fields} in the audit log", 5)
+    def test_keys_are_created_listed_and_deleted(self):
+        def listed(*user):
+            keys = self.cluster.admin("user", "key", "list", *user)["keys"]
+            return [(each["user"], each["access_key_id"]) for each in keys]
+
+        keys = [self.cluster.make_user("shop", "write", "--all-buckets")]
+        keys += [self.cluster.make_key("shop") for _ in range(3)]
+        self.assertEqual(listed("shop"), [("shop", name) for name, _ in keys])
+        self.assertIn(("root", self.cluster.key[0]), listed())
+        for words, reason in ((["create", "shop"], "4 access keys"), (["create", "none"], "none"),
+                              (["delete", "shop", self.cluster.key[0]], "no such key"),
+                              (["delete", "shop"], "user key delete NAME KEY")):
+            code, _, errors = self.cluster.try_admin("user", "key", *words)
+            self.assertNotEqual(code, 0)
+            self.assertIn(reason, errors)
+        self.cluster.wait_for_outcome((keys[0][0], keys[1][1]), "SignatureDoesNotMatch")
+        self.wait_for_audit(event="log_in", user="shop", door="s3", result="unauthenticated")
+        self.cluster.wait_for_outcome(("unknown", keys[0][1]), "InvalidAccessKeyId")
+
+        kept = self.client(key=keys[0])
+        self.put("name", by=kept)
+        self.refused("AccessDenied", "delete_bucket", by=kept)
+        self.wait_for_audit(user="shop", action="DeleteBucket", bucket=self.bucket,
+                            result="forbidden")
+        self.wait_for_audit(user="root", action="CreateBucket", bucket=self.bucket, result="ok")
+        self.cluster.admin("user", "key", "delete", "shop", keys[0][0])
+        self.wait_for_audit(user="root", action="delete_key", result="ok")
+        self.cluster.wait_for_outcome(keys[0], "InvalidAccessKeyId")
+        self.refused("InvalidAccessKeyId", "get_object", "name", by=kept)
+        self.cluster.wait_for_outcome(keys[3], 200)
+        shown = json.dumps([self.cluster.peers[0].log_text(), self.audit(),
+                            self.cluster.admin("user", "list")])
+        for _, secret in keys:
+            self.assertNotIn(secret, shown)
+        self.cluster.admin("user", "delete", "shop")
+        self.cluster.wait_for_outcome(keys[3], "InvalidAccessKeyId")
+
+
+class Access(WithBucket):
+    options = {"peers": 2, "accounts": True, "tls": True}
 
     def in_chunks(self, data, is_signed, trailer=None):
         """Returns the headers and the body of a put to "name". `trailer` is a name and a value."""
@@ -97,49 +129,13 @@ class Access(WithBucket):
         return self.unsigned("POST", "", {"Content-Type": "multipart/form-data; boundary=border"},
                              body)
 
-    def test_keys_are_created_listed_and_deleted(self):
-        def listed(*user):
-            keys = self.cluster.admin("user", "key", "list", *user)["keys"]
-            return [(each["user"], each["access_key_id"]) for each in keys]
-
-        keys = [self.user("shop", "write", "--all-buckets")]
-        keys += [self.cluster.make_key("shop") for _ in range(3)]
-        self.assertEqual(listed("shop"), [("shop", name) for name, _ in keys])
-        self.assertIn(("root", self.cluster.key[0]), listed())
-        for words, reason in ((["create", "shop"], "4 access keys"), (["create", "none"], "none"),
-                              (["delete", "shop", self.cluster.key[0]], "no such key"),
-                              (["delete", "shop"], "user key delete NAME KEY")):
-            code, _, errors = self.cluster.try_admin("user", "key", *words)
-            self.assertNotEqual(code, 0)
-            self.assertIn(reason, errors)
-        self.cluster.wait_for_outcome((keys[0][0], keys[1][1]), "SignatureDoesNotMatch")
-        self.wait_for_audit(event="log_in", user="shop", door="s3", result="unauthenticated")
-        self.cluster.wait_for_outcome(("unknown", keys[0][1]), "InvalidAccessKeyId")
-
-        kept = self.client(at=1, key=keys[0])
-        self.put("name", by=kept)
-        self.refused("AccessDenied", "delete_bucket", by=kept)
-        self.wait_for_audit(user="shop", action="DeleteBucket", bucket=self.bucket,
-                            result="forbidden")
-        self.wait_for_audit(user="root", action="CreateBucket", bucket=self.bucket, result="ok")
-        self.cluster.admin("user", "key", "delete", "shop", keys[0][0])
-        self.wait_for_audit(user="root", action="delete_key", result="ok")
-        self.cluster.wait_for_outcome(keys[0], "InvalidAccessKeyId")
-        self.refused("InvalidAccessKeyId", "get_object", "name", by=kept)
-        self.cluster.wait_for_outcome(keys[3], 200)
-        shown = self.logs() + self.logs(".audit") + json.dumps(self.cluster.admin("user", "list"))
-        for _, secret in keys:
-            self.assertNotIn(secret, shown)
-        self.cluster.admin("user", "delete", "shop")
-        self.cluster.wait_for_outcome(keys[3], "InvalidAccessKeyId")
-
     def test_a_grant_covers_one_prefix_of_one_bucket(self):
         self.s3.create_bucket(Bucket="other")
         self.put("mine/a", Bucket="other")
         self.put("theirs/a")
         upload = self.call("create_multipart_upload", "theirs/b")["UploadId"]
-        by = self.client(at=1, key=self.user("tenant", "write", "--bucket", self.bucket,
-                                             "--prefix=mine/"))
+        key = self.cluster.make_user("tenant", "write", "--bucket", self.bucket, "--prefix=mine/")
+        by = self.client(at=1, key=key)
         self.assertEqual([each["Name"] for each in by.list_buckets()["Buckets"]], [self.bucket])
         self.call("create_bucket", by=by)
         self.put("mine/a", by=by)
@@ -168,8 +164,10 @@ class Access(WithBucket):
         self.assertEqual([(each["Key"], each["Code"]) for each in answer["Errors"]],
                          [("theirs/a", "AccessDenied")])
         self.assertEqual(self.names(), ["mine/b", "theirs/a"])
+        self.cluster.admin("user", "key", "delete", "tenant", key[0])
+        self.cluster.wait_for_outcome(key, "InvalidAccessKeyId")
 
-        by = self.client(key=self.user("reader", "read", "--bucket", self.bucket))
+        by = self.client(key=self.cluster.make_user("reader", "read", "--bucket", self.bucket))
         self.assertEqual(self.get("theirs/a", by=by), b"data")
         self.refused("AccessDenied", "put_object", "mine/b", by)
         self.call("delete_objects", by=by, Delete={"Objects": [{"Key": "mine/b"}]})

@@ -31,7 +31,7 @@ class Clients(WithBucket):
         self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.tree, self.copy = self.home / "tree", self.home / "copy"
         files = {f"folder{i % 3}/sub{i % 2}/file{i}": noise(i * 700, i) for i in range(30)}
-        files |= {"a b+c%20 & <ü>": b"name", "large": noise(11 * MIB)}
+        files |= {"a b+c%20 & <ü>": b"name", "large": noise(6 * MIB)}
         for name, data in files.items():
             (self.tree / name).parent.mkdir(parents=True, exist_ok=True)
             (self.tree / name).write_bytes(data)

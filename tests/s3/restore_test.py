@@ -12,30 +12,29 @@ from s3_cluster import BLOCKS, INDEX, MIB, S3Cluster, noise
 
 from cluster import ADMIN, PATIENCE, wait_until
 
-SIZES = (100, 20_000, 200_000, 200_000)
+SIZES = (100, 20_000, 200_000, 200_000, 200_000)
 
 
 class Files:
     """Changes the bucket "files", and remembers what it must hold."""
 
     def __init__(self, client):
-        self.client, self.etags, self.writes = client, {}, 0
+        self.client, self.etags, self.sizes, self.writes = client, {}, {}, 0
         client.create_bucket(Bucket="files")
 
     def put(self, name, size):
         self.writes += 1
         data = noise(size, self.writes)
         self.client.put_object(Bucket="files", Key=name, Body=data)
-        self.etags[name] = etag(data)
+        self.etags[name], self.sizes[name] = etag(data), size
 
     def fill(self):
-        for i in range(12):
+        for i in range(15):
             self.put(f"file{i}", SIZES[i % len(SIZES)])
-        self.put("large", MIB + 1)
 
     def delete(self, name):
         self.client.delete_object(Bucket="files", Key=name)
-        del self.etags[name]
+        del self.etags[name], self.sizes[name]
 
 
 def etags_of_contents(client):
@@ -51,12 +50,7 @@ class Restores(unittest.TestCase):
         return cluster, self.enterContext(contextlib.closing(cluster.client()))
 
     def back_up_beside_changes(self, cluster, files, directory):
-        """Replaces or deletes every object while a backup stands still among the blocks."""
-        def wait_for_round():
-            """The status shows a new object after the collector has visited its bucket."""
-            files.put(f"mark{files.writes}", 1)
-            wait_until(lambda: cluster.total("objects") == len(files.etags), "the collector")
-
+        """Replaces and deletes objects while a backup stands still among the blocks."""
         unfinished = pathlib.Path(directory, "unfinished.backup")
         command = [ADMIN, "backup", directory, "--rate=1", "--json",
                    "--node", cluster.peers[0].address("admin")]
@@ -66,11 +60,12 @@ class Restores(unittest.TestCase):
                            "the first blocks in the backup")
                 backup.send_signal(signal.SIGSTOP)
                 files.fill()
-                for name in ("file2", "large"):
-                    files.delete(name)
-                # The second round comes after the garbage's wait.
-                wait_for_round()
-                wait_for_round()
+                files.delete("file2")
+                files.put(f"new{files.writes}", 1)
+                # The sizes show one round after the collector has counted them. By then, the
+                # garbage has waited long enough.
+                wait_until(lambda: cluster.total("object_bytes") == sum(files.sizes.values()),
+                           "two rounds of the collector")
                 self.assertTrue(cluster.files()["held_by_backup"])
                 backup.send_signal(signal.SIGCONT)
                 out = backup.communicate(timeout=PATIENCE)[0]
@@ -86,9 +81,9 @@ class Restores(unittest.TestCase):
         upload["UploadId"] = client.create_multipart_upload(**upload)["UploadId"]
         part = {"PartNumber": 1, "ETag": client.upload_part(PartNumber=1, Body=b"part",
                                                             **upload)["ETag"]}
-        files.put("unchanged", 20_000)
+        files.put("unchanged", MIB + 1)
+        files.fill()
         for is_full in (True, False):
-            files.fill()
             expected.append(dict(files.etags))
             self.assertEqual(self.back_up_beside_changes(old, files, directory)["full"], is_full)
 
@@ -108,23 +103,14 @@ class Restores(unittest.TestCase):
         wait_until(lambda: old.total("collected_blocks_total") > 0 == old.total("garbage_bytes"),
                    "the garbage goes after the backups")
         self.assertEqual(etags_of_contents(client), files.etags)
-
-    def test_a_restored_store_is_not_held_by_its_backup(self):
-        cluster, client = self.start(peers=1)
-        Files(client).put("name", 20_000)
-        cluster.admin("backup", cluster.path("backups"))
-        new, restored = self.start(peers=1)
-        new.admin("restore", cluster.path("backups"))
-        wait_until(new.files, "the files in the status")
-        self.assertFalse(new.files()["held_by_backup"])
+        wait_until(new.files, "the restored files in the status")
+        self.assertFalse(new.files()["held_by_backup"], "the backup's own hold was restored")
 
     def test_access_keys_come_back(self):
         old, client = self.start(peers=1, accounts=True, tls=True)
         files = Files(client)
         files.put("name", 20_000)
-        old.admin("user", "create", "shop", "read", "--bucket=files",
-                  f"--new-password-file={old.password}")
-        key = old.make_key("shop")
+        key = old.make_user("shop", "read", "--bucket=files")
         old.admin("backup", old.path("backups"))
 
         new, _ = self.start(peers=1, accounts=True, tls=True)

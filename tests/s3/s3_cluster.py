@@ -3,7 +3,6 @@
 import contextlib
 import http.client
 import os
-import pathlib
 import random
 import re
 import socket
@@ -72,9 +71,6 @@ class S3Cluster(SafeCluster):
                 self.use_tls_in_clients()
             elif accounts:
                 self.append(peer, '[accounts]\nmode = "required"\n')
-        self.password = pathlib.Path(self.path("password"))
-        self.password.touch(0o600)
-        self.password.write_text("open: sesame\n", encoding="ascii")
 
     @staticmethod
     def append(peer, text):
@@ -83,19 +79,32 @@ class S3Cluster(SafeCluster):
 
     def start(self, preload=None):
         super().start(preload)
-        if self.has_accounts:
-            words = ["user", "create", "root", "admin", f"--new-password-file={self.password}",
-                     f"--data-directory={self.peers[0].data}"]
-            wait_until(lambda: self.try_admin(*words)[0] == 0, "the first administrator")
-            self.environment.update(COTERIE_USER="root", COTERIE_PASSWORD_FILE=str(self.password))
-            self.key = self.make_key("root")
-            # A single peer knows the key already. It stays without a file store, as a restore needs.
-            if len(self.peers) > 1:
-                self.wait_for_outcome(self.key, 200)
+        if not self.has_accounts:
+            return
+        # Nobody has a password, because each log-in with one takes most of a second.
+        proof = f"--data-directory={self.peers[0].data}"
+        words = ["user", "create", "root", "admin", "--no-password", proof]
+        wait_until(lambda: self.try_admin(*words)[0] == 0, "the first administrator")
+        self.key = self.make_key("root", proof)
+        if self.has_tls:
+            self.admin("certificates", "issue-user", "root")
+            files = self.path("certificates/user-root")
+            self.environment.update(COTERIE_TLS_CERTIFICATE=files + ".crt",
+                                    COTERIE_TLS_KEY=files + ".key")
+        # A single peer knows the key already. It stays without a file store, as a restore needs.
+        if len(self.peers) > 1:
+            self.wait_for_outcome(self.key, 200)
 
-    def make_key(self, user):
-        made = self.admin("user", "key", "create", user)
+    def make_key(self, user, *options):
+        made = self.admin("user", "key", "create", user, *options)
         return made["access_key_id"], made["secret_access_key"]
+
+    def make_user(self, name, *grant):
+        """Creates a user. Returns its key, which all peers know."""
+        self.admin("user", "create", name, *grant, "--no-password")
+        key = self.make_key(name)
+        self.wait_for_outcome(key, 200)
+        return key
 
     def wait_for_outcome(self, key, outcome):
         """Waits until ListBuckets with this key has this outcome at every peer."""

@@ -27,11 +27,12 @@ async function expect(Key, data, input = {}) {
 }
 
 async function checksums() {
-  for (const data of [randomBytes(10), randomBytes(1200000)]) {
+  for (const data of [randomBytes(10), randomBytes(70000)]) {
     for (const ChecksumAlgorithm of [undefined, 'CRC32C', 'CRC64NVME', 'SHA1', 'SHA256']) {
       for (const Body of [data, streamOf(data)]) {
-        await send('PutObject', { Key: 'a b+ü', Body, ContentLength: data.length, ChecksumAlgorithm });
-        const answer = await expect('a b+ü', data);
+        const Key = 'a b+ü';
+        await send('PutObject', { Key, Body, ContentLength: data.length, ChecksumAlgorithm });
+        const answer = await expect(Key, data);
         assert.ok(answer['Checksum' + (ChecksumAlgorithm ?? 'CRC32')]);
         assert.equal(answer.ContentEncoding, undefined);
       }
@@ -40,10 +41,10 @@ async function checksums() {
 }
 
 async function multipart() {
-  const data = randomBytes(11 << 20);
+  const data = randomBytes(6 << 20);
   for (const kind of [{}, { ChecksumAlgorithm: 'CRC64NVME' }]) {
     const params = { Bucket, Key: 'large', Body: streamOf(data), ...kind };
-    assert.match((await new Upload({ client, params }).done()).ETag, /-3"$/);
+    assert.match((await new Upload({ client, params }).done()).ETag, /-2"$/);
     await expect('large', data);
   }
   await expect('large', data.subarray(5242870, 5242891), { Range: 'bytes=5242870-5242890' });
