@@ -11,6 +11,8 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.error
+import urllib.request
 
 import redis
 
@@ -49,6 +51,11 @@ class Local(unittest.TestCase):
         for number in (0, 1, 15):
             with redis.from_url(f"redis://{nodes[0]['addresses']['redis']}/{number}") as database:
                 self.assertEqual(database.incr("visits"), 1)
+        for node in nodes:
+            with self.assertRaises(urllib.error.HTTPError) as refusal:
+                urllib.request.urlopen("http://" + node["addresses"]["s3"], timeout=60)
+            with refusal.exception as answer:
+                self.assertIn(b"the S3 port of a Coterie node", answer.read())
         self.assertEqual(self.local("start"), nodes)
         self.assertIn("has 5 nodes", self.local("start --nodes 3", 1))
         self.assertIn("no node 6", self.local("kill 6", 2))
@@ -78,7 +85,7 @@ class Local(unittest.TestCase):
 
     def test_a_restart_does_not_wait_for_a_wrong_file_to_become_right(self):
         config = pathlib.Path(self.local("start --nodes 2 --free-ports")[0]["config"])
-        config.write_text(config.read_text() + "[limits]\nvalue_bytes = 5000\n")
+        config.write_text(config.read_text() + "[limits]\nvalue_bytes = 2000000\n")
         self.local("restart 1")
         self.assertEqual(running(self.local("restart 2")), [1, 2])
 
