@@ -138,3 +138,20 @@ foreach plant : [
     link_with: explore_transactions_lib, dependencies: [unit_main, base, wire, storage, replica, registers]),
     args: ['--abort-after=1', '--test-case=' + plant[2]], suite: 'planted', should_fail: true, timeout: 900)
 endforeach
+
+# The life of uploads in the file store.
+explore_files_lib = static_library('coterie_explore_files', 'files/world.cc',
+  include_directories: root, implicit_include_directories: false, dependencies: s3_store)
+explore_files = executable('explore_files', 'files_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  link_with: explore_files_lib, dependencies: [unit_main, s3_store])
+test('unit explore files', explore_files, timeout: 900)
+foreach plant : ['late commit', 'swept upload']
+  name = plant.underscorify()
+  test('unit explore files sees ' + plant, executable('explore_files_' + name,
+    files('../../node/s3/index/uploads.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(),
+    objects: explore_files.extract_objects('files_test.cc'),
+    implicit_include_directories: false, override_options: unit_options,
+    link_with: explore_files_lib, dependencies: [unit_main, s3_store]),
+    args: ['--abort-after=1', '--test-case=two collectors*'], suite: 'planted', should_fail: true, timeout: 900)
+endforeach
