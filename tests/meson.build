@@ -23,7 +23,7 @@ unit_main = declare_dependency(
 subdir('sim/env')
 
 foreach folder : ['base', 'wire', 'env', 'ring', 'gossip', 'storage', 'coordinator', 'registers', 'replica',
-                'transfer', 'node', 'client', 'admin', 'redis', 'accounts', 'bench', 'backup']
+                'transfer', 'node', 'client', 'admin', 'redis', 'accounts', 'bench', 'backup', 's3']
   subdir('unit' / folder)
 endforeach
 subdir('sim')

@@ -93,5 +93,15 @@ TEST_CASE("the table of users keeps its bytes, and any damage is noticed") {
   CHECK_FALSE(decode_user_table(encode(UserTable{{{"app", user}}})));
 }
 
+TEST_CASE("the table of users has format 2 only while a user has an access key") {
+  UserTable table{
+      {{"app", {.name = "app", .access_keys = {{"ID", "secret"}}}}, {"bare", {.name = "bare"}}}};
+  const Bytes sample = from_base64("AgIDYXBwAQAAAQJJRAZzZWNyZXQEYmFyZQEAAAAAfch6e4frBJs=").value();
+  CHECK(encode(table) == sample);
+  CHECK(decode_user_table(sample).value() == table);
+  table.users.at("app").access_keys.clear();
+  CHECK(encode(table).front() == 1);
+}
+
 }  // namespace
 }  // namespace coterie::accounts::test

@@ -1,0 +1,338 @@
+#include "node/s3/index/index.h"
+
+#include <doctest/doctest.h>
+
+#include <chrono>
+#include <set>
+
+#include "base/s3_limits.h"
+#include "node/s3/index/calls.h"
+#include "node/s3/index/function.h"
+#include "tests/unit/registers/stored.h"
+
+namespace coterie::s3 {
+namespace {
+
+using registers::Draft;
+using std::chrono::days;
+using std::chrono::milliseconds;
+
+constexpr std::uint64_t ms_a_day = 86'400'000;
+
+/// Runs a call as one change, which must keep to the limits of a register.
+template <class Call>
+Outcome<ReplyTo<Call>> run_on(Draft& draft, const Call& call) {
+  const Bytes result = index_function().run(draft, arguments_of(call)).value();
+  REQUIRE(draft.check_change(result.size()).has_value());
+  REQUIRE(result.size() <= limits::register_outcome_bytes);
+  draft.finish();
+  return reply_in<ReplyTo<Call>>(result);
+}
+
+Part paper_part(std::uint32_t number, std::uint64_t bytes) {
+  return {.number = number,
+          .stamp = {.bytes = bytes, .md5 = Bytes(16, 'm')},
+          .checksum = {.algorithm = Algorithm::sha256, .digest = Bytes(32, 's')}};
+}
+
+/// The index of an open bucket. Its objects exist only on paper, because they have no blocks.
+struct PaperBucket {
+  PaperBucket() {
+    stored.page_bytes = limits::register_page_bytes;
+    stored.now = WallTime(days(20'000) + std::chrono::hours(1));
+    stored.round([](Draft& draft) {
+      Index index(draft);
+      index.head().is_open = true;
+      REQUIRE(index.finish().has_value());
+    });
+  }
+
+  template <class Call>
+  Outcome<ReplyTo<Call>> operator()(const Call& call) {
+    Outcome<ReplyTo<Call>> reply = refusal(Fault::internal_error);
+    stored.round([&](Draft& draft) { reply = run_on(draft, call); });
+    return reply;
+  }
+
+  /// Makes the call if full disks allow it. Otherwise it returns false.
+  template <class Call>
+  bool on_full_disks(const Call& call) {
+    const Error no_room{.code = ErrorCode::refused};
+    const Register base = stored.contents();
+    const auto source = [this](const PageName& page) -> Result<Bytes> {
+      return stored.pages[page.number];
+    };
+    Draft draft(base, {.now = stored.now,
+                       .key = "key",
+                       .stored_through = base.page_counter,
+                       .source = source,
+                       .no_room = &no_room});
+    const Bytes result = index_function().run(draft, arguments_of(call)).value();
+    return draft.check_change(result.size()) && (*this)(call);
+  }
+
+  UploadId open(std::uint64_t bytes) { return (*this)(Open{.bytes = bytes}).value().first; }
+  Stored put(const std::string& name, std::uint64_t bytes, const Pairs& tags = {}) {
+    const Object object{.stamp = {.bytes = bytes, .md5 = Bytes(16, 'm')},
+                        .upload = open(bytes),
+                        .attributes = {.tags = tags}};
+    return (*this)(Commit{.name = name, .object = object}).value();
+  }
+
+  /// Uploads parts, and returns the call that joins them.
+  Complete upload_parts(const std::string& name, std::uint32_t parts, std::uint64_t bytes) {
+    const Multipart kind{.checksum = {.algorithm = Algorithm::sha256, .is_composite = true}};
+    Complete call{.name = name, .multipart = (*this)(BeginMultipart{name, kind}).value()};
+    const auto add_part = [&](Draft& draft) {
+      Part part = paper_part(static_cast<std::uint32_t>(call.parts.size() + 1), bytes);
+      call.parts.push_back(part);
+      part.upload = run_on(draft, Open{name, {}, call.multipart, bytes}).value().first;
+      REQUIRE(run_on(draft, CommitPart{name, call.multipart, part}).has_value());
+    };
+    while (call.parts.size() < parts) {
+      stored.round([&](Draft& draft) {
+        for (int i = 0; i < 100 && call.parts.size() < parts; ++i) add_part(draft);
+      });
+    }
+    return call;
+  }
+
+  /// Forgets all garbage, as on full disks. Returns its size.
+  std::uint64_t collect() {
+    std::uint64_t bytes = 0;
+    std::set<UploadId> seen;
+    while (true) {
+      const Tended tended = (*this)(Tend{.silence_ms = ms_a_day}).value();
+      if (tended.garbage.empty()) return bytes;
+      Forget forget;
+      for (const auto& [key, extents] : tended.garbage) {
+        forget.keys.push_back(key);
+        for (const Extent& each : extents) {
+          REQUIRE(seen.insert(each.upload).second);
+          bytes += each.bytes;
+        }
+      }
+      REQUIRE(on_full_disks(forget));
+    }
+  }
+
+  void expire() {
+    Bytes next = (*this)(Expire{}).value();
+    while (!next.empty()) next = (*this)(Expire{next}).value();
+  }
+
+  std::string names(bool of_multiparts = false) {
+    const Listing listing = (*this)(List{.is_of_multiparts = of_multiparts, .most = 100}).value();
+    std::string out;
+    for (const auto& entry : listing.entries) out += entry.name + ' ';
+    return out;
+  }
+  Sizes sizes() { return (*this)(ReadBucket{}).value().first.sizes; }
+  /// Returns true if only the head is left, and it counts nothing.
+  bool is_clean() {
+    std::size_t records = 0;
+    stored.round([&](Draft& draft) { records = draft.size(); });
+    return records == 1 && sizes() == Sizes();
+  }
+
+  registers::Stored stored;
+};
+
+TEST_CASE("an object of 5 TiB in 10,000 parts keeps to the limits of a register") {
+  constexpr std::uint64_t part_bytes = limits::s3_object_bytes / limits::s3_parts;
+  constexpr std::uint64_t bytes = part_bytes * limits::s3_parts;
+  const std::string name(limits::s3_name_bytes, 'n');
+  PaperBucket bucket;
+  const Complete complete = bucket.upload_parts(name, limits::s3_parts, part_bytes);
+  CHECK(bucket.sizes() == Sizes{.unfinished_bytes = bytes});
+  CHECK(bucket(complete).value().stamp.etag().ends_with("-10000\""));
+  CHECK(bucket.sizes() == Sizes{.objects = 1, .bytes = bytes});
+
+  const auto parts = bucket(Read{.name = name, .want = Read::Want::parts}).value().parts;
+  REQUIRE(parts.size() == limits::s3_parts);
+  Read read{.name = name, .want = Read::Want::bytes};
+  CHECK(bucket(read).value().extents.size() == limits::s3_parts);
+  read.range = Range{.first = bytes - part_bytes - 3, .last = bytes - part_bytes + 4};
+  const Extents across{{parts[9998].upload, part_bytes - 3, 3}, {parts[9999].upload, 0, 5}};
+  CHECK(encoded(bucket(read).value().extents) == encoded(across));
+
+  CHECK(bucket.on_full_disks(Delete{{{name, {}}}}));
+  CHECK(bucket.sizes() == Sizes{.garbage_bytes = bytes});
+  CHECK(bucket.collect() == bytes);
+  CHECK(bucket.is_clean());
+}
+
+TEST_CASE("parts do not join to more than 5 TiB, and the unused ones become garbage") {
+  PaperBucket bucket;
+  Complete complete = bucket.upload_parts("a", 1025, limits::s3_upload_bytes);
+  const auto refused = bucket(complete);
+  REQUIRE(!refused);
+  CHECK(refused.error().fault == Fault::entity_too_large);
+  complete.parts.pop_back();
+  CHECK(bucket(complete).value().stamp.bytes == limits::s3_object_bytes);
+  CHECK(bucket.collect() == limits::s3_upload_bytes);
+}
+
+TEST_CASE("a lifecycle rule deletes its objects at the first midnight after their days") {
+  PaperBucket bucket;
+  const Rule rule{
+      .id = "old", .prefix = "logs/", .tags = {{"k", "v"}}, .larger_than = 9, .days = 2};
+  REQUIRE(bucket(WriteSetting{Setting::lifecycle, "xml", {rule}}).has_value());
+  // One call cannot expire this many objects.
+  for (std::size_t i = 0; i < limits::s3_step; ++i) {
+    bucket.put("logs/" + std::to_string(i), 10, rule.tags);
+  }
+  CHECK(!bucket.put("logs/small", 9, rule.tags).expiry);
+  CHECK(!bucket.put("logs/untagged", 10).expiry);
+  CHECK(!bucket.put("other", 10, rule.tags).expiry);
+  CHECK(bucket(Read{"logs/0"}).value().expiry.value().time_ms == 20'003 * ms_a_day);
+  bucket.stored.now = WallTime(days(20'003) - milliseconds(1));
+  bucket.put("logs/new", 10, rule.tags);
+  bucket.expire();
+  CHECK(bucket.sizes().garbage_bytes == 0);
+  bucket.stored.now += milliseconds(1);
+  bucket.expire();
+  CHECK(bucket.names() == "logs/new logs/small logs/untagged other ");
+  CHECK(bucket.collect() == limits::s3_step * 10);
+}
+
+TEST_CASE("a lifecycle rule aborts old multipart uploads, and spares objects") {
+  PaperBucket bucket;
+  const Rule rule{.prefix = "tmp/", .unfinished_days = 1};
+  REQUIRE(bucket(WriteSetting{Setting::lifecycle, "xml", {rule}}).has_value());
+  bucket.put("tmp/object", 1);
+  for (const char* name : {"other", "tmp/a", "tmp/b"}) bucket.upload_parts(name, 2, 10);
+  bucket.stored.now = WallTime(days(20'002) - milliseconds(1));
+  bucket.upload_parts("tmp/new", 1, 10);
+  bucket.expire();
+  CHECK(bucket.names(true) == "other tmp/a tmp/b tmp/new ");
+  bucket.stored.now += milliseconds(1);
+  bucket.expire();
+  CHECK(bucket.names(true) == "other tmp/new ");
+  CHECK(bucket.sizes() == Sizes{1, 1, 30, 40});
+}
+
+TEST_CASE("full disks refuse uploads, but allow all that frees space") {
+  constexpr std::uint64_t bytes = limits::s3_upload_bytes;
+  PaperBucket bucket;
+  // The shortest names free the least room for the records of garbage.
+  for (char name = '0'; name <= 'z'; ++name) bucket.put({name}, bytes);
+  const Complete unfinished = bucket.upload_parts("a", 1, bytes);
+  REQUIRE(bucket(bucket.upload_parts("~", 1, bytes)).has_value());
+  const UploadId abandoned = bucket.open(bytes);
+  const UploadId empty = bucket.open(bytes);
+  bucket.open(bytes);
+  bucket.stored.now += days(1);
+
+  CHECK(!bucket.on_full_disks(Open{.bytes = 1}));
+  for (char name = '0'; name <= 'z'; ++name) {
+    CAPTURE(name);
+    CHECK(bucket.on_full_disks(Delete{{{{name}, {}}}}));
+  }
+  CHECK(bucket.on_full_disks(Delete{{{"~", {}}}}));
+  CHECK(bucket.on_full_disks(AbortMultipart{"a", unfinished.multipart}));
+  CHECK(bucket.on_full_disks(Abandon{abandoned, bytes}));
+  CHECK(bucket.on_full_disks(Abandon{empty, 0}));
+  CHECK(bucket.on_full_disks(Tend{.silence_ms = ms_a_day}));
+  CHECK(bucket.collect() == ('z' - '0' + 5) * bytes);
+  CHECK(bucket.is_clean());
+}
+
+TEST_CASE("garbage is offered only after its wait") {
+  PaperBucket bucket;
+  bucket.put("a", 1);
+  bucket.put("a", 2);
+  REQUIRE(bucket(Abandon{bucket.open(3), 3}).has_value());
+  bucket.stored.now += milliseconds(999);
+  CHECK(bucket(Tend{.wait_ms = 1000}).value().garbage.empty());
+  bucket.stored.now += milliseconds(1);
+  CHECK(bucket(Tend{.wait_ms = 1000}).value().garbage.size() == 2);
+}
+
+// Never change these records. Clusters have stored such bytes.
+Pairs sample_of_format_1() {
+  return {
+      {"61", "020172016201016b01760101019f8d0601020001030164017000000000018080f5f9b74b00"},
+      {"6301", "063c786d6c2f3e"},
+      {"640000000000000008594d0a86fbf7c580", "0568656c6c6f"},
+      {"6400000000000000090000000000000000",
+       "010180dda9a8a532ac02106d6d6d6d6d6d6d6d6d6d6d6d6d6d6d6d0010000000000000000a00000000000000"
+       "000500207373737373737373737373737373737373737373737373737373737373737373"},
+      {"65", "010101000303d948900307"},
+      {"6600000000000000100000000000000000", "80dda9a8a532f40300"},
+      {"6600000000000000110000000000000000", "80dda9a8a532d80401"},
+      {"6700000192550a6e8000000000000000040000000000000000",
+       "0110000000000000000400000000000000000007"},
+      {"6b00000000000000040000000000000000", ""},
+      {"6b00000000000000060000000000000000", ""},
+      {"6b000000000000000a0000000000000000", ""},
+      {"6b000000000000000e0000000000000000", ""},
+      {"6d756e66696e697368656400000000000000000d0000000000000000",
+       "80dda9a8a532000000050100000000"},
+      {"6f626c6f636b73",
+       "80dda9a8a532a846036d64350010000000000000000600000000000000000002000463726321010c636f6e74"
+       "656e742d7479706503612f6201016b017601"},
+      {"6f696e6c696e65",
+       "80dda9a8a53205036d643500100000000000000008594d0a86fbf7c58001000000000000"},
+      {"6f7061727473",
+       "80dda9a8a532ac02106ecd1f1b606a74eecd1f9451923f46ff01100000000000000009000000000000000000"
+       "0501208fd6a6a78f5857d7ba1cfe9033bffeec86da2ba6a4bd60a6f833209d9d3e390d000000"},
+      {"70000000000000000d000000000000000000000001",
+       "0180dda9a8a5329003106d6d6d6d6d6d6d6d6d6d6d6d6d6d6d6d0010000000000000000e0000000000000000"
+       "0500207373737373737373737373737373737373737373737373737373737373737373"},
+  };
+}
+
+TEST_CASE("an index of format 1 stays readable") {
+  PaperBucket bucket;
+  bucket.stored.round([](Draft& draft) {
+    for (const auto& [key, value] : sample_of_format_1()) {
+      draft.put(bytes_of_hex(key).value(), bytes_of_hex(value).value(), 0);
+    }
+  });
+  constexpr std::uint64_t written_ms = 20'000 * ms_a_day + 3'600'000;
+  const auto [head, document] = bucket(ReadBucket{Setting::lifecycle}).value();
+  CHECK(head == Head{1, true, true, 0, 3, {3, 9305, 400, 7}});
+  CHECK(document == "<xml/>");
+  CHECK(bucket.names() == "blocks inline parts ");
+  CHECK(bucket(Read{.name = "inline", .want = Read::Want::bytes}).value().data == "hello");
+
+  const Found blocks = bucket(Read{.name = "blocks", .want = Read::Want::bytes}).value();
+  CHECK(blocks.object.stamp.modified_ms == written_ms);
+  CHECK(blocks.object.stamp.md5 == "md5");
+  CHECK(blocks.object.checksum.algorithm == Algorithm::crc32c);
+  CHECK(blocks.object.checksum.digest == "crc!");
+  CHECK(value_in(blocks.object.attributes.headers, "content-type") == "a/b");
+  CHECK(value_in(blocks.object.attributes.tags, "k") == "v");
+  CHECK(blocks.object.attributes.visibility == Visibility::hidden);
+  CHECK(blocks.expiry.value().time_ms == 20'003 * ms_a_day);
+  CHECK(blocks.extents.at(0).bytes == 9000);
+
+  const Found parts = bucket(Read{.name = "parts", .want = Read::Want::parts}).value();
+  CHECK(parts.object.stamp.etag() == "\"6ecd1f1b606a74eecd1f9451923f46ff-1\"");
+  CHECK(parts.object.checksum.is_composite);
+  CHECK(parts.expiry.value().time_ms == 30'000 * ms_a_day);
+  CHECK(parts.parts.at(0).stamp.bytes == 300);
+  const FindOrphans ask{.uploads = {blocks.object.upload, parts.parts.at(0).upload}};
+  CHECK(bucket(ask).value().empty());
+
+  const auto unfinished = bucket(List{.is_of_multiparts = true, .most = 1}).value().entries.at(0);
+  const Complete complete{"unfinished", unfinished.multipart, {}, {paper_part(1, 0)}};
+  CHECK(bucket(complete).value().stamp.bytes == 400);
+  CHECK(bucket.collect() == 7 + 600);             // a replaced object and an abandoned upload
+  CHECK(bucket(Tend{}).value().garbage.empty());  // gives the open upload up
+  CHECK(bucket.collect() == 500);
+}
+
+TEST_CASE("an index of a newer format is refused") {
+  PaperBucket bucket;
+  bucket.stored.round([](Draft& draft) {
+    draft.put(sort_key(Kind::head, {}), encoded(Head{index_format + 1, true}), 0);
+    const auto result = index_function().run(draft, arguments_of(ReadBucket{}));
+    REQUIRE(!result);
+    CHECK(result.error().code == ErrorCode::unsupported_version);
+  });
+}
+
+}  // namespace
+}  // namespace coterie::s3
