@@ -32,6 +32,7 @@ fuzz_targets = [
   ['redis_rdb', [redis_dump]],
   ['redis_values', [redis_commands, lua, values_counted]],
   ['register', [registers]],
+  ['s3', [s3]],
   ['stored_value', [storage]],
   ['tls', [tls_files]],
   ['wire_header', [wire]],
