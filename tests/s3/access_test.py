@@ -257,7 +257,8 @@ class Access(WithBucket):
         self.call("put_bucket_cors", CORSConfiguration={"CORSRules": [
             {"AllowedOrigins": ["https://*.page.example"], "AllowedMethods": ["PUT"],
              "AllowedHeaders": ["x-amz-*"], "ExposeHeaders": ["ETag"], "MaxAgeSeconds": 9}]})
-        for answer in (self.unsigned("OPTIONS", "name", question), self.signed("PUT", "name", page)):
+        for answer in (self.unsigned("OPTIONS", "name", question),
+                       self.signed("PUT", "name", page)):
             self.assertEqual([answer.status] + [answer.headers["Access-Control-" + name] for name in
                                                 ("Allow-Origin", "Expose-Headers", "Max-Age")],
                              [200, page["Origin"], "ETag", "9"])

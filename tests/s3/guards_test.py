@@ -23,8 +23,8 @@ class FirstUse(unittest.TestCase):
             cluster.start()
             self.assertEqual(cluster.request("GET", "/first/name").outcome, "NoSuchBucket")
             self.assertEqual(buckets_of(cluster) & {INDEX, BLOCKS}, set())
-            outcomes = pool.map(lambda i: cluster.signed("PUT", "/first", at=i % 3).outcome, range(6))
-            self.assertEqual(list(outcomes), [200] * 6)
+            answers = pool.map(lambda i: cluster.signed("PUT", "/first", at=i % 3), range(6))
+            self.assertEqual([answer.outcome for answer in answers], [200] * 6)
 
 
 class Garbage(WithBucket):
@@ -33,47 +33,37 @@ class Garbage(WithBucket):
         done = subprocess.run(command, capture_output=True, timeout=PATIENCE, check=True)
         return done.stdout.count(b"\n")
 
-    def wait_for_sizes(self, **sizes):
-        def has_them():
-            return any(each["name"] == self.bucket and sizes.items() <= each.items()
-                       for each in self.cluster.files().get("buckets", []))
-
-        wait_until(has_them, f"{sizes} in the status")
-
     def test_only_the_blocks_of_objects_and_parts_stay(self):
-        data = noise(MIB + 1)
-        for name in ("replaced", "deleted", "replaced"):
-            self.put(name, data)
-        self.call("delete_object", "deleted")
-        for header in ("Content-MD5", "x-amz-checksum-sha1"):
-            wrong = {header: checksum(header.rpartition("-")[2].lower(), b"")}
-            self.assertEqual(self.signed("PUT", "wrong", wrong, data).outcome, "BadDigest")
-        upload = self.call("create_multipart_upload", "parts")["UploadId"]
-        for _ in range(2):
-            self.call("upload_part", "parts", UploadId=upload, PartNumber=1, Body=b"part")
-        path = f"/{self.bucket}/broken"
+        data, path = noise(MIB + 1), f"/{self.bucket}/broken"
         with self.cluster.connect() as connection:
             headers = self.cluster.sign("PUT", path) | {"Content-Length": 9 * MIB}
             connection.sendall(self.cluster.head("PUT", path, headers) + data)
-            self.wait_for_sizes(objects=1, bytes=len(data), unfinished_bytes=4)
-            wait_until(lambda: self.blocks() == 4, "the object, the part and the first block")
-        wait_until(lambda: self.blocks() == 3, "the block of the broken upload is erased")
-        self.assertEqual(self.names(), ["replaced"])
-        self.assert_same(self.get("replaced"), data)
-        self.wait_for_sizes(garbage_bytes=0)
-        self.assertEqual([self.cluster.total(name) for name in (
-            "objects", "object_bytes", "unfinished_bytes", "garbage_bytes", "collector_failing")],
-            [1, len(data), 4, 0, 0])
-        self.assertGreaterEqual(self.cluster.total("collected_blocks_total"), 6)
+            wait_until(lambda: self.blocks() == 1, "the first block of the upload")
+        for name in ("replaced", "deleted", "replaced"):
+            self.put(name, data)
+        self.call("delete_object", "deleted")
+        for header, algorithm in (("Content-MD5", "md5"), ("x-amz-checksum-sha1", "sha1")):
+            answer = self.signed("PUT", "wrong", {header: checksum(algorithm, b"")}, data)
+            self.assertEqual(answer.outcome, "BadDigest")
+        upload = self.call("create_multipart_upload", "parts")["UploadId"]
+        for _ in range(2):
+            self.call("upload_part", "parts", UploadId=upload, PartNumber=1, Body=b"part")
 
-        self.call("delete_object", "replaced")
-        self.call("delete_bucket")
-        wait_until(lambda: self.blocks() == 0, "the blocks of the deleted bucket are erased")
+        sizes = {"name": self.bucket, "public": False, "objects": 1, "bytes": len(data),
+                 "unfinished_bytes": 4, "garbage_bytes": 0}
+        wait_until(lambda: self.cluster.files().get("buckets") == [sizes], f"the sizes {sizes}")
+        metrics = {"objects": 1, "object_bytes": len(data), "unfinished_bytes": 4,
+                   "garbage_bytes": 0, "collector_failing": 0}
+        wait_until(lambda: {name: self.cluster.total(name) for name in metrics} == metrics,
+                   f"the metrics {metrics}")
+        self.assertEqual((self.blocks(), self.names()), (3, ["replaced"]))
+        self.assert_same(self.get("replaced"), data)
 
     def test_a_download_breaks_if_its_blocks_are_erased(self):
         data = noise(24 * MIB)  # more than the node and the kernel hold for one download
         self.put("name", data)
-        self.addCleanup(self.call, "delete_bucket")
+        upload = self.call("create_multipart_upload", "parts")["UploadId"]
+        self.call("upload_part", "parts", UploadId=upload, PartNumber=1, Body=b"part")
         path = f"/{self.bucket}/name"
         before = self.cluster.total("collected_blocks_total")
         with self.cluster.connect() as connection:
@@ -83,8 +73,9 @@ class Garbage(WithBucket):
                 response.begin()
                 self.assertEqual((response.status, response.length), (200, len(data)))
                 self.call("delete_object", "name")
-                wait_until(lambda: self.cluster.total("collected_blocks_total") >= before + 24,
-                           "the blocks are erased")
+                self.call("delete_bucket")
+                wait_until(lambda: self.cluster.total("collected_blocks_total") >= before + 25,
+                           "the blocks of the object and of the part are erased")
                 received = bytearray()
                 with contextlib.suppress(ConnectionResetError):
                     while piece := response.read1(MIB):
@@ -157,9 +148,10 @@ class Guards(WithBucket):
             self.assertEqual(connection.recv(100), b"HTTP/1.1 100 Continue\r\n\r\n")
             connection.sendall(b"2\r\nab\r\n1\r\nc\r\n0\r\n\r\n")
             self.assertEqual(Answer(connection).status, 200)
+            last = {"Connection": "close"}
             connection.sendall(self.cluster.head("GET", path, get) +
-                               self.cluster.head("PUT", path, put | {"Content-Length": 3}) + b"xyz" +
-                               self.cluster.head("GET", path, get | {"Connection": "close"}))
+                               self.cluster.head("PUT", path, put | {"Content-Length": 3}) +
+                               b"xyz" + self.cluster.head("GET", path, get | last))
             self.assertRegex(b"".join(iter(lambda: connection.recv(MIB), b"")),
                              rb"(?s)^HTTP/1.1 200.*\nabcHTTP/1.1 200.*\nHTTP/1.1 200.*\nxyz$")
 

@@ -110,7 +110,8 @@ class Operations(WithBucket):
 
     def test_names_are_kept_as_they_are(self):
         names = ["x" * 1024, "é" * 512, "日本/😀", "<a b=\"c\">&amp;']]>", " a  b ", "a+b", "a b",
-                 "100%", "%2F%20", "a//b/", "/a", "../a/./b", "a?b=c#d", "a\\b", "a\tb\nc\rd", "~*:@"]
+                 "100%", "%2F%20", "a//b/", "/a", "../a/./b", "a?b=c#d", "a\\b", "~*:@",
+                 "a\tb\nc\rd"]
         for name in names:
             self.put(name, name.encode())
             self.call("copy_object", "copy", CopySource={"Bucket": self.bucket, "Key": name})
@@ -230,8 +231,8 @@ class Operations(WithBucket):
         self.assert_has(self.call("head_object", "name", PartNumber=3), PartsCount=3,
                         ContentLength=3)
         for border in (MIB, 5 * MIB, len(bodies[0]), len(bodies[0]) + MIB, len(whole) - 3):
-            for first, last in ((border - 1, border - 1), (border, border), (border - 2, border + 1),
-                                (border - MIB, border + MIB)):
+            for first, last in ((border - 1, border - 1), (border, border),
+                                (border - 2, border + 1), (border - MIB, border + MIB)):
                 answer = self.signed("GET", "name", {"Range": f"bytes={first}-{last}"}, at=1)
                 self.assert_same(answer.body, whole[first:last + 1])
                 self.assertEqual((answer.status, answer.headers["Content-Range"]),
@@ -312,7 +313,7 @@ class Operations(WithBucket):
         for name in ("later/a", "off/a", "old/a", "old/b", "older"):
             self.put(name)
         self.put("tagged", Tagging="a=b")
-        rules = [{"Status": status, "Filter": which, "Expiration": when} for status, which, when in (
+        rules = [{"Status": state, "Filter": which, "Expiration": when} for state, which, when in (
             ("Enabled", {"Prefix": "later/"}, {"Days": 1}),
             ("Disabled", {"Prefix": "off/"}, {"Date": PAST}),
             ("Enabled", {"Prefix": "old/"}, {"Date": PAST}),

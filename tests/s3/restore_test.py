@@ -1,5 +1,6 @@
 """Backups of files while they change, and their restore into another cluster."""
 
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -11,8 +12,6 @@ from digests import etag
 from s3_cluster import BLOCKS, INDEX, MIB, S3Cluster, noise
 
 from cluster import ADMIN, PATIENCE, wait_until
-
-SIZES = (100, 20_000, 200_000, 200_000, 200_000)
 
 
 class Files:
@@ -28,9 +27,9 @@ class Files:
         self.client.put_object(Bucket="files", Key=name, Body=data)
         self.etags[name], self.sizes[name] = etag(data), size
 
-    def fill(self):
-        for i in range(15):
-            self.put(f"file{i}", SIZES[i % len(SIZES)])
+    def fill(self, size):
+        for i in range(12):
+            self.put(f"file{i}", 100 if i % 4 == 0 else size)
 
     def delete(self, name):
         self.client.delete_object(Bucket="files", Key=name)
@@ -43,13 +42,15 @@ def etags_of_contents(client):
 
 
 class Restores(unittest.TestCase):
-    def start(self, **options):
-        """Returns a running cluster and a client."""
-        cluster = self.enterContext(S3Cluster(**options))
-        cluster.start()
-        return cluster, self.enterContext(contextlib.closing(cluster.client()))
+    def start(self, *clusters):
+        """Starts the clusters side by side. Returns a client for each."""
+        for cluster in clusters:
+            self.enterContext(cluster)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(S3Cluster.start, clusters))
+        return [self.enterContext(contextlib.closing(each.client())) for each in clusters]
 
-    def back_up_beside_changes(self, cluster, files, directory):
+    def back_up_beside_changes(self, cluster, files, directory, size):
         """Replaces and deletes objects while a backup stands still among the blocks."""
         unfinished = pathlib.Path(directory, "unfinished.backup")
         command = [ADMIN, "backup", directory, "--rate=1", "--json",
@@ -59,7 +60,7 @@ class Restores(unittest.TestCase):
                 wait_until(lambda: unfinished.exists() and unfinished.stat().st_size > 100_000,
                            "the first blocks in the backup")
                 backup.send_signal(signal.SIGSTOP)
-                files.fill()
+                files.fill(size)
                 files.delete("file2")
                 files.put(f"new{files.writes}", 1)
                 # The sizes show one round after the collector has counted them. By then, the
@@ -75,19 +76,21 @@ class Restores(unittest.TestCase):
         return json.loads(out)
 
     def test_a_backup_has_the_files_of_its_beginning(self):
-        old, client = self.start()
+        old, new = S3Cluster(), S3Cluster(peers=1, shards=2)
+        client, restored = self.start(old, new)
         files, directory, expected = Files(client), old.path("backups"), []
         upload = {"Bucket": "files", "Key": "parts"}
         upload["UploadId"] = client.create_multipart_upload(**upload)["UploadId"]
         part = {"PartNumber": 1, "ETag": client.upload_part(PartNumber=1, Body=b"part",
                                                             **upload)["ETag"]}
         files.put("unchanged", MIB + 1)
-        files.fill()
-        for is_full in (True, False):
+        files.fill(100_000)
+        # The second backup needs enough new blocks to be stopped among them.
+        for is_full, size in ((True, 200_000), (False, 10_000)):
             expected.append(dict(files.etags))
-            self.assertEqual(self.back_up_beside_changes(old, files, directory)["full"], is_full)
+            made = self.back_up_beside_changes(old, files, directory, size)
+            self.assertEqual(made["full"], is_full)
 
-        new, restored = self.start(peers=1, shards=2)
         for name in (INDEX, BLOCKS):
             code, _, errors = new.try_admin("restore", directory, "--bucket", name)
             self.assertEqual(code, 2)
@@ -107,13 +110,12 @@ class Restores(unittest.TestCase):
         self.assertFalse(new.files()["held_by_backup"], "the backup's own hold was restored")
 
     def test_access_keys_come_back(self):
-        old, client = self.start(peers=1, accounts=True, tls=True)
+        old, new = (S3Cluster(peers=1, accounts=True, tls=True) for _ in range(2))
+        client, _ = self.start(old, new)
         files = Files(client)
         files.put("name", 20_000)
         key = old.make_user("shop", "read", "--bucket=files")
         old.admin("backup", old.path("backups"))
-
-        new, _ = self.start(peers=1, accounts=True, tls=True)
         new.admin("restore", old.path("backups"))
         new.wait_for_outcome(key, 200)
         with contextlib.closing(new.client(key=key)) as restored:
