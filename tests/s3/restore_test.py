@@ -50,7 +50,7 @@ class Restores(unittest.TestCase):
             list(pool.map(S3Cluster.start, clusters))
         return [self.enterContext(contextlib.closing(each.client())) for each in clusters]
 
-    def back_up_beside_changes(self, cluster, files, directory, size):
+    def back_up_beside_changes(self, cluster, files, directory):
         """Replaces and deletes objects while a backup stands still among the blocks."""
         unfinished = pathlib.Path(directory, "unfinished.backup")
         command = [ADMIN, "backup", directory, "--rate=1", "--json",
@@ -60,7 +60,7 @@ class Restores(unittest.TestCase):
                 wait_until(lambda: unfinished.exists() and unfinished.stat().st_size > 100_000,
                            "the first blocks in the backup")
                 backup.send_signal(signal.SIGSTOP)
-                files.fill(size)
+                files.fill(10_000)
                 files.delete("file2")
                 files.put(f"new{files.writes}", 1)
                 # The sizes show one round after the collector has counted them. By then, the
@@ -84,11 +84,11 @@ class Restores(unittest.TestCase):
         part = {"PartNumber": 1, "ETag": client.upload_part(PartNumber=1, Body=b"part",
                                                             **upload)["ETag"]}
         files.put("unchanged", MIB + 1)
-        files.fill(100_000)
-        # The second backup needs enough new blocks to be stopped among them.
-        for is_full, size in ((True, 200_000), (False, 10_000)):
+        for is_full in (True, False):
+            # Each backup needs enough new blocks to be stopped among them.
+            files.fill(150_000)
             expected.append(dict(files.etags))
-            made = self.back_up_beside_changes(old, files, directory, size)
+            made = self.back_up_beside_changes(old, files, directory)
             self.assertEqual(made["full"], is_full)
 
         for name in (INDEX, BLOCKS):
