@@ -303,8 +303,8 @@ class Operations(WithBucket):
                             ChecksumCRC32=expected)
         found = self.call("get_object_attributes", "name",
                           ObjectAttributes=["ETag", "Checksum", "ObjectParts", "ObjectSize"])
-        self.assert_has(found, ETag=multipart_etag(bodies).strip('"'), ObjectSize=5 * MIB + 3,
-                        Checksum={"ChecksumCRC32": expected})
+        self.assert_has(found, ETag=multipart_etag(bodies).strip('"'), ObjectSize=5 * MIB + 3)
+        self.assert_has(found["Checksum"], ChecksumCRC32=expected)
         self.assertEqual([(each["Size"], each["ChecksumCRC32"])
                           for each in found["ObjectParts"]["Parts"]],
                          [(len(body), checksum("crc32", body)) for body in bodies])
