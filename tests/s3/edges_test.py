@@ -19,19 +19,21 @@ class Edges(WithBucket):
         self.call("copy_object", "published", ACL="public-read", **source)
         self.call("put_object_acl", "secret", ACL="bucket-owner-full-control")
         names = ("open", "secret", "renamed", "published")
-        self.assertEqual([self.unsigned("GET", name).status for name in names], [200, 403, 403, 200])
+        self.assertEqual([self.unsigned("GET", name).status for name in names],
+                         [200, 403, 403, 200])
 
     def test_a_browser_without_fetch_headers_counts_as_a_page(self):
         self.put("name")
         browser = {"User-Agent": "Mozilla/5.0"}
         kinds = (browser, {"Referer": "http://page.example/"}, browser | {"Sec-Fetch-Site": "none"})
-        self.assertEqual([self.signed("GET", "name", each).status for each in kinds], [403, 403, 200])
+        self.assertEqual([self.signed("GET", "name", each).status for each in kinds],
+                         [403, 403, 200])
 
     def test_a_parameter_cannot_stand_for_two_signed_headers(self):
         url = self.client(signature="s3").generate_presigned_url(
             "put_object", {"Bucket": self.bucket, "Key": "name"})
         self.assertEqual(self.cluster.request("PUT", url).outcome, 200)
-        for name, value in (("x-amz-meta-a", "1\nx-amz-meta-b:2"), ("x-amz-meta-a:1\nx-amz-b", "2")):
+        for name, value in (("x-amz-meta-a", "1\nx-amz-meta-b:2"), ("x-amz-a:1\nx-amz-b", "2")):
             changed = url + "&" + urllib.parse.urlencode({name: value})
             self.assertEqual(self.cluster.request("PUT", changed).outcome, "InvalidArgument")
 
@@ -42,6 +44,15 @@ class Edges(WithBucket):
         body = b"<Delete><Object><Key>name</Key><ETag/></Object></Delete>"
         self.assertIn(b"InvalidArgument", self.signed("POST", "?delete=", body=body).body)
         self.assertEqual(self.names(), ["name"])
+
+    def test_what_would_be_ignored_is_refused(self):
+        tags = b"<CreateBucketConfiguration><Tags/></CreateBucketConfiguration>"
+        answers = (self.signed("PUT", "name", {"Content-Range": "bytes 2-3/10"}, b"ab"),
+                   self.signed("PUT", "name", {"x-amz-checksum-algorithm": "XXHASH3"}, b"ab"),
+                   self.signed("PUT", "", body=tags), self.signed("PUT", "?acl="))
+        self.assertEqual([each.outcome for each in answers],
+                         ["NotImplemented"] * 3 + ["MalformedXML"])
+        self.assertEqual(self.names(), [])
 
     def test_not_modified_has_no_checksum(self):
         etag = self.put("name", ChecksumAlgorithm="CRC32")["ETag"]

@@ -95,6 +95,10 @@ void list_buckets(Exchange& exchange) {
 // clients do that before each upload, also with rights for only a part of the bucket.
 void create_bucket(Exchange& exchange) {
   using accounts::Role;
+  if (exchange.document().child("Tags") != nullptr) {
+    return exchange.refuse(
+        {Fault::not_implemented, "give a bucket its tags with PutBucketTagging"});
+  }
   const auto visibility = visibility_of(exchange.request());
   if (!exchange.accepts(visibility)) return;
   const CreateBucket call{exchange.bucket_name(), *visibility == Visibility::shown};
@@ -157,6 +161,9 @@ void get_bucket_acl(Exchange& exchange) {
 void put_bucket_acl(Exchange& exchange) {
   const auto visibility = visibility_of(exchange.request(), exchange.document());
   if (!exchange.accepts(visibility)) return;
+  if (!exchange.request().has_header("x-amz-acl") && *visibility == Visibility::like_bucket) {
+    return exchange.refuse({Fault::malformed_xml, "the request has no ACL"});
+  }
   exchange.call(SetPublic{*visibility == Visibility::shown},
                 [&exchange](Done) { exchange.respond({}); });
 }

@@ -160,9 +160,6 @@ void put_object_acl(Exchange& exchange) {
 void begin_multipart(Exchange& exchange) {
   const Request& request = exchange.request();
   const auto algorithm = algorithm_named(request.header("x-amz-checksum-algorithm"));
-  if (!algorithm && request.has_header("x-amz-checksum-algorithm")) {
-    return exchange.refuse({Fault::not_implemented, "this checksum algorithm is not supported"});
-  }
   const auto attributes = attributes_of(request);
   const auto kind = checksum_kind(request, algorithm.value_or(Algorithm::none));
   if (!exchange.accepts(attributes) || !exchange.accepts(kind)) return;
