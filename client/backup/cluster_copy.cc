@@ -215,7 +215,7 @@ class Copier {
       if (done) done = value ? add({.key = key, .value = *value}) : keep(key);
       if (!done) return std::unexpected(done.error());
     }
-    const Bytes next = page->next.empty() ? known.end : Bytes(page->next);
+    Bytes next = page->next.empty() ? known.end : Bytes(page->next);
     if (auto done = add_indexes(next, last); !done) return std::unexpected(done.error());
     return next;
   }

@@ -40,7 +40,8 @@ Outcome<void> check_cors(const Element& rules) {
           text == "GET" || text == "HEAD" || text == "PUT" || text == "POST" || text == "DELETE";
       if ((name == "AllowedMethod" && !is_method) || std::ranges::count(text, '*') > 1 ||
           (name == "MaxAgeSeconds" && !whole_number(text))) {
-        return refusal(Fault::invalid_request, name + " cannot be \"" + text + '"');
+        return refusal(Fault::invalid_request,
+                       std::string(name).append(" cannot be ").append(text));
       }
     }
   }

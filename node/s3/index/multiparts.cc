@@ -118,7 +118,7 @@ void abort_multipart(Index& index, BytesView record_name) {
 Outcome<UploadId> serve(Index& index, const BeginMultipart& call) {
   if (auto fine = check_visibility(index, call.multipart.attributes.visibility); !fine)
     return std::unexpected(fine.error());
-  const UploadId id = index.new_id(call.salt);
+  UploadId id = index.new_id(call.salt);
   Multipart multipart = call.multipart;
   multipart.stamp.modified_ms = index.now_ms();
   index.put(Kind::multipart, multipart_name(call.name, id), multipart);

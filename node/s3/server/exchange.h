@@ -62,7 +62,7 @@ class Exchange {
   template <class Call, class Then>
   void call(const BucketClient& bucket, const Call& call, Then then) {
     bucket.call(call, lifeline_.guard([this, kept = std::move(then)](auto reply) mutable {
-      if (accepts(reply)) kept(*std::move(reply));
+      if (this->accepts(reply)) kept(*std::move(reply));
     }));
   }
   template <class Call, class Then>

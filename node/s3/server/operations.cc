@@ -113,7 +113,7 @@ std::unexpected<Failure> missing(const std::string& what) {
 
 Outcome<void> check_features(const Pairs& headers) {
   for (const auto& [name, value] : headers) {
-    const auto begins_it = [&name = name](std::string_view each) { return name.starts_with(each); };
+    const auto begins_it = [&name](std::string_view each) { return name.starts_with(each); };
     if (std::ranges::any_of(missing_headers, begins_it) || name == "content-range" ||
         (name == "x-amz-checksum-algorithm" && !algorithm_named(value)) ||
         (name == "x-amz-storage-class" && value != "STANDARD") ||
