@@ -125,10 +125,6 @@ std::vector<Complaint> check_doors(const Config& config, const Surroundings& sur
       }
     }
   }
-  if (config.s3.listen && config.limits.value_bytes < limits::s3_block_bytes) {
-    out.push_back({"limits", "value_bytes",
-                   "is too small for the blocks of files, which have 1048576 bytes"});
-  }
   if (is_wildcard_host(config.advertise.host)) {
     out.push_back({"advertise", "host",
                    "nobody can connect to " + config.advertise.host +

@@ -85,7 +85,7 @@ class Local(unittest.TestCase):
 
     def test_a_restart_does_not_wait_for_a_wrong_file_to_become_right(self):
         config = pathlib.Path(self.local("start --nodes 2 --free-ports")[0]["config"])
-        config.write_text(config.read_text() + "[limits]\nvalue_bytes = 2000000\n")
+        config.write_text(config.read_text() + "[limits]\nvalue_bytes = 5000\n")
         self.local("restart 1")
         self.assertEqual(running(self.local("restart 2")), [1, 2])
 
