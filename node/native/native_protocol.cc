@@ -85,8 +85,8 @@ bool is_errand(const auto& /*request*/) {
   return false;
 }
 
-/// Returns true for a request that would change the file store from outside. The only change that
-/// a client may make is a backup's hold on the garbage.
+/// Returns true if a native client's request would change the file store. The hold that a backup
+/// puts into the catalog is allowed, and does not count.
 bool meddles_with_files(const wire::Apply& apply) {
   if (apply.function == "backup" || apply.function == "range" || apply.function == "goodbye") {
     return false;

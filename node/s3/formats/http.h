@@ -54,7 +54,7 @@ class HttpReader {
   /// failure, the reader must not be used.
   [[nodiscard]] Outcome<Event> read(BytesView& input, Bytes& body);
   [[nodiscard]] Request take_request();
-  /// Returns true if a request has begun, but its headers have not ended.
+  /// Returns true while only a part of a request's headers has arrived.
   [[nodiscard]] bool is_in_head() const;
 
  private:

@@ -40,7 +40,7 @@ std::string format_date(std::uint64_t time_ms, std::string_view shape) {
                      day_names.substr(std::size_t{std::chrono::weekday(day).c_encoding()} * 3, 3));
 }
 
-/// Reads a date that begins with this shape. Returns its time, and removes it from `text`.
+/// If `text` begins with a date in the format `shape`, removes the date and returns its time.
 std::optional<std::uint64_t> take_date(std::string_view& text, std::string_view shape) {
   if (text.size() < shape.size()) return std::nullopt;
   unsigned values[date_letters.size()] = {};

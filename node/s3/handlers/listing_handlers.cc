@@ -27,7 +27,7 @@ struct Page {
   }
 };
 
-/// The differences between the four listings.
+/// The XML elements in which one kind of listing differs from the other kinds.
 struct ListingForm {
   std::string_view root;
   std::string_view entry;

@@ -157,7 +157,8 @@ Outcome<bool> replaces(const Request& request, const std::string& directive) {
   return refusal(Fault::invalid_argument, directive + " must be COPY or REPLACE");
 }
 
-/// Changes only the attributes, and only of the object that was found.
+/// Replaces the attributes of an object without copying its data. If the object has changed since
+/// it was read, the copy begins again.
 void copy_onto_itself(Exchange& exchange, const Found& found, Destination to) {
   if (!exchange.accepts(check_conditions(to.conditions, found.object))) return;
   const Amend call{exchange.name(),

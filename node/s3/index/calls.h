@@ -78,7 +78,7 @@ struct DeleteBucket {
   static auto fields(auto& self) { return std::tie(self.bucket); }
 };
 
-/// Returns the head, and the document of a setting, which is empty if it is not set.
+/// Returns the bucket's head and the XML of one setting. The XML is empty if the bucket lacks it.
 struct ReadBucket {
   using Is = Traits<std::pair<Head, Bytes>, Use::reads>;
   std::optional<Setting> setting = {};

@@ -33,7 +33,7 @@ enum class Kind : char {
   return Bytes(1, std::to_underlying(kind)).append(name);
 }
 
-/// Gives typed access to the records of an index or of the catalog, during one call.
+/// Reads and writes the records of an index or of the catalog as structs. It lives for one call.
 class Index {
  public:
   explicit Index(registers::Draft& draft);

@@ -37,8 +37,8 @@ class Connection final : public Source {
   [[nodiscard]] const Address& from() const { return from_; }
   [[nodiscard]] Bytes take() override;
   [[nodiscard]] bool is_drained() const override { return turn_.has_whole_body && body_.empty(); }
-  /// Returns the first piece of the body, from which the caller may remove a beginning. Returns
-  /// null if it is not ready.
+  /// Returns the buffered start of the body, or null if too little has arrived. The caller may
+  /// erase the bytes that it has parsed.
   [[nodiscard]] Bytes* peek();
   /// Sends the head of the answer and its `body`. If `length` is larger, send() adds the rest. If
   /// it is nullopt, the end of the connection marks the end of the answer.

@@ -87,7 +87,8 @@ class Exchange {
   void respond(Response response);
   void respond(XmlWriter& xml, Pairs headers = {});
   void refuse(const Failure& failure, Pairs headers = {});
-  /// Begins an answer whose body has `length` bytes. The handler sends them, and calls end().
+  /// Sends the headers of an answer. The handler then sends a body of `length` bytes, and calls
+  /// end().
   void begin_answer(Response response, std::optional<std::uint64_t> length);
   void end(int status);
 

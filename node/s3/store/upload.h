@@ -11,10 +11,12 @@
 
 namespace coterie::s3 {
 
-/// Writes the blocks of an open upload, and keeps it alive in the index. Its owner commits it.
+/// Writes the blocks of one upload, and renews the upload in the index so that the collector does
+/// not give it up. This class does not commit the upload; the caller does.
 class Upload {
  public:
-  /// The call Open has returned `id`, and has allowed `reserved` bytes.
+  /// `id` is the result of the index call Open. `reserved` is the size that was passed to that
+  /// call.
   Upload(BucketClient bucket, UploadId id, std::uint64_t reserved, TransferHooks hooks);
 
   [[nodiscard]] const UploadId& id() const { return id_; }
