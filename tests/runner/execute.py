@@ -59,9 +59,15 @@ def in_order(tests):
 def run_one(test, scale):
     env = test.build.environment() | test.env | {"COTERIE_TEST_SCALE": scale}
     limit_s = test.timeout if test.timeout > 0 else NO_LIMIT_S
-    command = test.command if test.kind == "process" else ["nice", "-n", "19", *test.command]
-    output, exit_code, seconds = run_limited(command, env, test.workdir, limit_s)
+    output, exit_code, seconds = run_limited(command_of(test), env, test.workdir, limit_s)
     return test, output, exit_code, seconds
+
+
+def command_of(test):
+    if test.kind != "process":
+        return ["nice", "-n", "19", *test.command]
+    # Python's unittest prints the reason for a skip only if it is verbose.
+    return [*test.command, "-v"] if test.command[-1].endswith("_test.py") else test.command
 
 
 def report(tally, traces, test, output, exit_code, seconds):

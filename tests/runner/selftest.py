@@ -5,12 +5,15 @@ import concurrent.futures
 import contextlib
 import os
 import pathlib
+import sys
 import tempfile
+import types
 import unittest
 
 from . import clang_tidy, lint_mark
 from .counting import count, count_planted
-from .programs import Interrupted, Programs
+from .execute import command_of
+from .programs import Interrupted, Programs, run_limited
 from .tally import Tally
 
 
@@ -51,6 +54,17 @@ class Counting(unittest.TestCase):
         self.check("F..\nRan 3 tests in 0.1s\n\nFAILED (failures=1, errors=1)\n", 1, 1, 2)
         self.check("a ... skipped 'no root'\nRan 3 tests in 0.1s\n\nOK (skipped=1)\n", 0, 2, 0, 1)
         self.check("Ran 0 tests in 0.1s\n\nOK\n", 0, 0, 1)
+
+    def test_a_process_test_shows_its_reason_for_a_skip(self):
+        with tempfile.TemporaryDirectory() as folder:
+            program = pathlib.Path(folder, "peer_test.py")
+            program.write_text("import unittest\n"
+                               "class Peer(unittest.TestCase):\n"
+                               "    def test_peer(self): self.skipTest('no peer')\n"
+                               "unittest.main()\n")
+            test = types.SimpleNamespace(kind="process", command=[sys.executable, str(program)])
+            output, exit_code, _ = run_limited(command_of(test), os.environ, folder, 60)
+        self.check(output, exit_code, 0, 0, 1)
 
     def test_any_other_program_is_one_test(self):
         self.check("done\n", 0, 1, 0)
