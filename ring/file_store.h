@@ -19,6 +19,9 @@ inline constexpr std::string_view catalog_key = "/buckets";
 inline constexpr char catalog_entry_mark = 'b';
 /// While the catalog has a record that begins with this byte, no garbage is erased.
 inline constexpr char catalog_hold_mark = 'h';
+/// This record of the catalog is as large as a hold, which takes its place. So a backup can begin
+/// when the disks are too full for anything to grow.
+inline constexpr std::string_view catalog_spare_key = "room for one hold";
 
 struct FileStore {
   BucketId index;

@@ -1,6 +1,7 @@
 #include "client/backup/file_hold.h"
 
 #include <string>
+#include <utility>
 
 #include "base/env/posix/system.h"
 #include "base/s3_limits.h"
@@ -13,17 +14,20 @@ FileHold::FileHold(client::Client& client)
     : client_(client), sort_key_(catalog_hold_mark + to_hex(random_bits())) {}
 
 FileHold::~FileHold() {
-  (void)apply(client::Change::remove(sort_key_));
+  (void)apply(
+      {client::Change::remove(sort_key_), client::Change::put(Bytes(catalog_spare_key), "")});
 }
 
-Result<client::Applied> FileHold::apply(const client::Change& change) {
-  return client_.apply(client::Batch{std::string(file_index_name), Bytes(catalog_key), {change}});
+Result<client::Applied> FileHold::apply(std::vector<client::Change> changes) {
+  return client_.apply(
+      client::Batch{std::string(file_index_name), Bytes(catalog_key), std::move(changes)});
 }
 
 Result<void> FileHold::store(const client::Condition& condition) {
   due_ = std::chrono::steady_clock::now() + limits::s3_hold_time / 10;
   const auto applied = patiently([&] {
-    return apply(client::Change::put(sort_key_, "", limits::s3_hold_time).when(condition));
+    return apply({client::Change::put(sort_key_, "", limits::s3_hold_time).when(condition),
+                  client::Change::remove(Bytes(catalog_spare_key))});
   });
   if (!applied) return std::unexpected(applied.error());
   if (applied->is_applied) return {};

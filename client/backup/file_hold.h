@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <vector>
 
 #include "client/client.h"
 
@@ -24,7 +25,7 @@ class FileHold {
 
  private:
   [[nodiscard]] Result<void> store(const client::Condition& condition);
-  [[nodiscard]] Result<client::Applied> apply(const client::Change& change);
+  [[nodiscard]] Result<client::Applied> apply(std::vector<client::Change> changes);
 
   client::Client& client_;
   Bytes sort_key_;

@@ -94,7 +94,8 @@ bool meddles_with_files(const wire::Apply& apply) {
   const auto batch = wire::decode_batch(apply.arguments);
   const auto is_harmless = [&apply](const wire::Step& step) {
     const bool is_hold =
-        apply.key.partition_key == catalog_key && step.sort_key.starts_with(catalog_hold_mark);
+        apply.key.partition_key == catalog_key &&
+        (step.sort_key.starts_with(catalog_hold_mark) || step.sort_key == catalog_spare_key);
     return step.action == wire::Action::read || (is_hold && step.action != wire::Action::clear);
   };
   return apply.function != "batch" || !batch || !std::ranges::all_of(batch->steps, is_harmless);

@@ -153,6 +153,14 @@ groups:
             The application must read before it writes, and resolve siblings. `cluster-admin doctor`
             names the keys.
 
+      - alert: CoterieGarbageStays
+        expr: coterie_s3_collector_failing > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The node {{ $labels.instance }} cannot free the space of deleted files.
+          description: Its log names the cause. `cluster-admin status` says what to do.
+
       - alert: CoterieClockWrong
         expr: abs(coterie_clock_ahead_seconds) > 0.5
         for: 10m

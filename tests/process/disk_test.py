@@ -1,6 +1,5 @@
 """Full disks can be emptied, and `cluster-admin compact` gives the space back."""
 
-import contextlib
 import json
 import os
 import threading
@@ -11,47 +10,25 @@ import redis
 import namespaces
 from cluster import ADMIN, COTERIE, PATIENCE, run, wait_until
 from redis_cluster import ATOMIC, EVENTUAL, PLAIN, RedisCluster
+from small_disks import OwnDisks, fill_disk
 
 VALUE = b"x" * 100_000
 SMALL = b"x" * 3800
 MIB = 1 << 20
 
 
-class SmallDisks(RedisCluster):
-    """Each peer has a disk of its own."""
-
+class SmallDisks(OwnDisks, RedisCluster):
     def __init__(self, disk_mib, **options):
         if namespaces.outside:
             raise unittest.SkipTest(namespaces.outside)
         self.disk_mib = disk_mib
         super().__init__(**options)
 
-    def make_peers(self, count, first=0):
-        peers = super().make_peers(count, first)
-        for peer in peers:
-            os.mkdir(peer.data)
-            namespaces.shell(f"mount -t tmpfs -o size={self.disk_mib}m tmpfs {peer.data}")
-            peer.data = os.path.join(peer.data, "data")
-        return peers
-
-    def __exit__(self, *details):
-        for peer in self.peers:
-            namespaces.shell(f"umount --lazy {os.path.dirname(peer.data)}")
-        super().__exit__(*details)
-
     def client(self, database=PLAIN):
         return redis.Redis("127.0.0.1", self.redis_ports[0], database, socket_timeout=PATIENCE)
 
     def admin(self, *words):
         return run([ADMIN, "--node", self.peers[0].address("admin"), *words])
-
-
-def fill_disk(peer):
-    """Fills the peer's disk, as another program would."""
-    path = os.path.join(os.path.dirname(peer.data), "other")
-    with open(path, "ab", buffering=0) as out, contextlib.suppress(OSError):
-        while True:
-            out.write(bytes(65536))
 
 
 def free_bytes(peer):

@@ -40,6 +40,7 @@ CAUSES = {
     "Overloaded": ("coterie_requests_refused_total{}", "0+50", "0+70"),
     "RequestsSlow": (LATENCY + '_bucket{le="0.5"}', "0+100", "0+98"),
     "SiblingsGrow": ("coterie_writes_many_siblings_total{}", "9+0", "0+1"),
+    "GarbageStays": ("coterie_s3_collector_failing{}", "0+0", "1+0"),
     "ClockWrong": ("coterie_clock_ahead_seconds{}", "0.4+0", "-0.6+0"),
     "MemoryLow": ("coterie_anonymous_memory_bytes{}", "89+0", "91+0"),
     "DescriptorsLow": ("process_open_fds{}", "69+0", "71+0"),

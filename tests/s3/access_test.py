@@ -85,6 +85,9 @@ class Keys(WithBucket):
         self.refused("AccessDenied", "delete_bucket", by=kept)
         self.wait_for_audit(user="shop", action="DeleteBucket", bucket=self.bucket,
                             result="forbidden")
+        reader = self.client(key=self.cluster.make_user("reader", "read", "--all-buckets"))
+        self.call("delete_objects", by=reader, Delete={"Objects": [{"Key": "name"}]})
+        self.wait_for_audit(user="reader", action="DeleteObjects", result="forbidden")
         self.wait_for_audit(user="root", action="CreateBucket", bucket=self.bucket, result="ok")
         self.cluster.admin("user", "key", "delete", "shop", keys[0][0])
         self.wait_for_audit(user="root", action="delete_key", result="ok")

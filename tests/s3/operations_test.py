@@ -148,7 +148,9 @@ class Operations(WithBucket):
         self.assert_has(self.call("list_object_versions")["Versions"][0], VersionId="null",
                         IsLatest=True, Size=4)
         # One change of the index cannot delete this many names.
-        many = [{"Key": f"absent{i}"} for i in range(993)] + [{"Key": name} for name in names]
+        for i in range(200):
+            self.signed("PUT", f"more{i}")
+        many = [{"Key": f"more{i}"} for i in range(993)] + [{"Key": name} for name in names]
         answer = self.call("delete_objects", Delete={"Objects": many, "Quiet": True})
         self.assert_has(answer, Deleted=None, Errors=None)
         self.assertEqual(self.names(), [])

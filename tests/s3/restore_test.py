@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import pathlib
 import signal
@@ -11,7 +12,13 @@ import unittest
 from digests import etag
 from s3_cluster import BLOCKS, INDEX, MIB, S3Cluster, noise
 
+import namespaces
 from cluster import ADMIN, PATIENCE, wait_until
+from small_disks import OwnDisks, fill_disk
+
+
+class OnSmallDisk(OwnDisks, S3Cluster):
+    disk_mib = 75
 
 
 class Files:
@@ -109,6 +116,32 @@ class Restores(unittest.TestCase):
         wait_until(new.files, "the restored files in the status")
         self.assertFalse(new.files()["held_by_backup"], "the backup's own hold was restored")
 
+    def test_files_on_a_full_disk_can_be_backed_up(self):
+        if namespaces.outside:
+            self.skipTest(namespaces.outside)
+        old, new = OnSmallDisk(peers=1), S3Cluster(peers=1)
+        client, restored = self.start(old, new)
+        files = Files(client)
+        files.put("name", 20_000)
+        wait_until(lambda: old.total("objects") == 1, "the sizes in the catalog")
+        paths = (f"/files/more{number}" for number in itertools.count())
+
+        def is_refused(body=b""):
+            return old.signed("PUT", next(paths), body=body).status == 507
+
+        def backs_up_while_full():
+            """A checkpoint may make some room at any time."""
+            fill_disk(old.peers[0])
+            wait_until(lambda: is_refused(noise(MIB)), "a full disk")
+            wait_until(is_refused, "a full log")
+            old.admin("backup", old.path("backups"))
+            return is_refused()
+
+        for _ in range(2):
+            wait_until(backs_up_while_full, "a backup during which the disk stays full")
+        new.admin("restore", old.path("backups"))
+        self.assertEqual(etags_of_contents(restored)["name"], files.etags["name"])
+
     def test_access_keys_come_back(self):
         old, new = (S3Cluster(peers=1, accounts=True, tls=True) for _ in range(2))
         client, _ = self.start(old, new)
@@ -123,4 +156,5 @@ class Restores(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    namespaces.enter()
     unittest.main()

@@ -87,6 +87,10 @@ Outcome<std::vector<Rule>> read_lifecycle(Element& document) {
     for (const Element& part : element.children) {
       if (auto fine = read_rule_part(part, rule); !fine) return std::unexpected(fine.error());
     }
+    if (element.child("Expiration") == nullptr && !rule.unfinished_days &&
+        element.child("NoncurrentVersionExpiration") == nullptr) {
+      return refusal(Fault::invalid_request, "each rule needs an action, such as Expiration");
+    }
     if (rule.unfinished_days && (!rule.tags.empty() || rule.larger_than || rule.smaller_than)) {
       return refusal(Fault::invalid_request,
                      "a rule for unfinished uploads can have only a prefix");

@@ -58,8 +58,9 @@ constexpr FaultText fault_texts[] = {
     {507, "StorageFull", "the disks are full"},
     {403, "RequestTimeTooSkewed", "the clocks of client and node differ by more than 15 minutes"},
     {400, "TooManyBuckets", "a cluster may have 10,000 S3 buckets"},
+    {400, "UnsupportedArgument", "an argument is not supported"},
 };
-static_assert(std::size(fault_texts) == std::to_underlying(Fault::too_many_buckets) + 1);
+static_assert(std::size(fault_texts) == std::to_underlying(Fault::unsupported_argument) + 1);
 
 }  // namespace
 

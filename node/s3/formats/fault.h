@@ -63,6 +63,7 @@ enum class Fault : std::uint8_t {
   storage_full,
   time_too_skewed,
   too_many_buckets,
+  unsupported_argument,
 };
 
 struct Failure {

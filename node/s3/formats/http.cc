@@ -88,13 +88,19 @@ Outcome<HttpReader::Event> HttpReader::State::finish_head() {
   request.method = llhttp_method_name(static_cast<llhttp_method_t>(parser.method));
   request.headers = joined_by_name(std::move(request.headers));
   request.is_chunked = (parser.flags & F_CHUNKED) != 0;
-  request.keeps_alive = llhttp_should_keep_alive(&parser) != 0 && parser.http_minor == 1;
+  request.is_http_1_1 = parser.http_minor == 1;
+  request.keeps_alive = llhttp_should_keep_alive(&parser) != 0 && request.is_http_1_1;
   if ((parser.flags & F_CONTENT_LENGTH) != 0) request.body_bytes = parser.content_length;
   if (request.has_header("transfer-encoding") &&
       (!request.is_chunked || lower_case(request.header("transfer-encoding")) != "chunked")) {
     return refusal(Fault::not_implemented, "the only transfer encoding is `chunked`");
   }
-  const auto [path, parameters] = cut_at(target, '?');
+  auto [path, parameters] = cut_at(target, '?');
+  // A client that takes the node for a proxy sends the whole URL.
+  if (path.starts_with("http://") || path.starts_with("https://")) {
+    const std::size_t slash = path.find('/', path.find("//") + 2);
+    path = slash == std::string_view::npos ? "/" : path.substr(slash);
+  }
   auto query = parse_query(parameters);
   if (!query || !path.starts_with('/')) return refusal(Fault::invalid_uri);
   request.raw_path = path;

@@ -22,6 +22,7 @@ struct Request {
   Pairs headers = {};
   std::optional<std::uint64_t> body_bytes = {};  ///< the value of Content-Length
   bool is_chunked = false;
+  bool is_http_1_1 = false;
   bool keeps_alive = false;
 
   [[nodiscard]] std::string_view header(std::string_view name) const {

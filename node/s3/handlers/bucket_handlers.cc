@@ -24,6 +24,12 @@ const SettingFacts& facts_of(Setting setting) {
   return facts[std::to_underlying(setting)];
 }
 
+/// Terraform takes lifecycle rules as stored only if it gets Amazon's default for transitions.
+Pairs headers_for(Setting setting) {
+  if (setting != Setting::lifecycle) return {};
+  return {{"x-amz-transition-default-minimum-object-size", "all_storage_classes_128K"}};
+}
+
 Outcome<WriteSetting> setting_in(Element& document, Setting setting) {
   WriteSetting call{.setting = setting};
   if (setting == Setting::cors) {
@@ -96,8 +102,9 @@ void list_buckets(Exchange& exchange) {
 void create_bucket(Exchange& exchange) {
   using accounts::Role;
   if (exchange.document().child("Tags") != nullptr) {
+    // After this error, Terraform creates the bucket without tags, and adds them.
     return exchange.refuse(
-        {Fault::not_implemented, "give a bucket its tags with PutBucketTagging"});
+        {Fault::unsupported_argument, "give a bucket its tags with PutBucketTagging"});
   }
   const auto visibility = visibility_of(exchange.request());
   if (!exchange.accepts(visibility)) return;
@@ -171,8 +178,9 @@ void put_bucket_acl(Exchange& exchange) {
 void get_setting(Exchange& exchange, Setting setting) {
   exchange.call(ReadBucket{setting}, [&exchange, setting](ReplyTo<ReadBucket> bucket) {
     if (bucket.second.empty()) return exchange.refuse({facts_of(setting).absent});
-    exchange.respond(
-        {.headers = {{"Content-Type", "application/xml"}}, .body = std::move(bucket.second)});
+    Response response{.headers = headers_for(setting), .body = std::move(bucket.second)};
+    response.headers.emplace_back("Content-Type", "application/xml");
+    exchange.respond(std::move(response));
   });
 }
 
@@ -180,7 +188,7 @@ void put_setting(Exchange& exchange, Setting setting) {
   const auto call = setting_in(exchange.document(), setting);
   if (!exchange.accepts(call)) return;
   exchange.call(*call, [&exchange, setting](Done) {
-    exchange.respond({.status = facts_of(setting).stored_status});
+    exchange.respond({.status = facts_of(setting).stored_status, .headers = headers_for(setting)});
   });
 }
 

@@ -130,14 +130,17 @@ void delete_objects(Exchange& exchange) {
   }
   const auto job = std::make_shared<Deletion>();
   job->is_quiet = exchange.document().text_of("Quiet") == "true";
+  bool is_any_forbidden = false;
   for (const Element* object : objects) {
     auto conditions = check_deletion(exchange, *object);
     if (conditions) {
       job->left.objects.emplace_back(object->text_of("Key"), *std::move(conditions));
     } else {
       job->note(object->text_of("Key"), conditions.error());
+      is_any_forbidden = is_any_forbidden || conditions.error().fault == Fault::access_denied;
     }
   }
+  if (is_any_forbidden) exchange.audit(403);
   go_on_deleting(exchange, job);
 }
 
@@ -162,9 +165,11 @@ void begin_multipart(Exchange& exchange) {
   const auto algorithm = algorithm_named(request.header("x-amz-checksum-algorithm"));
   const auto attributes = attributes_of(request);
   const auto kind = checksum_kind(request, algorithm.value_or(Algorithm::none));
-  if (!exchange.accepts(attributes) || !exchange.accepts(kind)) return;
+  const auto conditions = conditions_of(request);
+  if (!exchange.accepts(attributes) || !exchange.accepts(kind) || !exchange.accepts(conditions))
+    return;
   const BeginMultipart call{
-      exchange.name(), {{}, *kind, *attributes}, exchange.context().random.next()};
+      exchange.name(), {{}, *kind, *attributes, *conditions}, exchange.context().random.next()};
   exchange.call(call, [&exchange, checksum = *kind](const UploadId& id) {
     XmlWriter xml("InitiateMultipartUploadResult");
     xml.add("Bucket", exchange.bucket_name())

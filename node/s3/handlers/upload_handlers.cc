@@ -27,8 +27,9 @@ void commit(Exchange& exchange, Destination to, const UploadId& upload, Received
     answer(exchange, stored);
   };
   if (!to.multipart.empty()) {
-    return exchange.call(
-        CommitPart{exchange.name(), to.multipart, {to.part, stamp, upload, facts.checksum}}, then);
+    const Part part{to.part, stamp, upload, facts.checksum};
+    const bool is_hidden = to.attributes.visibility == Visibility::hidden;
+    return exchange.call(CommitPart{exchange.name(), to.multipart, part, is_hidden}, then);
   }
   Object object{stamp, upload, upload.empty(), std::move(facts.checksum), std::move(to.attributes)};
   exchange.call(
@@ -146,6 +147,11 @@ void read_source(Exchange& exchange, std::optional<Range> range, Then then) {
 void store_copy(Exchange& exchange, const Target& source, Found& found, Destination to,
                 Algorithm algorithm) {
   to.answer = answer_copy;
+  // A rename must not publish a private object.
+  if (to.attributes.visibility == Visibility::like_bucket &&
+      found.object.attributes.visibility == Visibility::hidden) {
+    to.attributes.visibility = Visibility::hidden;
+  }
   exchange.keep_client_waiting();
   store(exchange, exchange.begin_download(exchange.bucket().other(source.bucket), found),
         {.bytes = found.bytes, .algorithm = algorithm}, std::move(to));
@@ -159,13 +165,12 @@ Outcome<bool> replaces(const Request& request, const std::string& directive) {
 
 /// Replaces the attributes of an object without copying its data. If the object has changed since
 /// it was read, the copy begins again.
-void copy_onto_itself(Exchange& exchange, const Found& found, Destination to) {
+void copy_onto_itself(Exchange& exchange, const Found& found, const Destination& to, Amend& call) {
   if (!exchange.accepts(check_conditions(to.conditions, found.object))) return;
-  const Amend call{exchange.name(),
-                   {.match = found.object.stamp.etag()},
-                   std::move(to.attributes.headers),
-                   std::move(to.attributes.tags),
-                   to.attributes.visibility};
+  call.name = exchange.name();
+  call.conditions.match = found.object.stamp.etag();
+  if (to.attributes.visibility != Visibility::like_bucket)
+    call.visibility = to.attributes.visibility;
   exchange.attempt(call, [&exchange](const Outcome<Stored>& stored) {
     if (!stored && stored.error().fault == Fault::precondition_failed) return copy_object(exchange);
     if (exchange.accepts(stored)) answer_copy(exchange, *stored);
@@ -268,22 +273,19 @@ void copy_object(Exchange& exchange) {
   read_source(exchange, std::nullopt,
               [&exchange, to = *std::move(asked), has_headers, has_tags](const Target& source,
                                                                          Found& found) mutable {
-                if (!*has_headers) to.attributes.headers = found.object.attributes.headers;
-                if (!*has_tags) to.attributes.tags = found.object.attributes.tags;
-                // A rename or a change of metadata must not publish a private object.
-                if (to.attributes.visibility == Visibility::like_bucket &&
-                    found.object.attributes.visibility == Visibility::hidden) {
-                  to.attributes.visibility = Visibility::hidden;
-                }
                 const auto algorithm =
                     algorithm_named(exchange.request().header("x-amz-checksum-algorithm"))
                         .value_or(found.object.checksum.algorithm);
                 if (source.bucket != exchange.bucket_name() || source.name != exchange.name() ||
                     algorithm != found.object.checksum.algorithm) {
+                  if (!*has_headers) to.attributes.headers = found.object.attributes.headers;
+                  if (!*has_tags) to.attributes.tags = found.object.attributes.tags;
                   return store_copy(exchange, source, found, std::move(to), algorithm);
                 }
-                if (*has_headers || *has_tags)
-                  return copy_onto_itself(exchange, found, std::move(to));
+                Amend call;
+                if (*has_headers) call.headers = to.attributes.headers;
+                if (*has_tags) call.tags = to.attributes.tags;
+                if (call.headers || call.tags) return copy_onto_itself(exchange, found, to, call);
                 exchange.refuse(
                     {Fault::invalid_request, "a copy onto itself must replace metadata or tags"});
               });

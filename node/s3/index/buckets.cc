@@ -21,7 +21,8 @@ bool is_held(Index& catalog) {
 Outcome<Done> serve(Index& index, const CreateBucket& call) {
   if (index.stored_head() && index.head().is_open) return refusal(Fault::bucket_exists);
   Index catalog(index.draft().other(catalog_key));
-  if (catalog.draft().size() > limits::s3_buckets && !catalog.has(Kind::entry, call.bucket)) {
+  const std::size_t buckets = catalog.seek(Kind::entry, "\xff") - catalog.seek(Kind::entry);
+  if (buckets >= limits::s3_buckets && !catalog.has(Kind::entry, call.bucket)) {
     return refusal(Fault::too_many_buckets);
   }
   Head& head = index.head();
@@ -87,6 +88,7 @@ Outcome<Done> serve(Index& catalog, const ReportSizes& call) {
   if (auto entry = catalog.get<Head>(Kind::entry, call.bucket)) {
     entry->sizes = call.sizes;
     catalog.put(Kind::entry, call.bucket, *entry);
+    if (!is_held(catalog)) catalog.draft().put(catalog_spare_key, {}, 0);
   }
   return {};
 }

@@ -31,18 +31,6 @@ struct Traits {
   static constexpr Reach reach = R;
 };
 
-/// The conditions of a write or a delete. An empty text is no condition.
-struct Conditions {
-  std::string match = {};  ///< ETags, or "*"
-  std::string none_match = {};
-  std::optional<std::uint64_t> bytes = {};
-  std::optional<std::uint64_t> modified_ms = {};
-
-  static auto fields(auto& self) {
-    return std::tie(self.match, self.none_match, self.bytes, self.modified_ms);
-  }
-};
-
 /// When a lifecycle rule will delete an object.
 struct Expiry {
   std::uint64_t time_ms = 0;
@@ -303,8 +291,12 @@ struct CommitPart {
   std::string name = {};
   UploadId multipart = {};
   Part part = {};
+  /// True for a copy from a hidden object. It hides the whole, unless that has an ACL of its own.
+  bool is_hidden = false;
 
-  static auto fields(auto& self) { return std::tie(self.name, self.multipart, self.part); }
+  static auto fields(auto& self) {
+    return std::tie(self.name, self.multipart, self.part, self.is_hidden);
+  }
 };
 
 /// Joins parts to an object. The other parts become garbage.

@@ -126,12 +126,16 @@ Outcome<UploadId> serve(Index& index, const BeginMultipart& call) {
 }
 
 Outcome<Stored> serve(Index& index, const CommitPart& call) {
-  if (!index.has(Kind::multipart, multipart_name(call.name, call.multipart))) {
-    return refusal(Fault::no_such_upload);
-  }
+  const Bytes record_name = multipart_name(call.name, call.multipart);
+  auto multipart = index.get<Multipart>(Kind::multipart, record_name);
+  if (!multipart) return refusal(Fault::no_such_upload);
   Part part = call.part;
   if (auto kept = keep_upload(index, part.upload, part.stamp.bytes); !kept) {
     return std::unexpected(kept.error());
+  }
+  if (call.is_hidden && multipart->attributes.visibility == Visibility::like_bucket) {
+    multipart->attributes.visibility = Visibility::hidden;
+    index.put(Kind::multipart, record_name, *multipart);
   }
   const Bytes name = part_name(call.multipart, part.number);
   if (const auto former = index.get<Part>(Kind::part, name)) {
@@ -153,8 +157,9 @@ Outcome<Stored> serve(Index& index, const Complete& call) {
     if (former && former->upload == call.multipart) return Stored{former->stamp, former->checksum};
     return refusal(Fault::no_such_upload);
   }
-  if (auto fine = check_conditions(call.conditions, former); !fine)
-    return std::unexpected(fine.error());
+  auto fine = check_conditions(call.conditions, former);
+  if (fine) fine = check_conditions(multipart->conditions, former);
+  if (!fine) return std::unexpected(fine.error());
   const auto stored = stored_parts(index, call.multipart);
   const auto parts = chosen_parts(stored, call.parts);
   if (!parts) return std::unexpected(parts.error());

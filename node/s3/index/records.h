@@ -70,13 +70,28 @@ struct Part {
   }
 };
 
+/// The conditions of a write or a delete. An empty text is no condition.
+struct Conditions {
+  std::string match = {};  ///< ETags, or "*"
+  std::string none_match = {};
+  std::optional<std::uint64_t> bytes = {};
+  std::optional<std::uint64_t> modified_ms = {};
+
+  static auto fields(auto& self) {
+    return std::tie(self.match, self.none_match, self.bytes, self.modified_ms);
+  }
+};
+
 /// An unfinished multipart upload.
 struct Multipart {
   Stamp stamp = {};        ///< has only the time of the beginning
   Checksum checksum = {};  ///< has no digest
   Attributes attributes = {};
+  Conditions conditions = {};  ///< given at the beginning; they must hold at the completion
 
-  static auto fields(auto& self) { return std::tie(self.stamp, self.checksum, self.attributes); }
+  static auto fields(auto& self) {
+    return std::tie(self.stamp, self.checksum, self.attributes, self.conditions);
+  }
 };
 
 /// An upload whose blocks are being written.

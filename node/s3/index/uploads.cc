@@ -18,6 +18,20 @@ Outcome<OpenUpload> living_upload(Index& index, const UploadId& upload) {
       "the upload was given up, because it was silent for too long or its bucket was deleted");
 }
 
+/// Gives the present time to garbage that is dated after `latest_ms`.
+void redate_garbage(Index& index, std::uint64_t latest_ms) {
+  Bytes after;
+  ByteWriter(after).u64_sorted(latest_ms + 1);
+  while (const auto row = index.at(Kind::garbage, index.seek(Kind::garbage, after))) {
+    if (index.is_full()) return;
+    const auto uploads = index.decode<Extents>(row->value);
+    if (uploads.empty()) return;
+    index.remove(Kind::garbage, row->name);
+    for (const Extent& each : uploads) index.head().sizes.garbage_bytes -= each.bytes;
+    index.discard(uploads);
+  }
+}
+
 }  // namespace
 
 Outcome<ReplyTo<Open>> serve(Index& index, const Open& call) {
@@ -69,6 +83,9 @@ Outcome<void> keep_upload(Index& index, const UploadId& upload, std::uint64_t by
 }
 
 Outcome<Tended> serve(Index& index, const Tend& call) {
+  // A clock that ran ahead must not keep blocks until its time has come.
+  const std::uint64_t latest_ms = index.now_ms() + call.silence_ms;
+  redate_garbage(index, latest_ms);
   Tended out{.head = index.stored_head()};
   std::uint64_t given_up_bytes = 0;
   std::size_t uploads = 0;
@@ -78,6 +95,9 @@ Outcome<Tended> serve(Index& index, const Tend& call) {
     if (!row) break;
     const auto open = index.decode<OpenUpload>(row->value);
     if (open.is_given_up) given_up_bytes += open.bytes;
+    if (open.time_ms > latest_ms) {
+      index.put(Kind::open, row->name, OpenUpload{index.now_ms(), open.bytes, open.is_given_up});
+    }
     const std::uint64_t due_ms = open.time_ms + (open.is_given_up ? call.wait_ms : call.silence_ms);
     if (due_ms > index.now_ms()) continue;
     if (!open.is_given_up) {

@@ -102,6 +102,7 @@ bool Connection::read_next(BytesView& input) {
 void Connection::begin_request() {
   Request request = reader_.take_request();
   turn_ = {.announced_bytes = request.body_bytes.value_or(0),
+           .knows_chunks = request.is_http_1_1,
            .awaits_continue = lower_case(request.header("expect")) == "100-continue"};
   is_last_request_ = is_last_request_ || !request.keeps_alive;
   waited_seconds_ = 0;
@@ -145,8 +146,9 @@ Bytes Connection::take() {
 }
 
 void Connection::begin_answer(const Response& response, std::optional<std::uint64_t> length) {
-  // The rest of an unread body may be huge, or may never come.
-  is_last_request_ = is_last_request_ || !turn_.has_whole_body || !length;
+  // The rest of an unread body may be huge, or may never come. A client that has not got its
+  // `100 Continue` may misread the next answer, also if the body is empty.
+  is_last_request_ = is_last_request_ || !turn_.has_whole_body || turn_.awaits_continue || !length;
   turn_.has_begun_answer = true;
   Bytes out = status_line(response.status);
   out.reserve(512 + response.body.size());
@@ -156,16 +158,23 @@ void Connection::begin_answer(const Response& response, std::optional<std::uint6
     out.append("Content-Length: ").append(std::to_string(*length)).append("\r\n");
   }
   if (is_last_request_) out += "Connection: close\r\n";
+  if (!length && turn_.knows_chunks) {
+    send(out + "Transfer-Encoding: chunked\r\n\r\n");
+    turn_.sends_chunks = true;
+    return send(response.body);
+  }
   out.append("\r\n").append(response.body);
   send(std::move(out));
 }
 
 void Connection::send(Bytes bytes) {
+  if (turn_.sends_chunks) bytes = to_hex(bytes.size()) + "\r\n" + bytes + "\r\n";
   context_.ledger.update([&](FileStatus& status) { status.sent_bytes += bytes.size(); });
   context_.streams.send(id_, std::move(bytes));
 }
 
 void Connection::end_answer() {
+  if (turn_.sends_chunks) send({});
   turn_.is_answered = true;
   next_.set(Instant());
 }

@@ -41,7 +41,7 @@ class Connection final : public Source {
   /// erase the bytes that it has parsed.
   [[nodiscard]] Bytes* peek();
   /// Sends the head of the answer and its `body`. If `length` is larger, send() adds the rest. If
-  /// it is nullopt, the end of the connection marks the end of the answer.
+  /// it is nullopt, the answer is sent in chunks, and no piece of it may be empty.
   void begin_answer(const Response& response, std::optional<std::uint64_t> length);
   [[nodiscard]] bool has_begun_answer() const { return turn_.has_begun_answer; }
   [[nodiscard]] bool is_sending() const { return context_.streams.queued_bytes(id_) != 0; }
@@ -55,10 +55,12 @@ class Connection final : public Source {
   /// The state of the current request.
   struct Turn {
     std::uint64_t announced_bytes = 0;
+    bool knows_chunks = false;
     bool awaits_continue = false;
     bool wants_body = false;
     bool has_whole_body = false;
     bool has_begun_answer = false;
+    bool sends_chunks = false;
     bool is_answered = false;
   };
 

@@ -6,11 +6,12 @@ namespace coterie::s3 {
 namespace {
 
 /// A browser sends Sec-Fetch-Site only to some addresses. Its value `none` means that the user has
-/// typed the URL. Without that header, any request of a browser may come from a page.
+/// typed the URL. Without that header, any request of a browser may come from a page. The header
+/// Referer proves nothing, because Hadoop sends it too.
 bool is_from_page(const Request& request) {
   if (request.has_header("origin")) return true;
   if (request.has_header("sec-fetch-site")) return request.header("sec-fetch-site") != "none";
-  return request.has_header("referer") || request.header("user-agent").starts_with("Mozilla/");
+  return request.header("user-agent").starts_with("Mozilla/");
 }
 
 Level level_of(const Target& target) {

@@ -91,6 +91,8 @@ class Exchange {
   /// end().
   void begin_answer(Response response, std::optional<std::uint64_t> length);
   void end(int status);
+  /// Writes the request to the audit log if it is an order, or if `status` is 403. end() does this.
+  void audit(int status) const;
 
  private:
   void look_at_cors(std::move_only_function<void()> then);
@@ -100,7 +102,6 @@ class Exchange {
   [[nodiscard]] Slots& slots() const;
   void prepare();
   void read_document();
-  void audit(int status) const;
   [[nodiscard]] TransferHooks hooks();
   void pulse();
 

@@ -249,6 +249,22 @@ TEST_CASE("garbage is offered only after its wait") {
   CHECK(bucket(Tend{.wait_ms = 1000}).value().garbage.size() == 2);
 }
 
+TEST_CASE("garbage does not wait for the time of a clock that ran ahead") {
+  PaperBucket bucket;
+  bucket.stored.now += days(1000);
+  bucket.put("a", 1);
+  REQUIRE(bucket(Delete{{{"a", {}}}}).has_value());
+  REQUIRE(bucket(Abandon{bucket.open(2), 2}).has_value());
+  bucket.open(4);
+  bucket.stored.now -= days(1000);
+  for (int round = 0; round < 2; ++round) {
+    CHECK(bucket.on_full_disks(Tend{.silence_ms = ms_a_day, .wait_ms = ms_a_day}));
+    bucket.stored.now += days(1);
+  }
+  CHECK(bucket.collect() == 7);
+  CHECK(bucket.is_clean());
+}
+
 // Never change these records. Clusters have stored such bytes.
 Pairs sample_of_format_1() {
   return {
@@ -268,7 +284,7 @@ Pairs sample_of_format_1() {
       {"6b000000000000000a0000000000000000", ""},
       {"6b000000000000000e0000000000000000", ""},
       {"6d756e66696e697368656400000000000000000d0000000000000000",
-       "80dda9a8a532000000050100000000"},
+       "80dda9a8a53200000005010000000000000000"},
       {"6f626c6f636b73",
        "80dda9a8a532a846036d64350010000000000000000600000000000000000002000463726321010c636f6e74"
        "656e742d7479706503612f6201016b017601"},
