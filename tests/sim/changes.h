@@ -13,12 +13,10 @@
 #include "tests/sim/oracles/oracles.h"
 #include "tests/sim/register_clients.h"
 #include "tests/sim/shuffled_owners.h"
+#include "tests/sim/tally.h"
 #include "tests/sim/workload.h"
 
 namespace coterie::sim {
-
-/// Counts how often each thing happened. programs/changes_main.cc demands a minimum for each name.
-using Tally = std::map<std::string, std::uint64_t>;
 
 /// In runs from this seed on, the change also gives the cluster another number of copies.
 inline constexpr std::uint64_t first_with_resize = 1'000'000;

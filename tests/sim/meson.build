@@ -97,6 +97,20 @@ test('sim buckets', executable('sim_buckets', 'programs/buckets_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [node, sim_env]),
   args: ['--seeds', '20', '--small', '2'], suite: 'sim', timeout: 300)
 
+# The file store.
+sim_files_lib = static_library('coterie_sim_files',
+  'files/journal.cc', 'files/run.cc', 'files/server.cc', 'files/user.cc', 'programs/files_main.cc',
+  cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
+  dependencies: [s3_store, sim_env])
+test('sim files', executable('sim_files', link_whole: sim_files_lib, link_with: sim_cluster_lib,
+  dependencies: [s3_store, sim_env]),
+  args: ['--seeds', '30', '--small', '2'], suite: 'sim', timeout: 300)
+test('sim files sees swept upload', executable('sim_files_swept_upload',
+  files('../../node/s3/index/uploads.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_SWEPT_UPLOAD',
+  implicit_include_directories: false, override_options: unhurried,
+  link_whole: sim_files_lib, link_with: sim_cluster_lib, dependencies: [s3_store, sim_env]),
+  args: ['--seeds', '30', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
+
 test('sim clients', executable('sim_clients', 'programs/clients_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [client, node, sim_env]),
   args: ['--seeds', '2', '--small', '1'], suite: 'sim', timeout: 300)

@@ -85,6 +85,7 @@ void Cluster::make_node(NodeIndex index) {
   node.shards = settings_.shards[nodes_.size() % settings_.shards.size()];
   node.store = settings_.store;
   node.changes_keys = settings_.changes_keys;
+  node.port = settings_.port;
   node.has_cold_reads = settings_.has_cold_reads;
   nodes_.push_back(std::make_unique<SimNode>(network_, story_, index, std::move(node)));
 }

@@ -46,6 +46,7 @@ class Cluster {
     bool has_cold_reads = false;  // sometimes a read must wait for the disk
     bool encrypts_gossip = false;
     bool changes_keys = false;  // see SimNode::Settings
+    SimPort port = {};
 
     /// Makes checkpoints small and frequent.
     void draw_checkpoints(Random& random);

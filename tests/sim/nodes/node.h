@@ -36,6 +36,7 @@ class SimNode final {
     bool has_cold_reads = false;
     /// If set, the node gets a new key for encryption at rest at two of three starts.
     bool changes_keys = false;
+    SimPort port;
   };
 
   SimNode(SimNetwork& network, const Story& story, NodeIndex index, Settings settings);

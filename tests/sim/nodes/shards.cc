@@ -59,33 +59,38 @@ void SimShards::open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh,
   loop.checkpoint = std::make_unique<SimWorker>(world, parts_.node, parts_.disk);
   if (options_.has_cold_reads) loop.pages.emplace(world, parts_.node, table, loop.clock);
   options.shard.upkeep.handoff.book = options_.hints;
+  options.shard.coordinator.functions = options_.port.functions;
   options.store = options_.store;
   options.store.directory = std::string(log_prefix) + std::to_string(shard.value);
   options.store.values_directory = std::string(values_prefix) + std::to_string(shard.value);
   options.run_note = std::string(run_prefix) + std::to_string(shard.value);
   options.boot = options_.boot;
-  auto life = ShardLifecycle::open({.clock = loop.clock,
-                                    .timers = loop.timers,
-                                    .turns = loop.turns,
-                                    .files = parts_.disk,
-                                    .table = table,
-                                    .commit = *loop.commit,
-                                    .checkpoint = *loop.checkpoint,
-                                    .pages = loop.pages ? &loop.pages->pool : nullptr,
-                                    .mesh = mesh,
-                                    .log = parts_.log,
-                                    .connect = [this, &loop](Shard& serving) -> Transport& {
-                                      loop.protocol = std::make_unique<OlderProtocol>(serving);
-                                      loop.protocol->set_older(options_.is_older);
-                                      loop.transport = std::make_unique<SimTransport>(
-                                          parts_.network, parts_.node, *loop.protocol);
-                                      loop.protocol->attach(*loop.transport);
-                                      return *loop.protocol;
-                                    }},
-                                   std::move(options), random_.fork());
+  auto life = ShardLifecycle::open(
+      {.clock = loop.clock,
+       .timers = loop.timers,
+       .turns = loop.turns,
+       .files = parts_.disk,
+       .table = table,
+       .commit = *loop.commit,
+       .checkpoint = *loop.checkpoint,
+       .pages = loop.pages ? &loop.pages->pool : nullptr,
+       .mesh = mesh,
+       .log = parts_.log,
+       .connect = [this, &loop](Shard& serving) -> Transport& { return connect(loop, serving); }},
+      std::move(options), random_.fork());
   if (!life) return opened(std::unexpected(life.error()));
   loop.life = *std::move(life);
   opened(loop.life->own_log());
+}
+
+Transport& SimShards::connect(Loop& loop, Shard& shard) {
+  const auto& make_server = options_.port.make_server;
+  if (make_server) shard.add(make_server(shard, loop.timers, parts_.log));
+  loop.protocol = std::make_unique<OlderProtocol>(shard);
+  loop.protocol->set_older(options_.is_older);
+  loop.transport = std::make_unique<SimTransport>(parts_.network, parts_.node, *loop.protocol);
+  loop.protocol->attach(*loop.transport);
+  return *loop.protocol;
 }
 
 bool SimShards::post(ShardIndex shard, std::move_only_function<void(ShardLifecycle&)> task) {

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -12,6 +14,12 @@
 #include "tests/sim/nodes/table.h"
 
 namespace coterie::sim {
+
+/// Stands for a Port of a real node. It gets no connections. A node without one leaves this empty.
+struct SimPort {
+  std::span<const registers::Function> functions = {};
+  std::function<std::unique_ptr<PortServer>(Shard&, Timers&, Log&)> make_server = {};
+};
 
 /// The event loops of a simulated node's shards, as ShardThreads has them in a process. They exist
 /// during one run of the node.
@@ -35,6 +43,7 @@ class SimShards final : public ShardLoops {
     /// See ShardLifecycle::Options.
     std::string boot;
     bool is_older = false;
+    SimPort port;
   };
 
   SimShards(const Parts& parts, Options options, Random random);
@@ -67,6 +76,7 @@ class SimShards final : public ShardLoops {
   struct Loop;
 
   void open(Loop& loop, ShardLifecycle::Options options, Mesh& mesh, const OnOpened& opened);
+  [[nodiscard]] Transport& connect(Loop& loop, Shard& shard);
   void on_ended();
 
   Parts parts_;

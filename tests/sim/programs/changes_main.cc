@@ -2,10 +2,8 @@
 // (tests/sim/beside.h). Afterwards it checks that each important event has happened often enough.
 
 #include <cstdint>
-#include <cstdio>
 #include <optional>
 #include <span>
-#include <utility>
 
 #include "tests/sim/beside.h"
 #include "tests/sim/changes.h"
@@ -16,8 +14,6 @@ namespace {
 
 /// With fewer seeds than this, the program does not check how often each event has happened.
 constexpr std::uint64_t floors_from = 100;
-
-using Floor = std::pair<const char*, std::uint64_t>;
 
 constexpr Floor floors[] = {
     {"finished", 35},
@@ -80,17 +76,6 @@ constexpr std::uint64_t floors_resize_from = 40;
 constexpr Floor floors_resize[] = {
     {"raised", 5}, {"lowered", 5}, {"resizes aborted", 5}, {"register calls judged", 1000}};
 
-bool reaches_floors(const Tally& totals, std::span<const Floor> wanted) {
-  bool reaches = true;
-  for (const auto& [what, least] : wanted) {
-    const auto found = totals.find(what);
-    if (found != totals.end() && found->second >= least) continue;
-    std::printf("FAILED floor: %s, at least %llu\n", what, static_cast<unsigned long long>(least));
-    reaches = false;
-  }
-  return reaches;
-}
-
 int run(const SeedArguments& arguments) {
   Tally totals;
   const auto run_in = [&totals](auto&& world, const Story::Line& listen) {
@@ -102,11 +87,7 @@ int run(const SeedArguments& arguments) {
   const auto done = run_seeds(arguments, [&](std::uint64_t seed, const Story::Line& listen) {
     return arguments.has_own ? run_in(Beside(seed), listen) : run_in(Changes(seed), listen);
   });
-  std::printf("%llu seeds, %llu violations\n", static_cast<unsigned long long>(done.seeds),
-              static_cast<unsigned long long>(done.failed));
-  for (const auto& [what, count] : totals) {
-    std::printf("  %6llu %s\n", static_cast<unsigned long long>(count), what.c_str());
-  }
+  print_totals(done, totals);
   const bool resizes = !arguments.has_own && arguments.first >= first_with_resize;
   const bool is_many =
       done.seeds >= (resizes ? floors_resize_from : floors_from) && !arguments.stops_at_failure;

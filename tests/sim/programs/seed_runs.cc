@@ -69,4 +69,23 @@ SeedsRun run_seeds(const SeedArguments& arguments, const RunSeed& run) {
   return out;
 }
 
+void print_totals(const SeedsRun& done, const Tally& totals) {
+  std::printf("%llu seeds, %llu violations\n", static_cast<unsigned long long>(done.seeds),
+              static_cast<unsigned long long>(done.failed));
+  for (const auto& [what, count] : totals) {
+    std::printf("  %6llu %s\n", static_cast<unsigned long long>(count), what.c_str());
+  }
+}
+
+bool reaches_floors(const Tally& totals, std::span<const Floor> wanted) {
+  bool reaches = true;
+  for (const auto& [what, least] : wanted) {
+    const auto found = totals.find(what);
+    if (found != totals.end() && found->second >= least) continue;
+    std::printf("FAILED floor: %s, at least %llu\n", what, static_cast<unsigned long long>(least));
+    reaches = false;
+  }
+  return reaches;
+}
+
 }  // namespace coterie::sim

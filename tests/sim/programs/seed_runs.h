@@ -3,10 +3,13 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
+#include <utility>
 
 #include "tests/sim/nodes/story.h"
 #include "tests/sim/oracles/oracles.h"
+#include "tests/sim/tally.h"
 
 namespace coterie::sim {
 
@@ -37,5 +40,11 @@ struct SeedsRun {
 /// Runs the seeds one after the other. For each seed that fails, prints the reason and the command
 /// that runs it again.
 [[nodiscard]] SeedsRun run_seeds(const SeedArguments& arguments, const RunSeed& run);
+
+void print_totals(const SeedsRun& done, const Tally& totals);
+/// An event, and how often it must have happened at least.
+using Floor = std::pair<const char*, std::uint64_t>;
+/// Prints each floor that is missed.
+[[nodiscard]] bool reaches_floors(const Tally& totals, std::span<const Floor> wanted);
 
 }  // namespace coterie::sim
