@@ -6,7 +6,7 @@ if get_option('b_sanitize').contains('undefined')
 endif
 unit_options = []
 if get_option('optimization') in ['2', '3']
-  unit_options += 'optimization=' + (get_option('b_sanitize') == 'none' ? '1' : '0')
+  unit_options += 'optimization=' + (get_option('b_sanitize') == 'none' ? 'g' : '0')
 endif
 
 # A file with a planted bug defines the same functions as the library. This flag lets the linker take the

@@ -9,7 +9,7 @@ import subprocess
 from .programs import run_limited
 
 SYMBOLIZER = "/usr/lib/llvm-19/bin/llvm-symbolizer"
-WITH_JEMALLOC = os.path.join(os.path.dirname(os.path.abspath(__file__)), "with_jemalloc")
+WITH_HEADERS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "with_headers")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -50,7 +50,7 @@ class Build:
                if key not in ("CFLAGS", "CXXFLAGS", "CPPFLAGS", "LDFLAGS", "CC", "DESTDIR")}
         ccache = "ccache " if shutil.which("ccache") else ""
         env["CXX"] = ccache + self.compiler
-        env["CCACHE_PREFIX"] = WITH_JEMALLOC
+        env["CCACHE_PREFIX"] = WITH_HEADERS
         env["CCACHE_DEPEND"] = "1"  # otherwise ccache runs the preprocessor a second time
         if self.compiler != "g++":
             env["CXX_LD"] = "gold"  # links programs with sanitizers faster

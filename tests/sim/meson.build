@@ -55,6 +55,7 @@ foreach plant : [
   name = plant[0].underscorify()
   test('sim cluster sees ' + plant[0], executable('sim_cluster_' + name,
     files(plant[1], plant.get(2, [])), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(),
+    override_options: unhurried,
     objects: sim_cluster.extract_objects('programs/cluster_main.cc'),
     implicit_include_directories: false, link_with: sim_cluster_lib,
     dependencies: [node, sim_env]),
@@ -72,6 +73,7 @@ foreach name, file : {'lone clock': '../../node/control/members/cluster_clock.cc
   test('sim clock sees ' + name, executable('sim_clock_' + name.underscorify(), files(file),
     objects: sim_clock.extract_objects('programs/clock_main.cc'),
     link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.underscorify().to_upper(),
+    override_options: unhurried,
     implicit_include_directories: false, link_with: sim_cluster_lib,
     dependencies: [node, sim_env]),
     args: ['--seeds', '40', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
@@ -89,6 +91,7 @@ test('sim handoff sees drop hint', executable('sim_handoff_drop_hint',
   files('../../node/transfer/hinted_handoff/handoff.cc'),
   objects: sim_handoff.extract_objects('programs/handoff_main.cc'),
   link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_DROP_HINT', implicit_include_directories: false,
+  override_options: unhurried,
   link_with: sim_cluster_lib, dependencies: [node, sim_env]),
   args: ['--seeds', '500', '--until-failure'],
   suite: ['sim', 'planted'], should_fail: true, timeout: 300)
@@ -136,6 +139,7 @@ test('sim epochs', sim_epochs,
 test('sim epochs sees forgotten acceptance', executable('sim_epochs_forgotten_acceptance',
   files('../../ring/paxos/acceptor.cc'), objects: sim_epochs.extract_objects('programs/epochs_main.cc'),
   link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_FORGOTTEN_ACCEPTANCE', implicit_include_directories: false,
+  override_options: unhurried,
   link_with: sim_cluster_lib, dependencies: [node, sim_env]),
   args: ['--seeds', '16', '--until-failure'],
   suite: ['sim', 'planted'], should_fail: true, timeout: 300)
@@ -173,6 +177,7 @@ foreach plant : [
     files(plant[1], plant.get(2, [])),
     objects: sim_changes.extract_objects('programs/changes_main.cc'),
     link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_' + name.to_upper(), implicit_include_directories: false,
+    override_options: unhurried,
     link_with: sim_cluster_lib, dependencies: [node, sim_env]),
     args: ['--first', near.get(plant[0], '1601'), '--seeds', '1000', '--until-failure'],
     suite: ['sim', 'planted'], should_fail: true, timeout: 300)
@@ -181,6 +186,7 @@ endforeach
 test('sim changes beside sees quorums of now', executable('sim_changes_quorums_of_now',
   files('../../ring/transition/entries.cc'), objects: sim_changes.extract_objects('programs/changes_main.cc'),
   link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_QUORUMS_OF_NOW', implicit_include_directories: false,
+  override_options: unhurried,
   link_with: sim_cluster_lib, dependencies: [node, sim_env]),
   args: ['--beside', '--seeds', '400', '--until-failure'],
   suite: ['sim', 'planted'], should_fail: true, timeout: 300)
