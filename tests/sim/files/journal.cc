@@ -19,6 +19,7 @@ void FileJournal::end_write(Version version, bool is_done, std::optional<Version
   write.is_refused = !is_done;
   if (write.is_refused && write.is_seen) fail("refused", write.path + " showed a refused write");
   if (write.is_refused) return;
+  if (replaced) saw(write.path, *replaced, write.begin);
   write.end = std::min(write.end, now());
   if (replaced.value_or(absent) == absent) return;
   if (std::exchange(writes_[*replaced].is_replaced_by_condition, true)) {

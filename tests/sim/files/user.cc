@@ -182,8 +182,10 @@ void FileUser::delete_bucket() {
     versions.push_back(journal_.begin_write(bucket_->name() + "/" + name, std::nullopt));
   }
   call(all, [this, versions](const auto& faults) {
+    if (faults || faults.error().fault != Fault::service_unavailable) {
+      for (const Version version : versions) journal_.end_write(version, faults.has_value());
+    }
     if (!faults) return finish("other answers");
-    for (const Version version : versions) journal_.end_write(version, true);
     call(s3::DeleteBucket{bucket_->name()}, [this](const auto& is_gone) {
       finish(is_gone.value_or(false) ? "buckets deleted" : "other answers");
     });

@@ -15,7 +15,8 @@
 
 namespace coterie::sim {
 
-/// Stands for a Port of a real node. It gets no connections. A node without one leaves this empty.
+/// Stands for a Port of a real node. It gets no connections. A node without a port leaves this
+/// empty.
 struct SimPort {
   std::span<const registers::Function> functions = {};
   std::function<std::unique_ptr<PortServer>(Shard&, Timers&, Log&)> make_server = {};
