@@ -119,6 +119,13 @@ Result<void> set_redis_settings(const EpochContents& next, const BucketSettings&
   return check_database_is_free(next, bucket);
 }
 
+std::unexpected<Error> no_bucket(EpochContents& next, std::string_view name) {
+  const bool has_files = find_bucket(next, file_index_name) != next.buckets.end();
+  return fail(ErrorCode::unknown_bucket,
+              "there is no bucket " + std::string(name) +
+                  (has_files ? "; an S3 bucket is changed or deleted with an S3 client" : ""));
+}
+
 }  // namespace
 
 Result<void> create_bucket(EpochContents& next, Bucket bucket) {
@@ -143,9 +150,7 @@ Result<void> create_bucket(EpochContents& next, Bucket bucket) {
 Result<void> set_bucket(EpochContents& next, std::string_view name,
                         const BucketSettings& settings) {
   const auto found = find_bucket(next, name);
-  if (found == next.buckets.end()) {
-    return fail(ErrorCode::unknown_bucket, "there is no bucket " + std::string(name));
-  }
+  if (found == next.buckets.end()) return no_bucket(next, name);
   Bucket changed =
       with_numbers(*found, settings.r.value_or(found->r), settings.w.value_or(found->w));
   changed.default_ttl = settings.default_ttl.value_or(changed.default_ttl);
@@ -176,9 +181,7 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
 
 Result<void> delete_bucket(EpochContents& next, std::string_view name) {
   const auto found = find_bucket(next, name);
-  if (found == next.buckets.end()) {
-    return fail(ErrorCode::unknown_bucket, "there is no bucket " + std::string(name));
-  }
+  if (found == next.buckets.end()) return no_bucket(next, name);
   if (found->is_system()) {
     return fail(ErrorCode::refused, "this bucket holds the accounts, and cannot be deleted");
   }

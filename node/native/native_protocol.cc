@@ -85,8 +85,8 @@ bool is_errand(const auto& /*request*/) {
   return false;
 }
 
-/// Returns true if a native client's request would change the file store. The hold that a backup
-/// puts into the catalog is allowed, and does not count.
+/// Returns true if a native client's request would change the file store. A backup may change its
+/// hold and the spare record in the catalog.
 bool meddles_with_files(const wire::Apply& apply) {
   if (apply.function == "backup" || apply.function == "range" || apply.function == "goodbye") {
     return false;

@@ -146,6 +146,8 @@ class Access(WithBucket):
         self.assertEqual(self.names(by=by, Prefix="mine/"), ["mine/a", "mine/b"])
         for operation in ("list_objects", "list_objects_v2", "list_object_versions",
                           "list_multipart_uploads"):
+            with self.assertRaisesRegex(Exception, 'names that begin with "mine/"'):
+                self.call(operation, by=by, Prefix="mine")
             for prefix in ("", "mine", "theirs/"):
                 self.refused("AccessDenied", operation, by=by, Prefix=prefix)
         for operation in ("get_object", "put_object", "delete_object", "get_object_tagging",

@@ -190,6 +190,8 @@ class Guards(WithBucket):
             self.assertEqual(result[0], 1, result)
             self.assertIn(reason, result[2])
 
+        self.assertIn("with an S3 client",
+                      self.cluster.try_admin("bucket", "delete", self.bucket, "--yes")[2])
         for name in (INDEX, BLOCKS):
             assert_refused(run([COTERIE, "put", self.bucket, "value", "--bucket", name,
                                 *self.cluster.seeds()]), "through the S3 port")

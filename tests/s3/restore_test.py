@@ -98,10 +98,10 @@ class Restores(unittest.TestCase):
             made = self.back_up_beside_changes(old, files, directory)
             self.assertEqual(made["full"], is_full)
 
-        for name in (INDEX, BLOCKS):
+        for name in (INDEX, BLOCKS, "files"):
             code, _, errors = new.try_admin("restore", directory, "--bucket", name)
             self.assertEqual(code, 2)
-            self.assertIn("only together", errors)
+            self.assertRegex(errors, "only (all )?together")
         for words, etags in zip(("--number=1", "--replace"), expected):
             new.admin("restore", directory, words)
             self.assertEqual(etags_of_contents(restored), etags)

@@ -171,6 +171,7 @@ class RestoreSteps {
     }
     for (const std::string& name : own_.buckets) {
       if (std::ranges::count(names_, name) != 0) continue;
+      if (all.contains(file_index_name)) all += ". S3 buckets can be restored only all together";
       return usage_error(options_, ("the backup has no bucket " + name).append("; it has:" + all));
     }
     const auto whole = check_files_stay_together(names_);

@@ -42,10 +42,16 @@ std::string file_lines(const std::string& status_document, bool use_color) {
                {bytes_text(sizes.at("garbage_bytes"))}});
   };
   const auto& buckets = files.at("buckets");
+  std::uint64_t shown_garbage = 0;
   for (std::size_t i = 0; i < buckets.size() && i < file_buckets_shown; ++i) {
+    shown_garbage += buckets[i].at("garbage_bytes").get<std::uint64_t>();
     add(buckets[i].at("name").get<std::string>() +
             (buckets[i].at("public") == true ? " (public)" : ""),
         buckets[i]);
+  }
+  const auto garbage = files.at("garbage_bytes").get<std::uint64_t>();
+  if (buckets.size() <= file_buckets_shown && garbage > shown_garbage) {
+    table.add({{"(deleted buckets)"}, {""}, {""}, {""}, {bytes_text(garbage - shown_garbage)}});
   }
   add("all " + with_commas(files.at("bucket_count")), files);
   std::string out = "\n" + table.text(use_color) + traffic_line(status.at("nodes"));

@@ -88,7 +88,8 @@ Outcome<Done> serve(Index& catalog, const ReportSizes& call) {
   if (auto entry = catalog.get<Head>(Kind::entry, call.bucket)) {
     entry->sizes = call.sizes;
     catalog.put(Kind::entry, call.bucket, *entry);
-    if (!is_held(catalog)) catalog.draft().put(catalog_spare_key, {}, 0);
+    const bool has_room = catalog.draft().no_room() == nullptr;
+    if (has_room && !is_held(catalog)) catalog.draft().put(catalog_spare_key, {}, 0);
   }
   return {};
 }

@@ -100,8 +100,10 @@ Outcome<Found> serve(Index& index, const Read& call) {
   const bool is_hidden = object && object->attributes.visibility == Visibility::hidden;
   const bool is_public = index.head().is_public && !is_hidden;
   if (call.needs_public && !is_public) {
+    if (!index.head().is_public) return refusal(Fault::access_denied);
     return refusal(Fault::access_denied,
-                   index.head().is_public ? "the object was stored with the ACL `private`" : "");
+                   "the object was stored with the ACL `private`; `aws s3api put-object-acl --acl "
+                   "public-read` changes that");
   }
   if (!object) return refusal(Fault::no_such_key);
   Found found{.expiry = expiry_of(index, call.name, *object),

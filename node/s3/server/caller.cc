@@ -16,7 +16,12 @@ Outcome<void> Caller::may(Role role, std::string_view bucket, BytesView name) co
   if (user->name.empty()) {
     return refusal(Fault::access_denied, "without accounts, a web page may use only objects");
   }
-  return refusal(Fault::access_denied, lacks(*user, need).message);
+  std::string message = lacks(*user, need).message;
+  for (const auto& grant : user->grants) {
+    if (!grant.covers({role, Scope::bucket, bucket, grant.prefix})) continue;
+    message += "; the user has this role for names that begin with \"" + grant.prefix + '"';
+  }
+  return refusal(Fault::access_denied, std::move(message));
 }
 
 bool Caller::sees(std::string_view bucket) const {

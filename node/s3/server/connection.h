@@ -41,7 +41,7 @@ class Connection final : public Source {
   /// erase the bytes that it has parsed.
   [[nodiscard]] Bytes* peek();
   /// Sends the head of the answer and its `body`. If `length` is larger, send() adds the rest. If
-  /// it is nullopt, the answer is sent in chunks, and no piece of it may be empty.
+  /// it is nullopt, no piece may be empty. The pieces are sent as chunks, except with HTTP/1.0.
   void begin_answer(const Response& response, std::optional<std::uint64_t> length);
   [[nodiscard]] bool has_begun_answer() const { return turn_.has_begun_answer; }
   [[nodiscard]] bool is_sending() const { return context_.streams.queued_bytes(id_) != 0; }

@@ -152,6 +152,7 @@ Outcome<const Operation*> operation_of(const Request& request, Level level) {
     }
   }
   if (selector.empty()) return refusal(Fault::method_not_allowed);
+  if (selector == "policy") return missing("policies; the ACL public-read makes a bucket public");
   return missing(request.method + " with the parameter " + selector);
 }
 
