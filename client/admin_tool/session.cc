@@ -141,8 +141,15 @@ std::string again(const Options& options) {
 }
 
 std::expected<std::string, int> tell_one(const Options& options, const Address& door,
-                                         const std::string& path, const std::string& order) {
-  const auto answer = post_patiently(options.access, door, path, order);
+                                         const std::string& path, const std::string& order,
+                                         const Retry& next_order) {
+  auto answer = post_patiently(options.access, door, path, order);
+  while (next_order && answer && !is_document(*answer)) {
+    const auto error = error_in(*answer);
+    const auto next = error && error->code == ErrorCode::refused ? next_order() : std::nullopt;
+    if (!next) break;
+    answer = post_patiently(options.access, door, path, *next);
+  }
   if (!answer) {
     Error error = answer.error();
     error.message = "cannot reach the node at " + door.text() + ": " + error.message;

@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <expected>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -55,11 +57,14 @@ int not_understood(const Options& options, const std::string& why);
 /// Returns " --node HOST:PORT" for the current node, or an empty string if it is the default node.
 /// Append this to commands suggested to the user, so that they go to the same node.
 [[nodiscard]] std::string again(const Options& options);
+/// Is called after a refusal. It returns what to try instead, or nullopt to give up.
+using Retry = std::function<std::optional<std::string>()>;
 /// Sends one node an order that may take a long time, and returns the answer. On failure, prints
 /// the error and returns the exit code.
 [[nodiscard]] std::expected<std::string, int> tell_one(const Options& options, const Address& door,
                                                        const std::string& path,
-                                                       const std::string& order);
+                                                       const std::string& order,
+                                                       const Retry& next_order = {});
 /// What a command has done. With --json, show_done() prints it like this: {"format": 1, "action":
 /// "cancel", "shards": 4}, where `what` is "shards" and `count` is 4. Without --json, it prints
 /// only `words`.

@@ -45,7 +45,7 @@ foreach name, suites : {
     'moving': ['process'],
     'redis_tools': ['process', 'tsan'],
     'redis_transactions': ['process'],
-    'growth': ['process'],
+    'growth': ['process'], 'replanning': ['process'],
     'daily': ['process'],
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'backup': ['process'], 'values': ['process'],

@@ -6,21 +6,28 @@
 
 namespace coterie::admin_tool {
 
-std::expected<std::string, int> tell_changes(const Options& options, const std::string& order) {
+std::expected<std::string, int> tell_changes(const Options& options, const std::string& order,
+                                             const Retry& next_order) {
   const auto door = Address::parse(options.node);
   if (!door) return std::unexpected(usage_error(options, "--node: " + door.error().message));
-  return tell_one(options, *door, changes_path, order);
+  return tell_one(options, *door, changes_path, order, next_order);
 }
 
 PlanLook look_of(const Options& options) {
   return {.use_color = wants_color(), .again = again(options)};
 }
 
-int begin_plan(const Options& options, const std::string& hash, bool is_forced) {
+int begin_plan(const Options& options, const std::string& hash, bool is_forced,
+               const Retry& next_hash) {
   using Json = nlohmann::ordered_json;
-  Json order = {{"action", "commit"}, {"hash", hash}};
-  if (is_forced) order["force"] = true;
-  const auto answer = tell_changes(options, order.dump());
+  const auto order_for = [is_forced](const std::string& plan) {
+    Json order = {{"action", "commit"}, {"hash", plan}};
+    if (is_forced) order["force"] = true;
+    return order.dump();
+  };
+  const auto answer = tell_changes(options, order_for(hash), [&] {
+    return next_hash ? next_hash().transform(order_for) : std::nullopt;
+  });
   if (!answer) return answer.error();
   if (options.json) {
     std::printf("%s", answer->c_str());

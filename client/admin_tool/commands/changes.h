@@ -17,11 +17,13 @@ inline constexpr const char* changes_path = "/v1/changes";
 /// /v1/changes document after the order. If the order fails, prints the error and returns the exit
 /// code.
 [[nodiscard]] std::expected<std::string, int> tell_changes(const Options& options,
-                                                           const std::string& order);
+                                                           const std::string& order,
+                                                           const Retry& next_order = {});
 
 [[nodiscard]] PlanLook look_of(const Options& options);
 
 /// Commits the staged changes if their plan still has this hash. Returns the exit code.
-int begin_plan(const Options& options, const std::string& hash, bool is_forced);
+int begin_plan(const Options& options, const std::string& hash, bool is_forced,
+               const Retry& next_hash = {});
 
 }  // namespace coterie::admin_tool

@@ -2,6 +2,8 @@
 // until the user commits it.
 
 #include <cstdio>
+#include <optional>
+#include <string>
 
 #include <nlohmann/json.hpp>
 
@@ -15,6 +17,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
+constexpr int new_plans_most = 3;
 constexpr const char* yes_help = "show the plan and commit it at once, if it has no problem";
 constexpr const char* newcomer_help = "gossip address (listen.gossip) of the new node, HOST:PORT";
 
@@ -36,6 +39,25 @@ std::expected<Json, int> stage_order(const Options& options, const std::string& 
   return order;
 }
 
+/// A node may make an epoch by itself, which outdates the plan in `known`. If the same change has a
+/// new plan without problems, this prints it, updates `known`, and returns its hash.
+std::optional<std::string> plan_again(const Options& options, const PlanLook& look, Json& known) {
+  const auto door = Address::parse(options.node);
+  if (!door) return std::nullopt;
+  const auto fetched = fetch(options.access, *door, changes_path);
+  if (!fetched || fetched->status != 200) return std::nullopt;
+  const auto view = plan_view(for_people(options, fetched->body), look);
+  if (!view || !view->is_well) return std::nullopt;
+  const Json now = Json::parse(fetched->body);
+  if (now.at("staged") != known.at("staged") || now.at("plan").is_null() ||
+      now.at("plan").at("hash") == known.at("plan").at("hash")) {
+    return std::nullopt;
+  }
+  if (!options.json) std::printf("the ring has changed meanwhile\n%s", view->text.c_str());
+  known = now;
+  return known.at("plan").at("hash").get<std::string>();
+}
+
 /// Handles --yes: prints the plan and commits the change that was just staged. It does not commit
 /// if other changes are staged, too. A plan with problems is committed only if `is_forced` is true.
 int commit_staged(const Options& options, const std::string& document, bool is_forced) {
@@ -46,7 +68,7 @@ int commit_staged(const Options& options, const std::string& document, bool is_f
   if (!view) return show(options, document, view);
   if (!options.json) std::fputs(view->text.c_str(), stdout);
   std::fflush(stdout);
-  const Json json = Json::parse(document);
+  Json json = Json::parse(document);
   if (json.at("staged").size() > 1) {
     return complain(options, exit_degraded,
                     "not committed: other changes were staged before. Check the plan above, then "
@@ -56,7 +78,10 @@ int commit_staged(const Options& options, const std::string& document, bool is_f
     return complain(options, exit_degraded,
                     "not committed, because of the problems above. The change stays staged");
   }
-  return begin_plan(options, json.at("plan").at("hash").get<std::string>(), is_forced);
+  int tries = 0;
+  return begin_plan(options, json.at("plan").at("hash").get<std::string>(), is_forced, [&] {
+    return ++tries <= new_plans_most ? plan_again(options, look, json) : std::nullopt;
+  });
 }
 
 struct Next {
