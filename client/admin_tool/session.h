@@ -57,7 +57,7 @@ int not_understood(const Options& options, const std::string& why);
 /// Returns " --node HOST:PORT" for the current node, or an empty string if it is the default node.
 /// Append this to commands suggested to the user, so that they go to the same node.
 [[nodiscard]] std::string again(const Options& options);
-/// Is called after a refusal. It returns what to try instead, or nullopt to give up.
+/// Called after a refusal. Returns the order or plan hash to try next, or nullopt to give up.
 using Retry = std::function<std::optional<std::string>()>;
 /// Sends one node an order that may take a long time, and returns the answer. On failure, prints
 /// the error and returns the exit code.

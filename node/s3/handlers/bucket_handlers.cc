@@ -24,7 +24,7 @@ const SettingFacts& facts_of(Setting setting) {
   return facts[std::to_underlying(setting)];
 }
 
-/// Terraform takes lifecycle rules as stored only if it gets Amazon's default for transitions.
+/// Amazon sends this header with lifecycle rules. Terraform keeps waiting if it is missing.
 Pairs headers_for(Setting setting) {
   if (setting != Setting::lifecycle) return {};
   return {{"x-amz-transition-default-minimum-object-size", "all_storage_classes_128K"}};

@@ -18,7 +18,7 @@ Outcome<OpenUpload> living_upload(Index& index, const UploadId& upload) {
       "the upload was given up, because it was silent for too long or its bucket was deleted");
 }
 
-/// Gives the present time to garbage that is dated after `latest_ms`.
+/// Sets the time of each record of garbage to now, if that time is later than `latest_ms`.
 void redate_garbage(Index& index, std::uint64_t latest_ms) {
   Bytes after;
   ByteWriter(after).u64_sorted(latest_ms + 1);

@@ -15,7 +15,7 @@ namespace coterie::sim {
 /// Records the writes and reads of objects, and checks that no read is stale or mixes versions.
 class FileJournal {
  public:
-  /// The number of a write. Each write has other bytes. `absent` stands for no object.
+  /// The number of a write. Each write has different contents. `absent` stands for no object.
   using Version = std::size_t;
   static constexpr Version absent = 0;
 

@@ -19,7 +19,8 @@ constexpr Duration rest_bound = 180s;
 constexpr Duration garbage_bound = 120s;
 constexpr Duration garbage_look = 4s;
 
-/// Registers may lose changes if a node silently loses data, and older versions have no files.
+/// Chooses all faults except two sorts. Those that destroy data could make the index lose changes.
+/// A node of an older version could not serve files.
 Nemesis::Selection strikes() {
   Nemesis::Selection selection{.only = {}, .without = {FaultKind::older_version}};
   for (std::size_t i = 0; i < fault_kinds; ++i) {
@@ -51,7 +52,7 @@ FileRun::FileRun(std::uint64_t seed)
   nemesis_.emplace(cluster_, history_, strikes());
 }
 
-/// The servers must end before `files_` does.
+/// Stops the nodes first, because their servers use `files_`.
 FileRun::~FileRun() {
   cluster_.story().listen({});
   for (const auto& node : cluster_.nodes()) {
@@ -146,7 +147,7 @@ s3::Outcome<s3::ReplyTo<Call>> FileRun::ask(const std::string& bucket, const Cal
   return reply->value_or(s3::refusal(s3::Fault::service_unavailable));
 }
 
-/// Reads each object at each shard. The journal judges what is read.
+/// Reads each object through each shard. A stale or wrong result is recorded in the journal.
 std::optional<Violation> FileRun::read_all() {
   const std::uint64_t failed = files_->journal.tally["reads failed"];
   for (const char* bucket : file_buckets) {

@@ -144,7 +144,7 @@ void FileUser::store(const s3::Conditions& conditions, const s3::UploadId& multi
   });
 }
 
-/// Writes the next piece, like a client on a slow network. Some clients go away.
+/// Writes the next piece, and pauses like a slow client. Sometimes it abandons the upload instead.
 void FileUser::feed() {
   if (!on_stored_ || rest_.empty()) return;
   if (random_.chance(0.02)) return finish("clients gone");

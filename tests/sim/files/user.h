@@ -25,7 +25,7 @@ class FileUser {
   FileUser(const s3::StoreParts& parts, FileJournal& journal, Random random);
 
   [[nodiscard]] bool is_idle() const { return !bucket_; }
-  /// Begins a random operation. The user must be idle, as for read().
+  /// Begins a random operation. Call this and read() only while is_idle() is true.
   void do_something(FileStore ids);
   void read(FileStore ids, const std::string& bucket, const std::string& name);
 
