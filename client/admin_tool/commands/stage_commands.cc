@@ -39,7 +39,7 @@ std::expected<Json, int> stage_order(const Options& options, const std::string& 
   return order;
 }
 
-/// A node may make an epoch by itself, which outdates the plan in `known`. If the same change has a
+/// The ring may have changed since the plan in `known` was made. If the same staged change has a
 /// new plan without problems, this prints it, updates `known`, and returns its hash.
 std::optional<std::string> plan_again(const Options& options, const PlanLook& look, Json& known) {
   const auto door = Address::parse(options.node);

@@ -41,7 +41,7 @@ class Connection final : public Source {
   /// erase the bytes that it has parsed.
   [[nodiscard]] Bytes* peek();
   /// Sends the head of the answer and its `body`. If `length` is larger, send() adds the rest. If
-  /// it is nullopt, no piece may be empty. The pieces are sent as chunks, except with HTTP/1.0.
+  /// it is nullopt, each send() makes one chunk, and must not be empty. HTTP/1.0 gets no chunks.
   void begin_answer(const Response& response, std::optional<std::uint64_t> length);
   [[nodiscard]] bool has_begun_answer() const { return turn_.has_begun_answer; }
   [[nodiscard]] bool is_sending() const { return context_.streams.queued_bytes(id_) != 0; }
