@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/limits.h"
+#include "ring/feeds.h"
 #include "ring/placement.h"
 
 namespace coterie {
@@ -43,7 +44,7 @@ Result<Epoch> first_epoch(BirthInput input) {
   if (!placement) return std::unexpected(std::move(placement.error()));
 
   std::vector<NodeId> voters = choose_voters(input.members);
-  return Epoch::make({
+  EpochContents first{
       .number = {.lineage = 1, .number = 1},
       .cluster = input.cluster,
       .hash_seed = input.hash_seed,
@@ -55,7 +56,9 @@ Result<Epoch> first_epoch(BirthInput input) {
       .owners = std::move(placement->owners),
       .configurations = std::vector(input.partitions, ConfigurationNumber{1}),
       .stages = std::vector(input.partitions, Stage::stable),
-  });
+  };
+  carry_feeds({}, first);
+  return Epoch::make(std::move(first));
 }
 
 }  // namespace coterie

@@ -17,6 +17,8 @@ inline constexpr std::string_view system_bucket_name = "system accounts";
 /// The names of the two buckets of the file store (ring/file_store.h).
 inline constexpr std::string_view file_index_name = "coterie.s3.index";
 inline constexpr std::string_view file_blocks_name = "coterie.s3.blocks";
+/// The name of the bucket that holds the cursors of the named readers of all feeds.
+inline constexpr std::string_view cursor_bucket_name = "coterie.feeds";
 /// The name of a staging bucket begins with this text.
 inline constexpr std::string_view staging_prefix = "restoring ";
 
@@ -32,6 +34,17 @@ enum class RedisLayout : std::uint8_t {
   if (layout == RedisLayout::none) return "none";
   return layout == RedisLayout::tags ? "tags" : "atomic";
 }
+
+/// The change feed of a bucket. Operators set `keep`, and carry_feeds() sets the other fields.
+struct Feed {
+  std::chrono::seconds keep{0};  ///< how long nodes keep notes; 0 means that there is no feed
+  std::uint64_t since = 0;       ///< the number of the epoch that turned the feed on
+  /// The number of the epoch that finished the feed's last resize, or 0 if there was none.
+  std::uint64_t resized_in = 0;
+  std::uint32_t former_w = 0;  ///< the lowest W of the bucket before that epoch
+
+  bool operator==(const Feed&) const = default;
+};
 
 /// The properties of a bucket. Epochs contain them, so all nodes with the same epoch use the same
 /// properties.
@@ -68,7 +81,9 @@ struct Bucket {
   /// How nodes compress the records that they store or send from now on. Compressed data names its
   /// own method, so this can change at any time.
   Compression compression = Compression::none;
+  Feed feed = {};
 
+  [[nodiscard]] bool has_feed() const { return feed.keep.count() != 0; }
   /// Returns true while a restore is filling this bucket. The bucket gets its real name afterwards.
   [[nodiscard]] bool is_staging() const { return name.starts_with(staging_prefix); }
   [[nodiscard]] bool is_linearizable() const { return kind == BucketKind::linearizable; }

@@ -155,6 +155,7 @@ Result<void> set_bucket(EpochContents& next, std::string_view name,
       with_numbers(*found, settings.r.value_or(found->r), settings.w.value_or(found->w));
   changed.default_ttl = settings.default_ttl.value_or(changed.default_ttl);
   changed.compression = settings.compression.value_or(changed.compression);
+  changed.feed.keep = settings.feed_keep.value_or(changed.feed.keep);
   if (auto fine = set_redis_settings(next, settings, changed); !fine) return fine;
   if (found->holds_files() && !changed.holds_files()) {
     return fail(ErrorCode::refused,
@@ -203,6 +204,7 @@ Result<void> finish_restore(EpochContents& next, const std::string& prefix,
   for (std::size_t i = 0; i < names.size(); ++i) {
     const auto replaced = find_bucket(next, names[i]);
     const auto database = replaced == next.buckets.end() ? std::nullopt : replaced->redis_database;
+    const Feed feed = replaced == next.buckets.end() ? Feed{} : replaced->feed;
     // Delete the bucket that the restored bucket replaces. Ignore the error, because there may be
     // no bucket with this name.
     (void)delete_bucket(next, names[i]);
@@ -212,6 +214,7 @@ Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                                                  " is gone; another restore may have begun");
     }
     staging->name = names[i];
+    if (feed.keep.count() != 0) staging->feed.keep = feed.keep;
     own_databases.push_back(
         std::exchange(staging->redis_database, staging->suits_redis() ? database : std::nullopt));
     if (auto fine = check_bucket(*staging, next.replicas); !fine) return fine;

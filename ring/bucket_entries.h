@@ -31,6 +31,7 @@ struct BucketSettings {
   std::optional<std::uint32_t> redis_database = {};
   bool leaves_redis = false;  ///< takes the bucket's database number away
   std::optional<Compression> compression = {};
+  std::optional<std::chrono::seconds> feed_keep = {};  ///< 0 turns the feed off
 };
 
 /// Changes the settings of a bucket. R and W can always be raised. They can be lowered only if
@@ -51,8 +52,8 @@ struct BucketSettings {
 /// Gives a restore's staging buckets their final `names`, and deletes any existing buckets with
 /// those names. The staging bucket for names[i] is named `prefix` followed by the number i. A
 /// restored bucket takes over the Redis database of the bucket that it replaces. Otherwise it keeps
-/// its own, if that is free. After an error, `next` must not be used. Errors: `unknown_bucket`,
-/// `invalid_argument`.
+/// its own, if that is free. It takes over a feed in the same way. After an error, `next` must not
+/// be used. Errors: `unknown_bucket`, `invalid_argument`.
 [[nodiscard]] Result<void> finish_restore(EpochContents& next, const std::string& prefix,
                                           std::span<const std::string> names);
 

@@ -59,6 +59,8 @@ struct EpochContents {
   std::uint64_t next_revision_base = 0;
   /// True if all members know transactions over several partition keys. It is never cleared.
   bool has_transactions = false;
+  /// How many members have left while the cluster had feeds. Their notes have left with them.
+  std::uint64_t departures = 0;
 
   /// Returns the number of copies per partition after the changes in progress have finished. It
   /// differs from `replicas` only during a resize, which always covers all partitions.

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/limits.h"
+#include "base/wire/feed_limits.h"
 
 namespace coterie {
 namespace {
@@ -290,6 +291,12 @@ Result<void> check_bucket(const Bucket& bucket, std::uint32_t replicas) {
   if (bucket.default_ttl.count() < 0 || bucket.default_ttl > limits::time_to_live_most) {
     return fail(ErrorCode::invalid_argument,
                 which + "the default time to live is at most a century");
+  }
+  if (bucket.feed.keep.count() < 0 || bucket.feed.keep > limits::feed_keep_most) {
+    return fail(ErrorCode::invalid_argument, which + "a feed keeps changes for at most 366 days");
+  }
+  if (bucket.has_feed() && (bucket.is_system() || bucket.name == cursor_bucket_name)) {
+    return fail(ErrorCode::invalid_argument, which + "it is internal, and cannot have a feed");
   }
   return check_redis_settings(bucket);
 }

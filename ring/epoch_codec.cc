@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "ring/bucket_kinds.h"
+#include "ring/feeds.h"
 
 namespace coterie {
 namespace {
@@ -24,7 +25,9 @@ constexpr std::uint16_t format_redis = 5;
 // The format version for epochs that allow transactions. It has the same fields as the last one.
 constexpr std::uint16_t format_transactions = 6;
 // The format version for epochs in which a bucket is compressed.
-constexpr std::uint16_t format = 7;
+constexpr std::uint16_t format_packed = 7;
+// The format version for epochs in which a bucket has a feed.
+constexpr std::uint16_t format = 8;
 constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t members_with_short_places = 256;
 
@@ -34,8 +37,17 @@ void write(ByteWriter& writer, const Id128<Tag>& id) {
   writer.u64(id.low);
 }
 
+void write(ByteWriter& writer, const Feed& feed) {
+  writer.varint(static_cast<std::uint64_t>(feed.keep.count()));
+  if (feed.keep.count() == 0) return;
+  writer.varint(feed.since);
+  writer.varint(feed.resized_in);
+  writer.u8(static_cast<std::uint8_t>(feed.former_w));
+}
+
 std::uint16_t format_of(const EpochContents& contents) {
-  if (has_compression(contents.buckets)) return format;
+  if (has_feeds(contents.buckets)) return format;
+  if (has_compression(contents.buckets)) return format_packed;
   if (contents.has_transactions) return format_transactions;
   if (has_redis_settings(contents.buckets)) return format_redis;
   const bool is_resizing = contents.new_replicas() != contents.replicas;
@@ -118,7 +130,8 @@ Bytes encode_contents(const EpochContents& contents) {
     writer.varint(contents.highest_deleted_bucket.value);
     writer.varint(contents.next_revision_base);
   }
-  if (version >= format) writer.u8(contents.has_transactions ? 1 : 0);
+  if (version >= format_packed) writer.u8(contents.has_transactions ? 1 : 0);
+  if (version >= format) writer.varint(contents.departures);
   writer.varint(contents.members.size());
   for (const Member& member : contents.members) {
     write(writer, member.id);
@@ -136,7 +149,8 @@ Bytes encode_contents(const EpochContents& contents) {
     if (version < format_redis) continue;
     writer.u8(std::to_underlying(bucket.redis_layout));
     writer.varint(bucket.redis_database ? *bucket.redis_database + 1ULL : 0);
-    if (version >= format) writer.u8(std::to_underlying(bucket.compression));
+    if (version >= format_packed) writer.u8(std::to_underlying(bucket.compression));
+    if (version >= format) write(writer, bucket.feed);
   }
   for (std::size_t partition = 0; partition < contents.partitions; ++partition) {
     writer.u8(std::to_underlying(contents.stages[partition]));
@@ -205,7 +219,8 @@ class Decoder {
     new_replicas_ = reader_.u8();
     out_.highest_deleted_bucket = BucketId{static_cast<std::uint32_t>(reader_.varint())};
     out_.next_revision_base = reader_.varint();
-    if (format_ >= format) out_.has_transactions = reader_.u8() != 0;
+    if (format_ >= format_packed) out_.has_transactions = reader_.u8() != 0;
+    if (format_ >= format) out_.departures = reader_.varint();
   }
 
   Result<void> read_members() {
@@ -272,10 +287,20 @@ class Decoder {
     return format_ >= format_redis ? read_later_settings(bucket) : Result<void>();
   }
 
+  Feed read_feed() {
+    const std::chrono::seconds keep(static_cast<std::int64_t>(reader_.varint()));
+    if (keep.count() == 0) return {};
+    return {.keep = keep,
+            .since = reader_.varint(),
+            .resized_in = reader_.varint(),
+            .former_w = reader_.u8()};
+  }
+
   Result<void> read_later_settings(Bucket& bucket) {
     const std::uint8_t layout = reader_.u8();
     const std::uint64_t database = reader_.varint();
-    const std::uint8_t compression = format_ >= format ? reader_.u8() : std::uint8_t{0};
+    const std::uint8_t compression = format_ >= format_packed ? reader_.u8() : std::uint8_t{0};
+    if (format_ >= format) bucket.feed = read_feed();
     if (!reader_.ok() || database > limits::buckets) return corrupt("a malformed bucket");
     if (layout > std::to_underlying(RedisLayout::atomic) ||
         compression > std::to_underlying(Compression::zstd)) {

@@ -16,12 +16,14 @@ namespace coterie {
 /// - Format 5 is needed while a bucket has Redis settings.
 /// - Format 6 has the fields of format 5, and says that transactions are allowed.
 /// - Format 7 is needed while a bucket is compressed.
+/// - Format 8 is needed while a bucket has a feed.
 ///
 /// The layout, with little-endian integers:
 ///   u16 format; u32 lineage; u64 number; u64 x 2 cluster id (high, low); u64 hash seed
 ///   u32 partitions; u8 replicas
 ///   from format 4 on: u8 new replicas; varint highest id of a deleted bucket, next revision base
 ///   from format 7 on: u8 transactions are allowed
+///   from format 8 on: varint departures
 ///   members: varint count, then for each:
 ///     u64 x 2 id (high, low), text zone, varint weight, text address
 ///   voters: varint count, then for each: member index
@@ -33,6 +35,8 @@ namespace coterie {
 ///     from format 5 on also: u8 Redis layout (0 none, 1 tags, 2 atomic),
 ///       varint Redis database (0: none, else the number plus 1)
 ///     from format 7 on also: u8 compression (0 none, 1 lz4, 2 zstd)
+///     from format 8 on also: varint seconds for which its feed keeps notes; unless that is 0:
+///       varint since, varint resized in, u8 former w
 ///   for each partition: u8 stage, varint configuration, a member index for each replica
 ///   changes, from format 2 on: varint count (at least 1 in format 2), then for each:
 ///     varint id, u8 stage, u8 paused,

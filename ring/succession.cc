@@ -54,7 +54,7 @@ Result<void> check_buckets(const Epoch& base, const Epoch& next) {
         now->resolver != bucket.resolver || now->revision_base != bucket.revision_base) {
       return refuse_next(
           "bucket " + bucket.name +
-          ": only R, W, the default time to live and the compression change after it was created");
+          ": only R, W, the default time to live, the compression and the feed can change");
     }
     if (bucket.redis_layout != RedisLayout::none && now->redis_layout != bucket.redis_layout) {
       return refuse_next("bucket " + bucket.name + ": the Redis layout never changes");

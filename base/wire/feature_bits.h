@@ -49,11 +49,14 @@ inline constexpr std::uint64_t packing_feature = 131072;
 /// The node can own the indexes of the file store, and reads users that have access keys.
 inline constexpr std::uint64_t files_feature = 262144;
 
+/// The program reads epochs of format 8. If it is a node, it keeps and serves the notes of feeds.
+inline constexpr std::uint64_t feeds_feature = 524288;
+
 /// The features that this build supports.
 inline constexpr std::uint64_t own_features =
     accounts_feature | bucket_deletion_feature | resize_feature | linearizable_buckets_feature |
     redis_layout_feature | node_name_feature | large_frames_feature | vote_marks_feature |
-    transactions_feature | packing_feature | files_feature;
+    transactions_feature | packing_feature | files_feature | feeds_feature;
 
 [[nodiscard]] constexpr bool knows_linearizable_buckets(std::uint64_t features) {
   return (features & linearizable_buckets_feature) != 0;

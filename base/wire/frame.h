@@ -84,6 +84,9 @@ enum class Kind : std::uint16_t {
   broadcast = 80,
   broadcast_reply = 81,
 
+  notes = 90,
+  notes_reply = 91,
+
   log_in = 110,
   log_in_reply = 111,
 };

@@ -92,6 +92,8 @@ struct Get {
   /// True if another node forwarded this request. A request is forwarded at most once.
   bool forwarded = false;
   Sloppy sloppy = Sloppy::bucket_default;
+  /// Makes the read include the coordinator's copy, and fail unless W owners hold its result.
+  bool for_feed = false;
 };
 
 struct SiblingView {
@@ -119,6 +121,7 @@ struct GetReply {
   Evidence evidence;
   /// How many fallbacks answered. If any did, writes held only by absent owners may be missing.
   std::uint16_t stand_ins = 0;
+  std::uint64_t digest = 0;  ///< the digest of the record; only in the answer to Get::for_feed
 };
 
 struct Put {
@@ -164,6 +167,8 @@ struct Scan {
   bool forwarded = false;
   Sloppy sloppy = Sloppy::bucket_default;
   BytesView backup;  ///< an encoded BackupScan (backup.h), or empty for an ordinary scan
+  /// Makes the scan ask at least W owners. A key on which they differ gets an entry without values.
+  bool for_feed = false;
 };
 
 struct ScanEntry {

@@ -67,7 +67,8 @@ constexpr std::string_view shown_fields[] = {"action",
                                              "zone",
                                              "redis_database",
                                              "redis_layout",
-                                             "compression"};
+                                             "compression",
+                                             "feed_s"};
 
 bool is_public(const HttpRequest& request) {
   return !request.is_post && (request.path == "/healthz" || request.path == "/" ||

@@ -15,6 +15,7 @@
 #include "base/packing/key_file.h"
 #include "base/s3_limits.h"
 #include "base/security_modes.h"
+#include "base/wire/feed_limits.h"
 #include "node/transfer/anti_entropy/anti_entropy_status.h"
 #include "ring/bucket.h"
 
@@ -124,6 +125,9 @@ struct Config {
         std::chrono::seconds(::coterie::limits::scrub_interval_default).count());
     std::uint64_t bytes_a_second = ::coterie::limits::scrub_rate_bytes;
   } scrub;
+  struct Feeds {
+    std::uint32_t disk_percent = ::coterie::limits::feed_disk_percent_default;
+  } feed;
   struct Log {
     std::string level = "info";
     std::string file;  // the path of the log file; empty for standard error

@@ -367,6 +367,12 @@ void add_rest(std::vector<Setting>& out) {
                      whole(1 << 16, std::int64_t{1} << 40),
                      [](Config & c) -> auto& { return c.scrub.bytes_a_second; }),
                  [](const Config& c) { return std::to_string(c.scrub.bytes_a_second); }});
+  out.push_back({"feed", "disk_percent", "percent",
+                 "The share of the disk that the notes of all change feeds may take. Beyond it, "
+                 "the node drops the oldest notes of the largest feed.",
+                 set_with(
+                     whole(1, 50), [](Config & c) -> auto& { return c.feed.disk_percent; }),
+                 [](const Config& c) { return std::to_string(c.feed.disk_percent); }});
 }
 
 void add_log(std::vector<Setting>& out) {
@@ -428,6 +434,13 @@ Result<void> set_ttl(Bucket& bucket, const SettingValue& value) {
   const auto number = integer(value, 0, std::int64_t{100} * 365 * 86400);
   if (!number) return std::unexpected(number.error());
   bucket.default_ttl = std::chrono::seconds(*number);
+  return {};
+}
+
+Result<void> set_feed(Bucket& bucket, const SettingValue& value) {
+  const auto number = integer(value, 0, limits::feed_keep_most.count());
+  if (!number) return std::unexpected(number.error());
+  bucket.feed.keep = std::chrono::seconds(*number);
   return {};
 }
 
@@ -526,6 +539,9 @@ const std::vector<BucketSetting>& bucket_settings() {
          if (b.compression == Compression::none) return quoted("none");
          return quoted(b.compression == Compression::lz4 ? "lz4" : "zstd");
        }},
+      {"feed_s", "seconds",
+       "How long the bucket's change feed keeps changes. With 0, the bucket has no feed.", set_feed,
+       [](const Bucket& b) { return std::to_string(b.feed.keep.count()); }},
   };
   return settings;
 }

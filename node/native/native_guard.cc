@@ -40,6 +40,10 @@ RecordUse use_of(const wire::Scan& scan) {
   return {accounts::Role::read, scan.bucket, scan.partition_key};
 }
 
+RecordUse use_of(const wire::Notes& notes) {
+  return {accounts::Role::read, notes.bucket};
+}
+
 RecordUse use_of(const wire::Apply& apply) {
   if (apply.function == "redis") return {accounts::Role::write, apply.key.bucket};
   RecordUse use{accounts::Role::read, apply.key.bucket, apply.key.partition_key};
@@ -69,6 +73,7 @@ Result<RecordUse> use_of(wire::Kind kind, BytesView body) {
   if (kind == wire::Kind::put) return of(wire::decode<wire::Put>(body));
   if (kind == wire::Kind::scan) return of(wire::decode<wire::Scan>(body));
   if (kind == wire::Kind::apply) return of(wire::decode<wire::Apply>(body));
+  if (kind == wire::Kind::notes) return of(wire::decode<wire::Notes>(body));
   return RecordUse{};
 }
 

@@ -15,6 +15,7 @@
 #include "node/control/orders/deletion_support.h"
 #include "ring/bucket_kinds.h"
 #include "ring/epoch_codec.h"
+#include "ring/feeds.h"
 #include "ring/file_store.h"
 
 namespace coterie {
@@ -35,23 +36,25 @@ std::unexpected<Error> too_many_to_answer(std::size_t siblings) {
                   std::to_string(limits::siblings_a_frame));
 }
 
-/// Returns the epoch without the information on deleted buckets, on Redis, on compression and on
-/// any resize in progress, which older clients cannot decode. Clients need not know about a resize,
-/// because the old owners serve requests until it finishes.
+/// Returns the epoch without the information on deleted buckets, on Redis, on compression, on feeds
+/// and on any resize in progress, which older clients cannot decode. Clients need not know about a
+/// resize, because the old owners serve requests until it finishes.
 std::shared_ptr<const Epoch> for_clients(const std::shared_ptr<const Epoch>& epoch) {
   const bool hides_changes = epoch->is_resizing() || needs_deletion_support(epoch->contents());
   const bool has_more = has_redis_settings(epoch->buckets()) || has_compression(epoch->buckets()) ||
-                        epoch->contents().has_transactions;
+                        epoch->contents().has_transactions || has_feeds(epoch->buckets());
   if (!hides_changes && !has_more) return epoch;
   EpochContents contents = epoch->contents();
   contents.has_transactions = false;
   contents.highest_deleted_bucket = {};
   contents.next_revision_base = 0;
+  contents.departures = 0;
   for (Bucket& bucket : contents.buckets) {
     bucket.revision_base = 0;
     bucket.redis_layout = RedisLayout::none;
     bucket.redis_database.reset();
     bucket.compression = Compression::none;
+    bucket.feed = {};
   }
   if (hides_changes) {
     contents.changes.clear();
@@ -134,6 +137,10 @@ void NativeProtocol::set_view(std::shared_ptr<const RingView> view) {
     const auto epoch = without_system_bucket(for_clients(view->epoch));
     epoch_bytes_ = encode_epoch(*epoch);
     epoch_of_eventual_ = encode_eventual(*epoch);
+    epoch_with_feeds_.clear();
+    if (has_feeds(view->epoch->buckets())) {
+      epoch_with_feeds_ = encode_epoch(*without_system_bucket(view->epoch));
+    }
   }
   view_ = std::move(view);
 }
@@ -194,9 +201,10 @@ void NativeProtocol::on_frame(ConnectionId connection, const wire::FrameHeader& 
 }
 
 const Bytes& NativeProtocol::epoch_for(ConnectionId connection) const {
-  if (epoch_of_eventual_.empty()) return epoch_bytes_;
   const auto* client = parts_.connections.find(connection);
-  const bool knows_all = client != nullptr && wire::knows_linearizable_buckets(client->features);
+  const std::uint64_t features = client == nullptr ? 0 : client->features;
+  if (!epoch_with_feeds_.empty() && (features & wire::feeds_feature) != 0) return epoch_with_feeds_;
+  const bool knows_all = epoch_of_eventual_.empty() || wire::knows_linearizable_buckets(features);
   return knows_all ? epoch_bytes_ : epoch_of_eventual_;
 }
 

@@ -56,6 +56,8 @@ class NativeProtocol final : public service::ClientProtocol {
   // The epoch without its linearizable buckets, for clients that cannot read such buckets. Empty if
   // the epoch has no linearizable bucket.
   Bytes epoch_of_eventual_;
+  // The whole epoch, for clients that know feeds. Empty if no bucket has a feed.
+  Bytes epoch_with_feeds_;
 };
 
 }  // namespace coterie

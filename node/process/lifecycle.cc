@@ -103,6 +103,7 @@ ShardLifecycle::Options Lifecycle::options_of(ShardIndex shard, const Epoch& epo
   out.shard.admission.bytes_a_shard = config.limits.in_flight_bytes;
   out.shard.slow = std::chrono::milliseconds(config.log.slow_ms);
   out.shard.upkeep = upkeep_of(config, options_.identity.shards);
+  out.feed_disk_percent = config.feed.disk_percent;
   out.on_evidence = [this](ShardEvidence evidence) {
     // A change of owners waits for this report of what the shard has stored durably. It is safe to
     // ignore a failure of post(), because the shard repeats the report later.

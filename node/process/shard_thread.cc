@@ -98,8 +98,11 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   }
   std::error_code unknown;
   const auto disk = std::filesystem::space(options_.directory, unknown);
-  options_.shard.store.fit_to_disk(unknown || disk.capacity == 0 ? UINT64_MAX
-                                                                 : disk.capacity / shard.shards);
+  const std::uint64_t share =
+      unknown || disk.capacity == 0 ? UINT64_MAX : disk.capacity / shard.shards;
+  options_.shard.store.fit_to_disk(share);
+  shard.upkeep.note_bytes =
+      std::min(share, options_.map_bytes) / 100 * options_.shard.feed_disk_percent;
   options_.shard.boot = boot_id();
   options_.shard.store.at_rest = give_back_idle_memory;
   auto life = ShardLifecycle::open(

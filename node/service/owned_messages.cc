@@ -18,7 +18,7 @@ void use_views(wire::Key& key, const auto& use) {
 }
 
 void use_views(wire::Get& get, const auto& use) {
-  auto& [key, r, want_evidence, forwarded, sloppy] = get;
+  auto& [key, r, want_evidence, forwarded, sloppy, for_feed] = get;
   use_views(key, use);
 }
 
@@ -32,7 +32,7 @@ void use_views(wire::Put& put, const auto& use) {
 
 void use_views(wire::Scan& scan, const auto& use) {
   auto& [bucket, partition, partition_key, from, to, cursor, limit_records, r, forwarded, sloppy,
-         backup] = scan;
+         backup, for_feed] = scan;
   for (BytesView* view : {&partition_key, &from, &to, &cursor, &backup}) use(*view);
 }
 
@@ -48,7 +48,7 @@ void use_views(wire::SiblingViews& siblings, const auto& use) {
 }
 
 void use_views(wire::GetReply& reply, const auto& use) {
-  auto& [context, siblings, weak, evidence, stand_ins] = reply;
+  auto& [context, siblings, weak, evidence, stand_ins, digest] = reply;
   use(context);
   use_views(siblings, use);
 }

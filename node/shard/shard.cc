@@ -29,6 +29,8 @@ Shard::Shard(const Environment& environment, Options options, Random random,
             const ClampedClock::Hold hold(clock_);
             coordinator_.on_local_durable(tag, now());
           }),
+      notes_(env_.store, env_.clock,
+             {.self = options_.node, .stamp = options_.run.value, .power_loss = options_.doubt}),
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
       parked_(env_.store, env_.timers, env_.clock),
       calls_(env_.timers, links_),
@@ -47,6 +49,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       upkeep_(upkeep_parts(), options_.node, options_.shard, options_.shards, options_.upkeep,
               random),
       peer_requests_(peer_requests_parts()),
+      note_requests_(note_requests_parts()),
       drain_({.clock = env_.clock,
               .timers = env_.timers,
               .is_idle =
@@ -60,6 +63,7 @@ Shard::Shard(const Environment& environment, Options options, Random random,
         coordinator_.on_time(now());
         settle();
       }) {
+  copies().writer().set_notes(notes_);
   replicas_.registers().set_change_handler(
       [this](BytesView key) { coordinator_.on_register_changed(key); });
   copies().set_gain_handler(
@@ -123,6 +127,7 @@ Upkeep::Parts Shard::upkeep_parts() {
           .store = env_.store,
           .log = env_.log,
           .replicas = replicas_,
+          .notes = notes_,
           .gate = gate_,
           .links = links_,
           .calls = calls_,
@@ -155,6 +160,17 @@ PeerRequests::Parts Shard::peer_requests_parts() {
           .settle = [this] { settle(); }};
 }
 
+NoteRequests::Parts Shard::note_requests_parts() {
+  return {.clock = clock_,
+          .timers = env_.timers,
+          .store = env_.store,
+          .notes = notes_,
+          .held = replicas_.held(),
+          .gate = gate_,
+          .parked = parked_,
+          .connections = connections_};
+}
+
 void Shard::attach(Transport& transport) {
   is_attached_ = true;
   transport_.attach(transport);
@@ -181,6 +197,7 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   port_.set_view(view_);
   peer_requests_.set_view(view_);
   if (has_new_epoch) {
+    notes_.set_epoch(view_->epoch);
     replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards);
   }
   upkeep_.set_view(view_);
@@ -240,6 +257,8 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
     native_.on_frame(connection, header, body);
   } else if (PeerRequests::takes(header.kind)) {
     peer_requests_.on_frame(connection, header, body);
+  } else if (header.kind == wire::Kind::notes) {
+    note_requests_.on_frame(connection, header, body);
   } else if (header.kind == wire::Kind::broadcast && on_broadcast_ &&
              connections_.peer(connection) != nullptr) {
     on_broadcast_(header.request_id, body, [this, connection](Bytes frame) {
@@ -390,6 +409,7 @@ ShardStatus Shard::status() const {
   out.parked_refused = parked_.refused();
   out.frames_undecodable = frames_undecodable_ + port_.undecodable();
   out.compression_saved_bytes = transport_.saved_bytes();
+  out.feeds = notes_.status();
   out.clients_cut_off = connections_.cut_off();
   if (const auto* turns = env_.turns.lengths()) out.turns = *turns;
   out.local = replicas_.copies().counters();

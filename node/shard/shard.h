@@ -35,6 +35,7 @@
 #include "node/shard/copies/local_replicas.h"
 #include "node/shard/drain.h"
 #include "node/shard/inspections.h"
+#include "node/shard/note_requests.h"
 #include "node/shard/peer_requests.h"
 #include "node/shard/shard_status.h"
 #include "node/shard/store_news.h"
@@ -115,6 +116,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] Store& store() { return env_.store; }
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
   [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }
+  [[nodiscard]] const feed::NoteLogs& notes() const { return notes_; }
   /// Returns this shard's incoming streams, so that their rate limit can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 
@@ -175,6 +177,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] CoordinatorPort::Parts port_parts();
   [[nodiscard]] Upkeep::Parts upkeep_parts();
   [[nodiscard]] PeerRequests::Parts peer_requests_parts();
+  [[nodiscard]] NoteRequests::Parts note_requests_parts();
   [[nodiscard]] coordinator::Options coordinator_options() const;
 
   ClampedClock clock_;
@@ -188,6 +191,7 @@ class Shard final : public TransportHandler {
   Connections connections_;
   PeerLinks links_;
   DurableGate gate_;
+  feed::NoteLogs notes_;
   LocalReplicas replicas_;
   ParkedFrames parked_;
   PeerCalls calls_;
@@ -198,6 +202,7 @@ class Shard final : public TransportHandler {
   coordinator::Coordinator coordinator_;
   Upkeep upkeep_;
   PeerRequests peer_requests_;
+  NoteRequests note_requests_;
   Drain drain_;
   Alarm wakeup_;
   StoreNews store_news_;

@@ -60,6 +60,7 @@ struct ShardStatus {
   transfer::AntiEntropyStatus anti_entropy;
   transfer::ScrubStatus scrub;
   transfer::StreamsStatus streams;
+  std::vector<feed::NoteLogs::Status> feeds;
   coordinator::Counters coordinator;
   activity::Report requests;
   std::vector<coordinator::OwnerTimes::Owner> owner_times;

@@ -81,10 +81,12 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {"resolver"},
                  {"expires after", true},
                  {"Redis database"},
-                 {"compression"}});
+                 {"compression"},
+                 {"feed keeps", true}});
     for (const auto& bucket : ring.at("buckets")) {
       const std::string compression = bucket.value("compression", "none");
       const auto seconds = bucket.at("time_to_live_s").get<std::uint64_t>();
+      const std::uint64_t feed = bucket.value("feed_s", std::uint64_t{0});
       table.add({{plain(bucket.at("name"))},
                  {plain(bucket.at("r"))},
                  {plain(bucket.at("w"))},
@@ -95,7 +97,8 @@ Result<Rendered> buckets_view(const std::string& document, bool use_color) {
                  {plain(bucket.at("resolver"))},
                  {seconds == 0 ? "never" : seconds_text(seconds)},
                  {redis_cell(bucket)},
-                 {compression == "none" ? "" : compression}});
+                 {compression == "none" ? "" : compression},
+                 {feed == 0 ? "" : seconds_text(feed)}});
     }
     return Rendered{.text = table.text(use_color)};
   });
@@ -115,6 +118,7 @@ struct BucketOptions {
   std::string redis_database;
   std::string redis_layout;
   std::string compression;
+  std::string feed;
   bool is_sloppy = false;
   bool is_sure = false;
 };
@@ -142,6 +146,7 @@ int write_bucket(const Options& options, const BucketOptions& own) {
   add("redis_database", own.redis_database);
   add("redis_layout", own.redis_layout);
   add("compression", own.compression);
+  add("feed_s", own.feed);
   if (own.is_sloppy) order["sloppy"] = true;
   const std::string what = own.action == "create" ? "is created" : "is changed";
   const int code = tell_buckets(
@@ -220,13 +225,12 @@ int run_bucket(const Options& options, const BucketOptions& own) {
 }
 
 void declare_bucket(OptionList& list, BucketOptions& own) {
-  list.add("ACTION", own.action,
-           "list: show all buckets; create: make one; set: change R, W, the time to live, the "
-           "compression or the "
-           "Redis database of one; "
-           "delete: erase one with all its data; "
-           "fence: forget that buckets had a lower R, and let refilled copies vote",
-           {.choices = {"list", "create", "set", "delete", "fence"}});
+  list.add(
+      "ACTION", own.action,
+      "list: show all buckets; create: make one; set: change R, W, the time to live, the "
+      "compression, the feed or the Redis database of one; delete: erase one with all its data; "
+      "fence: forget that buckets had a lower R, and let refilled copies vote",
+      {.choices = {"list", "create", "set", "delete", "fence"}});
   list.add("NAME", own.name, "name of the bucket to create, set or delete");
   list.add("--r", own.r, "number of owners that must answer a read");
   list.add("--w", own.w, "number of owners that must hold a write before it is acknowledged");
@@ -251,6 +255,10 @@ void declare_bucket(OptionList& list, BucketOptions& own) {
   list.add("--compression", own.compression,
            "compress records on disk and between nodes: lz4 (less CPU), zstd (less space) or none",
            {.choices = {"none", "lz4", "zstd"}});
+  tool::take_time(list.add("--feed", own.feed,
+                           "keep the bucket's changes for this time, so that `coterie changes` can "
+                           "read them: 10m, 24h, 7d; 0 turns the feed off"),
+                  {.unit = std::chrono::seconds(1)});
   list.add("--redis-database", own.redis_database,
            "the number with which Redis clients select the bucket, or none");
   list.add("--redis-layout", own.redis_layout,
@@ -273,6 +281,8 @@ Command bucket_command() {
                                               its values expire after an hour
   cluster-admin bucket create locks --kind linearizable
                                               for locks, counters and conditional writes
+  cluster-admin bucket create events --feed 24h
+                                              programs can follow its changes
   cluster-admin bucket delete pages           asks before it erases the data)"},
       declare_bucket, run_bucket);
 }

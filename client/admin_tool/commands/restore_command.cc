@@ -134,7 +134,7 @@ class RestoreSteps {
     // Check once more that the buckets to be replaced are empty. Clients may have written to them
     // while the staging buckets were being filled.
     for (const auto step : {&Self::delete_leftovers, &Self::stage, &Self::warn_of_high_revisions,
-                            &Self::warn_of_lost_compression, &Self::fill, &Self::delete_leftovers,
+                            &Self::warn_of_lost_settings, &Self::fill, &Self::delete_leftovers,
                             &Self::check_empty, &Self::add_accounts, &Self::finish}) {
       if (const int code = (this->*step)(); code != exit_well) {
         clean_up();
@@ -269,7 +269,7 @@ class RestoreSteps {
       Json order = staging_order(i, ring.at("cluster").at("replicas"));
       // Older nodes refuse these settings, and older backups lack them. Nodes then find the layout
       // from the restored keys.
-      for (const char* setting : {"redis_database", "redis_layout", "compression"}) {
+      for (const char* setting : {"redis_database", "redis_layout", "compression", "feed_s"}) {
         const bool is_known = ring.at("buckets").empty() || ring.at("buckets")[0].contains(setting);
         if (is_known) order[setting] = buckets_[i].value(setting, Json());
       }
@@ -294,19 +294,25 @@ class RestoreSteps {
     return exit_well;
   }
 
-  int warn_of_lost_compression() {
+  int warn_of_lost_settings() {
     const auto asked = ask(options_, buckets_path);
     if (!asked) return asked.error();
     const Json ring = Json::parse(asked->body);
     for (std::size_t i = 0; i < buckets_.size(); ++i) {
-      const std::string wanted = buckets_[i].value("compression", "none");
       const std::string staged = std::string(staging_prefix) + run_ + std::to_string(i);
-      for (const auto& bucket : ring.at("buckets")) {
-        if (bucket.at("name") != staged || bucket.value("compression", "none") == wanted) continue;
+      const std::string compression = buckets_[i].value("compression", "none");
+      const int feed = buckets_[i].value("feed_s", 0);
+      const auto warn = [&](const std::string& what, const std::string& option) {
         complain(options_, exit_well,
-                 "not all members know compression. After their upgrade, run: cluster-admin "
-                 "bucket set " +
-                     names_[i] + " --compression " + wanted);
+                 "not all members know " + what +
+                     ". After their upgrade, run: cluster-admin bucket set " + names_[i] + option);
+      };
+      for (const auto& bucket : ring.at("buckets")) {
+        if (bucket.at("name") != staged) continue;
+        if (bucket.value("compression", "none") != compression) {
+          warn("compression", " --compression " + compression);
+        }
+        if (bucket.value("feed_s", 0) != feed) warn("feeds", " --feed " + std::to_string(feed));
       }
     }
     return exit_well;

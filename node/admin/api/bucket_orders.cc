@@ -71,9 +71,9 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   const auto bucket = bucket_of(order, replicas);
   if (!bucket) return std::unexpected(bucket.error());
   if (field(order, "action") == "create_bucket") return topology::CreateBucket{.bucket = *bucket};
-  constexpr std::array<std::string_view, 8> may_change = {
-      "action",       "name",           "r",          "w", "time_to_live_s",
-      "redis_layout", "redis_database", "compression"};
+  constexpr std::array<std::string_view, 9> may_change = {
+      "action",       "name",           "r",           "w",     "time_to_live_s",
+      "redis_layout", "redis_database", "compression", "feed_s"};
   for (const auto& [key, text] : order) {
     if (std::ranges::find(may_change, key) != may_change.end()) continue;
     return wrong("a bucket's \"" + key + "\" cannot be changed after the bucket was created");
@@ -84,6 +84,7 @@ Result<topology::Order> bucket_order(const Order& order, std::uint32_t replicas)
   if (order.contains("time_to_live_s")) out.settings.default_ttl = bucket->default_ttl;
   if (order.contains("redis_layout")) out.settings.redis_layout = bucket->redis_layout;
   if (order.contains("compression")) out.settings.compression = bucket->compression;
+  if (order.contains("feed_s")) out.settings.feed_keep = bucket->feed.keep;
   out.settings.redis_database = bucket->redis_database;
   out.settings.leaves_redis = field(order, "redis_database") == "none";
   return out;

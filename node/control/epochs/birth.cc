@@ -26,8 +26,9 @@ std::uint64_t hash_of(const Config& config) {
     writer.u8(static_cast<std::uint8_t>(bucket.durability));
     writer.u8(static_cast<std::uint8_t>(bucket.resolver));
     writer.u64(static_cast<std::uint64_t>(bucket.default_ttl.count()));
-    // Builds that do not know compression must get the same hash for the same file.
+    // Builds that do not know these settings must get the same hash for a file without them.
     if (bucket.compression != Compression::none) writer.u8(std::to_underlying(bucket.compression));
+    if (bucket.has_feed()) writer.u64(static_cast<std::uint64_t>(bucket.feed.keep.count()));
   }
   return hash64(bytes);
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "ring/feeds.h"
 #include "ring/succession.h"
 
 namespace coterie {
@@ -17,6 +18,13 @@ void EpochDecisions::propose(std::shared_ptr<const Epoch> next, Decided done) {
   if (!seams_.restore.is_compared() || seams_.restore.restored()) {
     done(fail(ErrorCode::unavailable, "this node is still starting; try again later"));
     return;
+  }
+  if (has_feeds(newest->buckets()) || has_feeds(next->buckets())) {
+    EpochContents contents = next->contents();
+    carry_feeds(newest->contents(), contents);
+    auto completed = Epoch::make(std::move(contents));
+    if (!completed) return done(std::unexpected(std::move(completed).error()));
+    next = std::make_shared<const Epoch>(*std::move(completed));
   }
   if (auto fine = check_succession(*newest, *next); !fine) {
     done(std::move(fine));

@@ -6,6 +6,7 @@
 #include "base/wire/feature_bits.h"
 #include "node/control/orders/deletion_support.h"
 #include "ring/bucket_kinds.h"
+#include "ring/feeds.h"
 #include "ring/file_store.h"
 
 namespace coterie {
@@ -35,6 +36,11 @@ Result<void> check_newcomer_knows(const NodeFacts& facts, const Epoch& epoch) {
   }
   if (file_store_in(epoch) && (facts.features & wire::files_feature) == 0) {
     return fail(ErrorCode::refused, "this cluster holds files, which the node at " +
+                                        facts.gossip_address +
+                                        " does not understand; install a newer version there");
+  }
+  if (has_feeds(epoch.buckets()) && (facts.features & wire::feeds_feature) == 0) {
+    return fail(ErrorCode::refused, "this cluster has change feeds, which the node at " +
                                         facts.gossip_address +
                                         " does not understand; install a newer version there");
   }

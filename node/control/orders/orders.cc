@@ -12,6 +12,7 @@
 #include "node/control/orders/redis_support.h"
 #include "ring/bucket_entries.h"
 #include "ring/bucket_kinds.h"
+#include "ring/feeds.h"
 #include "ring/file_store.h"
 #include "ring/transition/entries.h"
 
@@ -73,6 +74,13 @@ Result<void> check_compression_support(const EpochContents& epoch, const Members
   if (wanted == Compression::none || has_compression(epoch.buckets)) return {};
   return check_support(epoch, members, wire::packing_feature,
                        "a bucket can be compressed only when all members know compression");
+}
+
+Result<void> check_feed_support(const EpochContents& epoch, const Membership& members,
+                                std::chrono::seconds keep) {
+  if (keep.count() == 0 || has_feeds(epoch.buckets)) return {};
+  return check_support(epoch, members, wire::feeds_feature,
+                       "a bucket can get a feed only when all members know feeds");
 }
 
 }  // namespace
@@ -207,6 +215,9 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
   if (order.bucket.name == file_index_name || order.bucket.name == file_blocks_name) {
     return done(fail(ErrorCode::refused, "this name is reserved for the files of the S3 port"));
   }
+  if (order.bucket.name == cursor_bucket_name) {
+    return done(fail(ErrorCode::refused, "this name is reserved for the readers of feeds"));
+  }
   const auto propose = [this, order](const FactsByAddress& facts, Answered then) {
     const auto create = [this, order, facts](EpochContents& next) -> Result<void> {
       if (order.bucket.is_staging()) {
@@ -227,6 +238,10 @@ void Orders::carry_out(const topology::CreateBucket& order, Answered done) {
         if (!bucket.is_staging()) return fine;
         bucket.compression = Compression::none;  // a restore goes on, and its tool warns
       }
+      if (auto fine = check_feed_support(next, members_, bucket.feed.keep); !fine) {
+        if (!bucket.is_staging()) return fine;
+        bucket.feed = {};
+      }
       return create_with_redis(next, std::move(bucket), members_, *view_());
     };
     queue_.propose(create, [this, then = std::move(then)](Result<void> result) mutable {
@@ -245,6 +260,8 @@ void Orders::carry_out(const topology::SetBucket& order, Answered done) {
   const auto change = [this, order](EpochContents& next) {
     const auto wanted = order.settings.compression.value_or(Compression::none);
     if (auto fine = check_compression_support(next, members_, wanted); !fine) return fine;
+    const auto keep = order.settings.feed_keep.value_or(std::chrono::seconds(0));
+    if (auto fine = check_feed_support(next, members_, keep); !fine) return fine;
     return set_with_redis(next, order, members_, *view_());
   };
   propose_entry(change, std::move(done));

@@ -103,6 +103,7 @@ void Gets::start(const Start& start, const Now& now) {
   operation.waits = {.since = now.time};
   operation.bucket = start.bucket.id;
   operation.partition = start.placement.partition;
+  operation.is_for_feed = start.get.for_feed;
   operation.set_r(start.get.r, start.bucket, owners);
   operation.plan(start.placement, owners, operation.r, parts_.load);
   operation.is_sloppy = start.placement.is_sloppy;
@@ -126,7 +127,12 @@ void Gets::advance(std::uint64_t id, Operation& operation, const Now& now) {
   if (operation.is_repairing) return advance_repair(id, operation, now);
   for (;;) {
     fetch_unsettled(id, operation, now);
-    if (operation.quorum.is_reached(operation.settled())) return begin_repair(id, operation, now);
+    if (operation.quorum.is_reached(operation.settled())) {
+      // The reader of a feed counts on this node's copy, because the node has noted a change.
+      const Read own = operation.answers[operation.owners.self].read;
+      if (operation.is_for_feed && own == Read::durable) return;
+      return begin_repair(id, operation, now);
+    }
     if (operation.quorum.is_reached(operation.hoped_for())) return;
     if (!ask_next(id, operation, now)) {
       return fail(id, operation, ErrorCode::unavailable,
@@ -389,6 +395,7 @@ void Gets::answer(std::uint64_t id, Operation& operation, const Now& now) {
     reply.context = context;
     reply.siblings = visible(record, operation.resolver, now.wall);
   }
+  if (operation.is_for_feed) reply.digest = operation.result.digest;
   reply.stand_ins = operation.stand_ins(operation.settled());
   if (operation.wants_evidence) {
     reply.evidence.agreed = !operation.differed;
@@ -568,8 +575,9 @@ void Gets::advance_repair(std::uint64_t id, Operation& operation, const Now& now
     }
     if (operation.quorum.is_reached(holders | hoped_for)) return;
     if (repair_another(id, operation)) continue;
-    if (hoped_for == 0) return answer(id, operation, now);
-    return;
+    if (hoped_for != 0) return;
+    if (!operation.is_for_feed) return answer(id, operation, now);
+    return fail(id, operation, ErrorCode::unavailable, "too few owners could store the record");
   }
 }
 

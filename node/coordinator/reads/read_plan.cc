@@ -6,18 +6,27 @@
 #include "node/coordinator/common/asked_quorum.h"
 
 namespace coterie::coordinator {
+namespace {
+
+std::uint8_t at_least_w(std::uint32_t r, transition::Quorums bucket, const Owners& among) {
+  return static_cast<std::uint8_t>(std::max(r, among_readers(bucket, among).w));
+}
+
+}  // namespace
 
 void AskedRead::set_r(wire::Quorum asked, const Bucket& of, const Owners& among) {
   const std::uint32_t of_bucket = among_readers({of.r, of.w}, among).r;
   asked_r = asked;
   r = static_cast<std::uint8_t>(resolve(asked, of_bucket, among.readers()));
   is_weak = r < of_bucket;
+  if (is_for_feed) r = at_least_w(r, {of.r, of.w}, among);
 }
 
 void AskedRead::renew_r(const Outbox& outbox, const Owners& among) {
   const std::uint32_t of_bucket = among_readers(outbox.quorums(bucket), among).r;
   const std::uint32_t asked = resolve(asked_r, of_bucket, among.readers());
   r = static_cast<std::uint8_t>(is_weak ? asked : std::max(asked, of_bucket));
+  if (is_for_feed) r = at_least_w(r, outbox.quorums(bucket), among);
 }
 
 void ReadPlan::plan(const Placement& placement, const Owners& among, std::uint32_t r,

@@ -20,6 +20,7 @@ struct AskedRead {
   Resolver resolver = Resolver::siblings;
   bool is_sloppy = false;
   bool is_weak = false;
+  bool is_for_feed = false;  ///< such a read asks at least W owners; set it before set_r()
 
   /// Computes at the start of a read how many owners must answer, from the quorum that the client
   /// asked for. Marks the read as weak if that is fewer than the bucket's R.

@@ -137,6 +137,7 @@ void Scans::start(const Start& start, const Now& now) {
   operation.waits = {.since = now.time};
   operation.bucket = start.bucket.id;
   operation.partition = start.placement.partition;
+  operation.is_for_feed = start.scan.for_feed;
   operation.set_r(asked, start.bucket, owners);
   operation.plan(start.placement, owners, operation.r, parts_.load);
   operation.limit_records =
@@ -489,6 +490,18 @@ void Scans::release(std::uint64_t id, Operation& operation) {
   operations_.release(id);
 }
 
+/// Returns true if the next entry of each owner's page is the same record of `key`.
+bool Scans::do_agree(const Operation& operation, BytesView key) {
+  const Bytes* first = nullptr;
+  for (const Page& page : operation.pages) {
+    if (page.read != Read::answered) continue;
+    if (page.next == page.entries.size() || page.entries[page.next].key != key) return false;
+    if (first != nullptr && *first != page.entries[page.next].record) return false;
+    first = &page.entries[page.next].record;
+  }
+  return true;
+}
+
 /// Merges the records for `key` from all owners' pages into `record`, and advances the pages past
 /// that key. If a record is damaged, discards its page and returns false.
 bool Scans::merge_key(Operation& operation, BytesView key, Record& record) {
@@ -522,13 +535,18 @@ bool Scans::merge_key(Operation& operation, BytesView key, Record& record) {
 /// Returns false if an owner's record was damaged.
 bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merged,
                        const Now& now) {
+  const bool is_unsettled = operation.is_for_feed && !do_agree(operation, merged.last);
   Record record;
   if (!merge_key(operation, merged.last, record)) return false;
   wire::ScanEntry entry{.partition_key = parts.partition_key,
                         .sort_key = parts.sort_key,
                         .siblings = visible(record, operation.resolver, now.wall)};
-  if (entry.siblings.empty()) return true;
-  entry.context = merged.contexts.emplace_back(context_of(merged.last, record));
+  if (is_unsettled) {
+    entry.siblings = {};
+  } else {
+    if (entry.siblings.empty()) return true;
+    entry.context = merged.contexts.emplace_back(context_of(merged.last, record));
+  }
   merged.entries.push_back(std::move(entry));
   return true;
 }

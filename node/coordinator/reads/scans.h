@@ -124,6 +124,7 @@ class Scans {
   void take(Operation& operation, const Page& page);
   [[nodiscard]] bool merge(Operation& operation, Merged& merged, const Now& now);
   static void pass(Operation& operation, BytesView key);
+  [[nodiscard]] static bool do_agree(const Operation& operation, BytesView key);
   [[nodiscard]] bool merge_key(Operation& operation, BytesView key, Record& record);
   [[nodiscard]] bool add_record(Operation& operation, const KeyParts& parts, Merged& merged,
                                 const Now& now);

@@ -293,8 +293,7 @@ Result<void> LocalCopies::drop_damaged(PartitionId partition, BytesView key) {
   if (!stored) return std::unexpected(stored.error());
   if (replica::read_digest(key, stored->value)) return {};
   if (auto noted = held_.note_dropped(*copy, key); !noted) return noted;
-  Write write{.space = Space::records, .key = Bytes(key), .replaces_damaged = true};
-  const auto position = held_.writer().write(std::span(&write, 1));
+  const auto position = held_.writer().drop_damaged(key);
   if (!position) return std::unexpected(position.error());
   return {};
 }

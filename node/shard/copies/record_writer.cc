@@ -22,22 +22,38 @@ bool holds_no_data(BytesView key, BytesView record) {
 }  // namespace
 
 Result<LogPosition> RecordWriter::replace(const Replacement& replacement) {
-  write_.key.assign(replacement.key);
-  if (!write_.value) write_.value.emplace();
-  write_.value->assign(replacement.record);
-  write_.old_leaf_hash = replacement.old_leaf_hash;
-  write_.new_leaf_hash = replacement.new_leaf_hash;
-  write_.replaces_damaged = replacement.replaces_damaged;
-  auto position = write(std::span(&write_, 1));
+  Write* write = writes_.data();
+  write->key.assign(replacement.key);
+  if (!write->value) write->value.emplace();
+  write->value->assign(replacement.record);
+  write->old_leaf_hash = replacement.old_leaf_hash;
+  write->new_leaf_hash = replacement.new_leaf_hash;
+  write->replaces_damaged = replacement.replaces_damaged;
+  auto position = write_with_notes();
   if (!position && position.error().code == ErrorCode::read_only) {
-    write_.frees_room = is_smaller(replacement);
-    write_.uses_reserve =
-        !write_.frees_room &&
+    write = writes_.data();
+    write->frees_room = is_smaller(replacement);
+    write->uses_reserve =
+        !write->frees_room &&
         (replacement.uses_reserve || holds_no_data(replacement.key, replacement.record));
-    if (!needs_room(write_)) position = write(std::span(&write_, 1));
-    write_.frees_room = write_.uses_reserve = false;
+    if (!needs_room(*write)) position = write_with_notes();
   }
-  if (write_.value && write_.value->capacity() > limits::spare_buffer_bytes) write_.value.reset();
+  write = writes_.data();
+  write->frees_room = write->uses_reserve = false;
+  if (write->value && write->value->capacity() > limits::spare_buffer_bytes) write->value.reset();
+  return position;
+}
+
+Result<LogPosition> RecordWriter::drop_damaged(BytesView key) {
+  writes_[0] = {.key = Bytes(key), .replaces_damaged = true};
+  return write_with_notes();
+}
+
+Result<LogPosition> RecordWriter::write_with_notes() {
+  const std::size_t count = notes_ == nullptr ? 1 : notes_->draft(writes_);
+  auto position = write(std::span(writes_).first(count));
+  if (position && count > 1) notes_->confirm();
+  if (count > 2) writes_.resize(2);
   return position;
 }
 

@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <span>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/feed/note_logs.h"
 #include "storage/store.h"
 
 namespace coterie {
@@ -24,6 +26,8 @@ class RecordWriter {
   };
 
   explicit RecordWriter(Store& store) : store_(store) {}
+  /// Makes replace() and drop_damaged() store the notes of feeds together with the records.
+  void set_notes(feed::NoteLogs& notes) { notes_ = &notes; }
 
   /// Appends the writes as one atomic batch. No other function of a node appends to
   /// Space::records. The batch may also change other spaces, for example to note the progress of an
@@ -32,12 +36,16 @@ class RecordWriter {
   /// Writes one record. A full store still takes a record that is smaller than the old one. It also
   /// takes tombstones and writes with `uses_reserve`, as long as its reserve lasts.
   [[nodiscard]] Result<LogPosition> replace(const Replacement& replacement);
+  [[nodiscard]] Result<LogPosition> drop_damaged(BytesView key);
 
  private:
+  [[nodiscard]] Result<LogPosition> write_with_notes();
   [[nodiscard]] bool is_smaller(const Replacement& replacement) const;
 
   Store& store_;
-  Write write_;  // A member, so that replace() reuses its buffers.
+  feed::NoteLogs* notes_ = nullptr;
+  // The record, and then its notes. A member, so that replace() reuses the buffers.
+  std::vector<Write> writes_{1};
 };
 
 }  // namespace coterie

@@ -1,0 +1,134 @@
+#include "node/feed/changed_records.h"
+
+#include <algorithm>
+#include <forward_list>
+#include <set>
+#include <utility>
+
+#include "base/codec.h"
+#include "base/wire/messages_feed.h"
+#include "ring/redis/records.h"
+#include "storage/records/key.h"
+#include "storage/records/register.h"
+
+namespace coterie::feed {
+namespace {
+
+const HeldPage* held_page(const Register& root, std::uint64_t number) {
+  const auto number_of = [](const HeldPage& held) { return held.page.number; };
+  const auto found = std::ranges::lower_bound(root.held, number, {}, number_of);
+  return found != root.held.end() && found->page.number == number ? &*found : nullptr;
+}
+
+std::optional<std::uint64_t> collection_in(const RegisterEntry* entry) {
+  const auto head = entry ? redis::head_in(entry->sort_key, entry->value) : std::nullopt;
+  if (!head || head->type == redis::Type::string) return std::nullopt;
+  return head->object;
+}
+
+/// Collects the records of the pages that a write changes, before and after it.
+class Comparison {
+ public:
+  explicit Comparison(const StoredRecord& stored) : stored_(stored) {}
+
+  BytesView load(BytesView key) { return kept_.emplace_front(stored_(key)); }
+
+  /// A record that is absent or damaged counts as empty.
+  static Register contents(BytesView key, BytesView record) {
+    return record.empty() ? Register{} : decode_register(key, record).value_or(Register{});
+  }
+
+  void add(const Register& before, const Register& after) {
+    before_.insert(before_.end(), before.entries.begin(), before.entries.end());
+    after_.insert(after_.end(), after.entries.begin(), after.entries.end());
+  }
+
+  void add_page(BytesView key, BytesView before, BytesView after) {
+    if (before != after) add(contents(key, before), contents(key, after));
+  }
+
+  void add_held_pages(BytesView key, const Register& before, const Register& after) {
+    for (const HeldPage& page : after.held) {
+      const HeldPage* old = held_page(before, page.page.number);
+      if (old != nullptr && old->record == page.record) continue;
+      const Bytes name = page_key(key, page.page.number);
+      add_page(name, old != nullptr ? old->record : load(name), page.record);
+    }
+    for (const HeldPage& page : before.held) {
+      if (held_page(after, page.page.number) != nullptr) continue;
+      const Bytes name = page_key(key, page.page.number);
+      add_page(name, page.record, load(name));
+    }
+  }
+
+  /// A record that has only moved to another page is on both sides, and is left out.
+  std::vector<ChangedRecord> differences() {
+    std::ranges::stable_sort(before_, {}, &RegisterEntry::sort_key);
+    std::ranges::stable_sort(after_, {}, &RegisterEntry::sort_key);
+    auto old = before_.begin();
+    auto now = after_.begin();
+    while (old != before_.end() || now != after_.end()) {
+      const bool was_there =
+          old != before_.end() && (now == after_.end() || old->sort_key <= now->sort_key);
+      const bool is_there =
+          now != after_.end() && (old == before_.end() || now->sort_key <= old->sort_key);
+      compare(was_there ? &*old++ : nullptr, is_there ? &*now++ : nullptr);
+    }
+    return std::move(out_);
+  }
+
+ private:
+  void compare(const RegisterEntry* old, const RegisterEntry* now) {
+    if (old != nullptr && now != nullptr && *old == *now) return;
+    // Heads sort before elements. One note for a deleted collection stands for all its elements.
+    const auto element = now == nullptr ? redis::element_in(old->sort_key) : std::nullopt;
+    if (element && voided_.contains(element->object)) return;
+
+    const bool is_other = old == nullptr || now == nullptr || old->value != now->value;
+    const auto old_collection = collection_in(old);
+    const bool is_collection = collection_in(now).has_value();
+    std::uint8_t flags = 0;
+    if (is_other && old != nullptr && (old_collection || is_collection)) {
+      flags |= wire::Note::voids_key;
+      if (old_collection) voided_.insert(*old_collection);
+    }
+    if (old != nullptr && !old_collection && redis::head_in(old->sort_key, old->value)) {
+      flags |= wire::Note::held_string;
+    }
+    if (is_collection && (is_other || old->expires_ms != now->expires_ms)) {
+      flags |= wire::Note::renews_key;
+    }
+    out_.push_back({.sort_key = Bytes((now != nullptr ? now : old)->sort_key), .flags = flags});
+  }
+
+  const StoredRecord& stored_;
+  std::forward_list<Bytes> kept_;
+  std::vector<RegisterEntry> before_;
+  std::vector<RegisterEntry> after_;
+  std::set<std::uint64_t> voided_;
+  std::vector<ChangedRecord> out_;
+};
+
+}  // namespace
+
+RegisterChanges changed_records(BytesView key, BytesView record, const StoredRecord& stored) {
+  Comparison comparison(stored);
+  const BytesView page = decode_key(key).value_or(KeyParts{}).sort_key;
+  const BytesView root_key = key.substr(0, key.size() - page.size());
+  const Register root = Comparison::contents(root_key, comparison.load(root_key));
+  if (!page.empty()) {
+    if (held_page(root, ByteReader(page).u64_sorted()) != nullptr) return {};
+    comparison.add_page(key, comparison.load(key), record);
+    return {.records = comparison.differences()};
+  }
+  const Register next = Comparison::contents(key, record);
+  comparison.add(root, next);
+  comparison.add_held_pages(key, root, next);
+  RegisterChanges out{.records = comparison.differences(), .revision = next.revision};
+  if (out.records.empty() && next.marks.lock && next.marks.lock != root.marks.lock) {
+    out.records.push_back({.sort_key = {}, .flags = wire::Note::is_lock});
+  }
+  return out;
+}
+
+}  // namespace coterie::feed

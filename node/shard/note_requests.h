@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/wire/frame.h"
+#include "base/wire/messages_feed.h"
+#include "node/common/alarm.h"
+#include "node/feed/note_logs.h"
+#include "node/peers/connections.h"
+#include "node/service/parked_frames.h"
+#include "node/shard/copies/durable_gate.h"
+#include "node/shard/copies/held_copies.h"
+
+namespace coterie {
+
+/// Serves the notes of one shard to the readers of feeds. A request for which there is no note yet
+/// waits for one. Used by one thread.
+class NoteRequests {
+ public:
+  struct Parts {
+    const Clock& clock;
+    Timers& timers;
+    const Store& store;
+    feed::NoteLogs& notes;
+    const HeldCopies& held;
+    DurableGate& gate;
+    ParkedFrames& parked;
+    Connections& connections;
+  };
+
+  explicit NoteRequests(const Parts& parts);
+  void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
+
+ private:
+  struct Request {
+    ConnectionId connection;
+    std::uint64_t id = 0;
+    wire::Notes asked;
+    Instant until;
+  };
+
+  void answer_due();
+  void serve(const Request& request);
+  void answer(const Request& request);
+  void refuse(const Request& request, const Error& error);
+
+  Parts parts_;
+  std::vector<Request> waiting_;
+  Alarm alarm_;
+};
+
+}  // namespace coterie

@@ -1,0 +1,45 @@
+#include "ring/feeds.h"
+
+#include <string>
+
+#include "ring/bucket_entries.h"
+
+namespace coterie {
+namespace {
+
+Feed feed_after(const EpochContents& base, const EpochContents& next, const Bucket& bucket) {
+  if (!bucket.has_feed()) return {};
+  const auto before = std::ranges::find(base.buckets, bucket.id, &Bucket::id);
+  if (before == base.buckets.end() || !before->has_feed()) {
+    return {.keep = bucket.feed.keep, .since = next.number.number};
+  }
+  Feed out = before->feed;
+  out.keep = bucket.feed.keep;
+  if (next.replicas != base.replicas) {
+    out.former_w = std::min(before->lowest_w(), out.resized_in == 0 ? UINT32_MAX : out.former_w);
+    out.resized_in = next.number.number;
+  }
+  return out;
+}
+
+}  // namespace
+
+void carry_feeds(const EpochContents& base, EpochContents& next) {
+  for (Bucket& bucket : next.buckets) bucket.feed = feed_after(base, next, bucket);
+  const auto has_left = [&next](const Member& member) {
+    return !std::ranges::binary_search(next.members, member.id, {}, &Member::id);
+  };
+  const auto left = static_cast<std::uint64_t>(std::ranges::count_if(base.members, has_left));
+  next.departures = has_feeds(next.buckets) ? base.departures + left : 0;
+
+  const auto has_readers = [](const Bucket& one) { return one.has_feed() && !one.is_staging(); };
+  if (std::ranges::none_of(next.buckets, has_readers)) return;
+  const std::uint32_t majority = next.replicas / 2 + 1;
+  // This fails if the bucket exists. If it fails for another reason, named readers say so.
+  (void)create_bucket(next, {.name = std::string(cursor_bucket_name),
+                             .kind = BucketKind::linearizable,
+                             .r = majority,
+                             .w = majority});
+}
+
+}  // namespace coterie

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <algorithm>
+#include <span>
+
+#include "ring/bucket.h"
+#include "ring/epoch.h"
+
+/// The part of the change feeds that lies in epochs (docs/internals/feed.md).
+namespace coterie {
+
+/// Returns true if one of the buckets has a feed. Older builds refuse such an epoch.
+[[nodiscard]] inline bool has_feeds(std::span<const Bucket> buckets) {
+  return std::ranges::any_of(buckets, &Bucket::has_feed);
+}
+
+/// Completes `next`, the draft of the epoch after `base`. It dates new feeds, creates the bucket
+/// for the cursors of named readers, and records the departures and resizes that a sleeping reader
+/// must learn of. Every proposed epoch passes through this function.
+void carry_feeds(const EpochContents& base, EpochContents& next);
+
+}  // namespace coterie
