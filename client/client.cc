@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "client/core/client_tls.h"
 #include "client/core/core.h"
+#include "client/core/core_access.h"
 #include "client/core/log_in.h"
 #include "client/core/many_calls.h"
 
@@ -404,6 +405,10 @@ Token BackupRequest::token_of(const Client& client, BucketId bucket, BytesView p
   return client.impl_->look([&](const ClientCore& core) {
     return slotted_token_of(bucket, partition_key, core.epoch()->hash_seed());
   });
+}
+
+Result<bool> CoreAccess::wait(Client& client, Start start) {
+  return client.impl_->wait<bool>(std::move(start));
 }
 
 void Client::poll(std::chrono::nanoseconds at_most) {

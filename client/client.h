@@ -130,6 +130,7 @@ class Client final {
 
  private:
   friend struct BackupRequest;
+  friend struct CoreAccess;
   class Impl;
   explicit Client(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;

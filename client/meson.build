@@ -1,8 +1,10 @@
 client_lib = static_library('coterie_client',
-  'client.cc', 'election.cc', 'lock.cc', 'options.cc', 'results.cc',
+  'client.cc', 'election.cc', 'feed.cc', 'lock.cc', 'options.cc', 'results.cc',
   'core/client_tls.cc', 'core/core.cc', 'core/exchange.cc', 'core/links.cc', 'core/lock_rules.cc',
   'core/log_in.cc', 'core/node_health.cc', 'core/retry_rules.cc', 'core/ring.cc',
   'core/ring_source.cc', 'core/window.cc', 'core/causes.cc', 'core/goodbyes.cc',
+  'feed/coverage.cc', 'feed/first_read.cc', 'feed/key_reads.cc', 'feed/note_polls.cc', 'feed/reader.cc',
+  'feed/register_events.cc', 'feed/register_read.cc', 'feed/work.cc',
   include_directories: root, implicit_include_directories: false, override_options: one_unit,
   dependencies: [base, wire, env, ring, threads])
 client = declare_dependency(link_with: client_lib, include_directories: root,

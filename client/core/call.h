@@ -56,6 +56,16 @@ struct BackupCall {
   Callback<Bytes> done;
 };
 
+/// A read whose frame the caller has encoded. `done` gets the body of the reply.
+struct FrameCall {
+  std::string bucket;
+  PartitionId partition;
+  /// If set, only this shard is asked, and only once. It may take until the deadline to answer.
+  std::optional<Target> target;
+  Bytes frame;
+  Callback<Bytes> done;
+};
+
 /// A call in progress, from its start to its callback.
 struct Call {
   enum class State : std::uint8_t {
@@ -65,7 +75,7 @@ struct Call {
     sent,
     pausing,  // waiting until the next retry is due
   };
-  using Request = std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall>;
+  using Request = std::variant<GetCall, WriteCall, ScanCall, ApplyCall, BackupCall, FrameCall>;
 
   CallId id;
   Request request;
@@ -117,6 +127,17 @@ struct Call {
   /// writes without a change number, as in buckets that are not linearizable. Once a node may have
   /// executed such a write, only that node can recognise a retry.
   [[nodiscard]] bool is_bound() const { return is_write() && change == 0; }
+  [[nodiscard]] std::optional<Target> only_target() const {
+    const auto* frame = std::get_if<FrameCall>(&request);
+    return frame == nullptr ? std::nullopt : frame->target;
+  }
+  /// Returns true if the time that the call takes says nothing about the load of its node.
+  [[nodiscard]] bool has_own_pace() const {
+    const auto* frame = std::get_if<FrameCall>(&request);
+    if (frame == nullptr) return std::holds_alternative<ScanCall>(request);
+    const wire::Kind kind = wire::decode_header(frame->frame)->kind;
+    return kind == wire::Kind::scan || kind == wire::Kind::notes;
+  }
   /// Returns true for a read that waits for a change. The node answers it when the partition key
   /// has changed, or shortly before the deadline.
   [[nodiscard]] bool is_watch() const {

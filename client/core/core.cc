@@ -451,6 +451,7 @@ void ClientCore::route(Call& call) {
 /// first fallback that seems alive.
 std::optional<Target> ClientCore::choose(const Call& call, const Bucket& bucket,
                                          PartitionId partition) {
+  if (const auto only = call.only_target()) return only;
   const Ring& ring = source_.ring();
   const Instant now = env_.clock.now();
   const auto owners = ring.epoch->owners(partition);
@@ -540,7 +541,7 @@ std::optional<Bytes> ClientCore::next_frame(CallId id, TryId try_id, RunId run) 
   // Call frame_of() before is_bound(), because it gives a linearizable write its sequence number. A
   // write without that number counts as bound: it cannot be retried at another node.
   Bytes frame = frame_of(*call, *bucket, try_id, now);
-  call->next_step = call->is_bound() || call->is_watch()
+  call->next_step = call->is_bound() || call->is_watch() || call->only_target()
                         ? call->deadline
                         : std::min(call->deadline, now + options_.retry.read_attempt);
   arm(*call, call->next_step, now);
@@ -552,7 +553,8 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
   const wire::Envelope envelope{.request_id = try_id.value,
                                 .deadline_ms = wire_deadline_ms(call.deadline - now)};
   const auto* scan = std::get_if<ScanCall>(&call.request);
-  if (!bucket.is_linearizable() || (scan != nullptr && scan->range.partition_key.empty())) {
+  if (!bucket.is_linearizable() || std::holds_alternative<FrameCall>(call.request) ||
+      (scan != nullptr && scan->range.partition_key.empty())) {
     return encode(call.request, bucket.id, envelope);
   }
   const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
@@ -578,7 +580,7 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
 /// Reports how long this call has waited without an answer, so that its link can lower the limit on
 /// requests in flight. Scans are ignored, because their latency depends on how much they read.
 void ClientCore::note_silence(const Call& call, Instant now) {
-  if (std::holds_alternative<ScanCall>(call.request)) return;
+  if (call.has_own_pace()) return;
   links_.on_silence(call.target, call.is_write(), now - call.sent, now);
 }
 
@@ -589,7 +591,7 @@ void ClientCore::note_silence(const Call& call, Instant now) {
 void ClientCore::note_late_error(const Call& call, ErrorCode code, Instant now) {
   const bool is_late = code == ErrorCode::expired || code == ErrorCode::unavailable ||
                        code == ErrorCode::unknown_outcome;
-  if (!is_late || std::holds_alternative<ScanCall>(call.request)) return;
+  if (!is_late || call.has_own_pace()) return;
   links_.on_late_error(call.target, call.is_write(), now - call.sent, now);
 }
 
@@ -644,9 +646,8 @@ void ClientCore::on_reply(const Links::Sent& sent, const wire::FrameHeader& head
                  read_reply(call->request, header.kind, body, source_.ring().epoch->partitions());
              reply || reply.error().code == ErrorCode::condition_failed) {
     health_.on_answer(sent.target.node, now);
-    const bool is_scan = std::holds_alternative<ScanCall>(call->request);
     if (is_current) {
-      links_.on_done(sent.target, is_scan, call->is_write(), now - call->sent, now);
+      links_.on_done(sent.target, call->has_own_pace(), call->is_write(), now - call->sent, now);
     }
     if (!reply) return finish(*call, std::move(reply).error());
     ++counters_.succeeded;
@@ -772,7 +773,7 @@ void ClientCore::on_silence(Call& call) {
 
 /// Returns the backoff before the next attempt, or nullopt if the call must not be retried.
 std::optional<Duration> ClientCore::next_pause(const Call& call, bool was_sent) {
-  if (call.tries >= options_.retry.attempts) return std::nullopt;
+  if (call.tries >= options_.retry.attempts || call.only_target()) return std::nullopt;
   const Duration pause = pause_before(call, was_sent);
   // Do not retry if the deadline would pass during the backoff.
   if (env_.clock.now() + pause >= call.deadline) return std::nullopt;

@@ -67,6 +67,11 @@ class ClientCore final : public TransportHandler, private LinkUser {
     start(transaction_call(std::move(transaction), options, std::move(done)), options.deadline);
   }
   void send(BackupCall call) { start(std::move(call), std::nullopt); }
+  void send(FrameCall call, std::chrono::milliseconds deadline) {
+    start(std::move(call), deadline);
+  }
+  /// Asks a node for the ring now.
+  void refresh_ring() { source_.refresh(); }
   /// Calls `done` when the ring is known. If all seeds have failed, `done` gets the error
   /// `unavailable`.
   void when_ready(Callback<std::shared_ptr<const Epoch>> done);
@@ -78,6 +83,8 @@ class ClientCore final : public TransportHandler, private LinkUser {
   /// Returns the epoch that the client uses, or nullptr until the first ring has arrived.
   [[nodiscard]] std::shared_ptr<const Epoch> epoch() const { return source_.ring().epoch; }
   [[nodiscard]] const Ring& known_ring() const { return source_.ring(); }
+  [[nodiscard]] const Environment& environment() const { return env_; }
+  [[nodiscard]] std::chrono::milliseconds deadline() const { return options_.deadline; }
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
   void on_open(ConnectionId connection, const wire::Hello& theirs) override;

@@ -255,6 +255,14 @@ Bytes encode_backup(const BackupRequest& request, wire::Apply apply,
   return wire::encode(apply, envelope);
 }
 
+Bytes in_envelope(Bytes frame, const wire::Envelope& envelope) {
+  wire::FrameHeader header = *wire::decode_header(frame);
+  header.request_id = envelope.request_id;
+  header.deadline_ms = envelope.deadline_ms;
+  wire::encode_header(header, frame.data());
+  return frame;
+}
+
 Result<Reply> read_backup_page(BytesView body) {
   const auto reply = wire::decode<wire::ScanReply>(body);
   if (!reply) return std::unexpected(reply.error());
@@ -274,6 +282,7 @@ const std::string& bucket_of(const Call::Request& request) {
               [](const WriteCall& write) -> const std::string& { return write.write.key.bucket; },
               [](const ScanCall& scan) -> const std::string& { return scan.range.bucket; },
               [](const BackupCall& call) -> const std::string& { return call.request.bucket; },
+              [](const FrameCall& call) -> const std::string& { return call.bucket; },
               [](const ApplyCall& apply) -> const std::string& { return apply.batch.bucket; }},
       request);
 }
@@ -293,6 +302,7 @@ PartitionId partition_of(const Call::Request& request, const Epoch& epoch, Bucke
                 const Bytes& key = call.request.partition_key;
                 return key.empty() ? call.request.partition : of(key);
               },
+              [](const FrameCall& call) { return call.partition; },
               [&](const ApplyCall& apply) { return of(apply.batch.partition_key); }},
       request);
 }
@@ -307,6 +317,7 @@ std::size_t bytes_of(const Call::Request& request) {
           },
           [](const ScanCall& scan) { return scan.range.partition_key.size(); },
           [](const BackupCall& call) { return call.request.arguments.size(); },
+          [](const FrameCall& call) { return call.frame.size(); },
           [](const ApplyCall& apply) {
             std::size_t bytes = apply.batch.partition_key.size();
             for (const Bytes& key : apply.partition_keys) bytes += key.size();
@@ -324,6 +335,7 @@ Result<void> validate(const Call::Request& request) {
       std::visit(Visitor{[](const WriteCall& write) { return validate(write.options.w); },
                          [](const ApplyCall&) { return Result<void>(); },
                          [](const BackupCall&) { return Result<void>(); },
+                         [](const FrameCall&) { return Result<void>(); },
                          [](const auto& read) { return validate(read.options.r); }},
                  request);
   if (!quorum) return quorum;
@@ -331,6 +343,7 @@ Result<void> validate(const Call::Request& request) {
                             [](const WriteCall& write) { return validate(write.write); },
                             [](const ScanCall& scan) { return validate(scan); },
                             [](const BackupCall&) { return Result<void>(); },
+                            [](const FrameCall&) { return Result<void>(); },
                             [](const ApplyCall& apply) { return validate(apply); }},
                     request);
 }
@@ -369,6 +382,7 @@ Bytes encode(const Call::Request& request, BucketId bucket, const wire::Envelope
                                                .r = scan.options.r},
                                     envelope);
               },
+              [&](const FrameCall& call) { return in_envelope(call.frame, envelope); },
               [&](const auto&) { return encode_apply(request, bucket, {}, envelope); }},
       request);
 }
@@ -444,6 +458,7 @@ Bytes encode_apply(const Call::Request& request, BucketId bucket, const ChangeNa
 
 Result<Reply> read_reply(const Call::Request& request, wire::Kind kind, BytesView body,
                          std::uint32_t partitions) {
+  if (std::holds_alternative<FrameCall>(request)) return Bytes(body);
   if (kind == wire::Kind::get_reply && std::holds_alternative<GetCall>(request)) {
     return read_get(body);
   }
@@ -465,8 +480,8 @@ void succeed(Call::Request request, Reply reply) {
   std::visit(Visitor{[&](GetCall& get) { get.done(std::get<GetResult>(std::move(reply))); },
                      [&](WriteCall& write) { write.done(std::get<PutResult>(std::move(reply))); },
                      [&](ScanCall& scan) { scan.done(std::get<ScanPage>(std::move(reply))); },
-                     [&](BackupCall& call) { call.done(std::get<Bytes>(std::move(reply))); },
-                     [&](ApplyCall& apply) { apply.done(std::get<Applied>(std::move(reply))); }},
+                     [&](ApplyCall& apply) { apply.done(std::get<Applied>(std::move(reply))); },
+                     [&](auto& call) { call.done(std::get<Bytes>(std::move(reply))); }},
              request);
 }
 

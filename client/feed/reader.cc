@@ -1,0 +1,258 @@
+#include "client/feed/reader.h"
+
+#include <algorithm>
+
+#include "client/feed/first_read.h"
+#include "client/feed/note_polls.h"
+
+namespace coterie::client::feed {
+namespace {
+
+using Phase = FeedCursor::Phase;
+
+/// A reader looks at its pauses and at the ring this often while its program waits.
+constexpr auto look_pause = std::chrono::milliseconds(20);
+constexpr auto ring_look_pause = std::chrono::milliseconds(200);
+/// The client may have its ring from a node that is behind. The reader waits this long for a newer
+/// ring before it believes one that does not fit.
+constexpr auto ring_patience = std::chrono::seconds(2);
+
+std::string cause_of_other_feed(const FeedCursor& cursor, const Epoch& epoch,
+                                const Bucket& bucket) {
+  if (cursor.cluster != epoch.cluster()) return "the cursor belongs to another cluster";
+  if (cursor.epoch.lineage != epoch.number().lineage) return "an operator has forced a new ring";
+  if (cursor.epoch > epoch.number()) return "the cluster was set back to an earlier state";
+  if (cursor.bucket_id != bucket.id) return "the bucket was restored, or deleted and created again";
+  if (cursor.since != bucket.feed.since) return "the feed was turned off for a time";
+  return {};
+}
+
+}  // namespace
+
+/// The state of a reader from its start or a gap until the next gap.
+struct Reader::Pass {
+  Pass(Reader& reader, const Bucket& bucket, FeedCursor from)
+      : cursor(std::move(from)), work(reader.core_, bucket, [&reader] { reader.wake({}); }) {}
+
+  FeedCursor cursor;
+  Work work;
+  KeyReads reads{work};
+  FirstRead first_read{work, reads, cursor};
+  NotePolls polls{work, reads, cursor};
+  bool is_caught_up = false;
+  bool has_told_caught_up = false;
+};
+
+Reader::Reader(ClientCore& core, FeedOptions options, Random random)
+    : core_(core), options_(std::move(options)), random_(random) {}
+
+Reader::~Reader() {
+  core_.environment().timers.cancel(timer_);
+}
+
+void Reader::open(Callback<bool> done) {
+  opened_ = std::move(done);
+  until_ = core_.environment().clock.now() + core_.deadline() + ring_patience;
+  wake({});
+}
+
+void Reader::next(std::chrono::milliseconds at_most, Callback<FeedPage> done) {
+  waiting_ = std::move(done);
+  until_ = core_.environment().clock.now() + at_most;
+  wake({});
+}
+
+void Reader::wake(Duration after) {
+  const Instant at = core_.environment().clock.now() + after;
+  if (timer_at_ <= at) return;
+  Timers& timers = core_.environment().timers;
+  timers.cancel(timer_);
+  timer_at_ = at;
+  timer_ = timers.start(after, [this] {
+    timer_at_ = Instant::max();
+    look();
+  });
+}
+
+void Reader::look() {
+  if (!opened_ && !waiting_) return;
+  const auto advanced = advance();
+  const Instant now = core_.environment().clock.now();
+  const bool has_ring = pass_ != nullptr && !doubts_ring_since_;
+  if (opened_) {
+    if (!advanced) return std::exchange(opened_, nullptr)(std::unexpected(advanced.error()));
+    const bool has_start = has_ring && (pass_->cursor.phase != Phase::starting ||
+                                        pass_->cursor.follows_gap || !options_.from_now);
+    if (has_start) return std::exchange(opened_, nullptr)(true);
+    if (now >= until_) {
+      return std::exchange(opened_, nullptr)(std::unexpected(trouble().value_or(
+          Error{.code = ErrorCode::unavailable, .message = "too few nodes answered in time"})));
+    }
+  } else if (!advanced) {
+    return std::exchange(waiting_, nullptr)(std::unexpected(advanced.error()));
+  } else if (now >= until_ || pass_->work.has_events() ||
+             pass_->is_caught_up != pass_->has_told_caught_up) {
+    return std::exchange(waiting_, nullptr)(take_page());
+  }
+  wake(std::min<Duration>(look_pause, until_ - now));
+}
+
+Result<void> Reader::advance() {
+  const auto bucket = find_bucket();
+  if (!bucket) return std::unexpected(bucket.error());
+  if (*bucket == nullptr) return {};
+  if (pass_ == nullptr) {
+    if (auto begun = begin(**bucket); !begun) return begun;
+    return advance();  // the cursor may know a newer ring than the client
+  }
+  if (const auto& refusal = pass_->work.refusal()) return std::unexpected(*refusal);
+  follow_ring(**bucket);
+  run_phase();
+  return {};
+}
+
+/// Returns null while the client's ring may be outdated.
+Result<const Bucket*> Reader::find_bucket() {
+  const Epoch& epoch = *core_.epoch();
+  const Bucket* bucket = epoch.bucket(options_.bucket);
+  const bool is_old = pass_ != nullptr && pass_->cursor.cluster == epoch.cluster() &&
+                      pass_->cursor.epoch > epoch.number();
+  if (bucket != nullptr && bucket->has_feed() && !is_old) {
+    doubts_ring_since_.reset();
+    return bucket;
+  }
+  const Instant now = core_.environment().clock.now();
+  if (!doubts_ring_since_) doubts_ring_since_ = now;
+  // A bucket or feed that is missing from a fresh ring is most likely a mistake, so say it soon.
+  const Duration patience = is_old ? Duration(ring_patience) : Duration(ring_look_pause);
+  if (now < *doubts_ring_since_ + patience) {
+    core_.refresh_ring();
+    return nullptr;
+  }
+  if (bucket == nullptr) {
+    return fail(ErrorCode::unknown_bucket, "there is no bucket \"" + options_.bucket + '"');
+  }
+  if (!bucket->has_feed()) {
+    return fail(ErrorCode::invalid_argument,
+                "the bucket " + bucket->name + " has no feed; to turn it on, run: cluster-admin " +
+                    "bucket set " + bucket->name + " --feed 24h");
+  }
+  doubts_ring_since_.reset();
+  return bucket;
+}
+
+Result<void> Reader::begin(const Bucket& bucket) {
+  const std::uint64_t all = core_.epoch()->partitions();
+  if (options_.part == 0 || options_.part > options_.parts || options_.parts > all) {
+    return fail(ErrorCode::invalid_argument,
+                "a reader's part is from 1 to the number of parts, and there are at most " +
+                    std::to_string(all) + " parts");
+  }
+  const auto end_of = [&](std::uint32_t part) {
+    return PartitionId{static_cast<std::uint32_t>(all * part / options_.parts)};
+  };
+  partitions_ = {end_of(options_.part - 1), end_of(options_.part)};
+  if (options_.cursor.empty()) {
+    start_anew(bucket, {});
+    return {};
+  }
+  auto cursor = wire::decode_feed_cursor(options_.cursor);
+  if (!cursor) return std::unexpected(cursor.error());
+  if (cursor->bucket != bucket.name) {
+    return fail(ErrorCode::invalid_argument,
+                "the cursor belongs to the bucket " + cursor->bucket + ", not to " + bucket.name);
+  }
+  const bool has_other_part = cursor->first_partition != partitions_.first.value ||
+                              cursor->end_partition != partitions_.second.value;
+  if (has_other_part && cursor->cluster == core_.epoch()->cluster()) {
+    return fail(ErrorCode::invalid_argument,
+                "the cursor belongs to another part of the bucket; a reader keeps its part for as "
+                "long as it keeps its cursor");
+  }
+  options_.from_now = false;
+  pass_ = std::make_unique<Pass>(*this, bucket, *std::move(cursor));
+  return {};
+}
+
+void Reader::start_anew(const Bucket& bucket, const std::string& cause_of_gap) {
+  const Epoch& epoch = *core_.epoch();
+  FeedCursor cursor{.bucket = bucket.name,
+                    .cluster = epoch.cluster(),
+                    .bucket_id = bucket.id,
+                    .since = bucket.feed.since,
+                    .first_partition = partitions_.first.value,
+                    .end_partition = partitions_.second.value,
+                    .next_partition = partitions_.first.value,
+                    .follows_gap = !cause_of_gap.empty(),
+                    .pass = random_.next() >> 1 | 1,
+                    .epoch = epoch.number()};
+  settle(cursor, epoch);
+  // The events that still wait are dropped, because all records follow again.
+  pass_ = std::make_unique<Pass>(*this, bucket, std::move(cursor));
+  next_ring_look_ = {};
+  if (cause_of_gap.empty()) return;
+  pass_->work.deliver({.kind = FeedEvent::Kind::gap, .cause = cause_of_gap});
+}
+
+void Reader::follow_ring(const Bucket& bucket) {
+  const Epoch& epoch = *core_.epoch();
+  const Instant now = core_.environment().clock.now();
+  const bool is_new_epoch = pass_->cursor.epoch != epoch.number();
+  if (!pass_->polls.take_news_of_loss() && !is_new_epoch && now < next_ring_look_) return;
+
+  const auto follow = [&] {
+    follow_members(pass_->cursor, epoch, [this](NodeId id) {
+      const Ring::Node* node = core_.known_ring().node(id);
+      return node == nullptr ? std::uint16_t{0} : node->shards;
+    });
+  };
+  std::string cause = cause_of_other_feed(pass_->cursor, epoch, bucket);
+  if (cause.empty() && pass_->cursor.phase == Phase::starting) {
+    settle(pass_->cursor, epoch);  // what happened before the start does not count
+  }
+  if (cause.empty()) {
+    follow();
+    cause = gap_in(pass_->cursor, epoch).value_or("");
+  }
+  if (!cause.empty()) {
+    start_anew(bucket, cause);
+    follow();
+  }
+  if (is_new_epoch) pass_->polls.begin_round();
+  pass_->work.set_bucket(bucket);
+  next_ring_look_ = now + ring_look_pause;
+}
+
+void Reader::run_phase() {
+  Pass& pass = *pass_;
+  FeedCursor& cursor = pass.cursor;
+  pass.reads.advance();
+  if (cursor.phase == Phase::starting && pass.polls.take_stock()) {
+    cursor.phase = options_.from_now && !cursor.follows_gap ? Phase::following : Phase::reading;
+  }
+  if (cursor.phase == Phase::reading) {
+    pass.first_read.advance();
+    if (!pass.first_read.is_done()) return;
+    pass.work.deliver({.kind = FeedEvent::Kind::complete, .ends_gap = cursor.follows_gap});
+    cursor.phase = Phase::following;
+  }
+  if (cursor.phase == Phase::following && pass.polls.take_stock()) pass.is_caught_up = true;
+  if (pass.work.has_room()) pass.polls.poll();
+}
+
+std::optional<Error> Reader::trouble() const {
+  if (pass_ == nullptr || doubts_ring_since_) return std::nullopt;
+  return pass_->cursor.phase == Phase::reading ? pass_->first_read.trouble()
+                                               : pass_->polls.trouble();
+}
+
+FeedPage Reader::take_page() {
+  pass_->has_told_caught_up = pass_->is_caught_up;
+  return {.events = pass_->work.take_events(),
+          .cursor = wire::encode(pass_->cursor),
+          .pass = pass_->cursor.pass,
+          .is_caught_up = pass_->is_caught_up,
+          .trouble = trouble()};
+}
+
+}  // namespace coterie::client::feed

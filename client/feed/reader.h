@@ -1,0 +1,58 @@
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/random.h"
+#include "client/core/core.h"
+#include "client/feed_events.h"
+
+namespace coterie::client::feed {
+
+/// The logic of FeedReader. It runs on the loop of `core`, which must outlive it. It asks for notes
+/// only while a call of open() or next() waits, and there may be one such call at a time.
+class Reader {
+ public:
+  Reader(ClientCore& core, FeedOptions options, Random random);
+  Reader(const Reader&) = delete;
+  Reader& operator=(const Reader&) = delete;
+  /// Does not call the callback that waits.
+  ~Reader();
+
+  /// Call this first, and only once the client knows the ring.
+  void open(Callback<bool> done);
+  void next(std::chrono::milliseconds at_most, Callback<FeedPage> done);
+  [[nodiscard]] std::pair<PartitionId, PartitionId> partitions() const { return partitions_; }
+
+ private:
+  struct Pass;
+
+  void wake(Duration after);
+  void look();
+  [[nodiscard]] Result<void> advance();
+  [[nodiscard]] Result<const Bucket*> find_bucket();
+  [[nodiscard]] Result<void> begin(const Bucket& bucket);
+  void start_anew(const Bucket& bucket, const std::string& cause_of_gap);
+  void follow_ring(const Bucket& bucket);
+  void run_phase();
+  [[nodiscard]] std::optional<Error> trouble() const;
+  [[nodiscard]] FeedPage take_page();
+
+  ClientCore& core_;
+  FeedOptions options_;
+  Random random_;
+  std::pair<PartitionId, PartitionId> partitions_;
+  std::unique_ptr<Pass> pass_;
+  Callback<bool> opened_;
+  Callback<FeedPage> waiting_;
+  Instant until_;
+  TimerId timer_;
+  Instant timer_at_ = Instant::max();
+  Instant next_ring_look_;
+  std::optional<Instant> doubts_ring_since_;
+};
+
+}  // namespace coterie::client::feed

@@ -1,0 +1,193 @@
+#include "client/feed/register_read.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "ring/redis/partition_key.h"
+
+namespace coterie::client::feed {
+
+RegisterRead::RegisterRead(Work& work, KnownCollections& known, Task task)
+    : work_(work),
+      known_(known),
+      task_(std::move(task)),
+      is_redis_(work.bucket().has_redis_settings()) {
+  if (task_.reads_all) spans_.emplace_back();
+  for (auto name = task_.names.begin(); is_redis_ && name != task_.names.end();) {
+    const auto next = std::next(name);
+    if (redis::element_in(name->first)) elements_.insert(task_.names.extract(name));
+    name = next;
+  }
+}
+
+/// Heads come first, because they say whose the elements are.
+void RegisterRead::step() {
+  if (!task_.names.empty()) return read_heads();
+  if (!spans_.empty()) return read_span();
+  if (!elements_.empty()) return read_elements();
+  result_ = first_revision_.value_or(0);
+}
+
+void RegisterRead::ask(BytesView function, const Bytes& arguments,
+                       std::move_only_function<Result<void>(const wire::ApplyReply&)> take) {
+  is_asking_ = true;
+  // A node coordinates a forwarded call itself, so its own copy takes part.
+  const wire::Apply apply{
+      .key = {.bucket = work_.bucket().id, .partition_key = task_.partition_key},
+      .function = function,
+      .arguments = arguments,
+      .forwarded = task_.route.target.has_value()};
+  auto then = [this, take = std::move(take)](const Result<wire::ApplyReply>& reply) mutable {
+    is_asking_ = false;
+    if (reply && !first_revision_) first_revision_ = reply->revision;
+    const auto taken = reply ? take(*reply) : std::unexpected(reply.error());
+    if (taken) return;
+    if (taken.error().code == ErrorCode::too_large && batch_records_ > 1) {
+      batch_records_ = (batch_records_ + 3) / 4;
+    } else {
+      result_ = std::unexpected(taken.error());
+    }
+  };
+  work_.send<wire::ApplyReply>(task_.route, wire::encode(apply, {}), std::move(then));
+}
+
+void RegisterRead::read_names(
+    std::vector<Bytes> names,
+    std::move_only_function<void(const std::vector<Bytes>&, const Records&, std::uint64_t)> take) {
+  wire::Batch batch;
+  for (const Bytes& name : names) batch.steps.push_back({.sort_key = name});
+  const Bytes arguments = wire::encode(batch);
+  ask("batch", arguments,
+      [names = std::move(names),
+       take = std::move(take)](const wire::ApplyReply& reply) mutable -> Result<void> {
+        const auto read = wire::decode_batch_reply(reply.result);
+        if (!read || read->results.size() != names.size()) {
+          return fail(ErrorCode::corrupt, "a node sent a malformed answer");
+        }
+        take(names, read->results, reply.revision);
+        return {};
+      });
+}
+
+void RegisterRead::read_heads() {
+  std::vector<Bytes> names;
+  for (auto name = task_.names.begin(); name != task_.names.end() && names.size() < batch_records_;
+       ++name) {
+    names.push_back(name->first);
+  }
+  read_names(std::move(names), [this](const auto& read, const Records& records, auto revision) {
+    for (std::size_t i = 0; i < read.size(); ++i) take_head(read[i], records[i], revision);
+  });
+}
+
+/// Takes a record that is no element of a Redis collection.
+void RegisterRead::take_head(const Bytes& sort_key, const wire::StepResult& record,
+                             std::uint64_t revision) {
+  const std::uint8_t flags = task_.names.extract(sort_key).mapped();
+  if ((flags & wire::Note::is_lock) != 0) return;
+  const auto key = is_redis_ ? redis_key_in(sort_key) : std::nullopt;
+  if (!key) return deliver(plain_event(task_.partition_key, sort_key, record));
+
+  const auto collection = collection_in(sort_key, record);
+  const bool is_void = (flags & wire::Note::voids_key) != 0 ||
+                       (collection && (flags & wire::Note::held_string) != 0);
+  if (is_void) deliver(FeedEvent{.kind = FeedEvent::Kind::key_deleted, .key = Bytes(*key)});
+  if (!collection) {
+    if (record.is_present || !is_void) deliver(string_event(*key, record), is_void);
+    return;
+  }
+  known_.keys[collection->object] = *key;
+  if (!is_void && (flags & wire::Note::renews_key) == 0) return;
+  spans_.push_back({.purpose = Span::For::elements,
+                    .from = redis::element_prefix(collection->object),
+                    .to = redis::element_prefix(collection->object + 1),
+                    .collection = *collection,
+                    .through_revision = revision});
+}
+
+void RegisterRead::read_span() {
+  const Bytes arguments =
+      wire::encode(wire::RangeRead{.from = spans_.front().from, .to = spans_.front().to});
+  ask("range", arguments, [this](const wire::ApplyReply& reply) -> Result<void> {
+    const auto page = wire::decode_range_reply(reply.result);
+    if (!page) return std::unexpected(page.error());
+    Span& span = spans_.front();
+    for (const auto& [sort_key, record] : page->records) {
+      if (span.purpose == Span::For::everything) {
+        if (record.revision <= *first_revision_ || !is_redis_ || !redis::element_in(sort_key)) {
+          take_in_order(sort_key, record);
+        }
+      } else if (span.purpose == Span::For::heads) {
+        if (const auto one = collection_in(sort_key, record)) known_.keys[one->object] = one->key;
+      } else if (const auto element = redis::element_in(sort_key);
+                 element && record.revision <= span.through_revision) {
+        deliver(element_event(span.collection, element->key, record), true);
+      }
+    }
+    if (page->has_more && !page->records.empty()) {
+      span.from = Bytes(page->records.back().sort_key) + '\0';
+    } else {
+      if (span.purpose == Span::For::heads) known_.is_complete = true;
+      spans_.pop_front();
+    }
+    return {};
+  });
+}
+
+void RegisterRead::take_in_order(BytesView sort_key, const wire::StepResult& record) {
+  const auto element = is_redis_ ? redis::element_in(sort_key) : std::nullopt;
+  const auto key = is_redis_ ? redis_key_in(sort_key) : std::nullopt;
+  if (element) {
+    const auto found = collections_.find(element->object);
+    if (found != collections_.end()) deliver(element_event(found->second, element->key, record));
+  } else if (!key) {
+    deliver(plain_event(task_.partition_key, sort_key, record));
+  } else if (const auto collection = collection_in(sort_key, record)) {
+    collections_[collection->object] = *collection;
+  } else {
+    deliver(string_event(*key, record));
+  }
+}
+
+/// Reads elements together with their heads, because an object number may have passed to another
+/// key. The elements of a collection that is gone or renamed are dropped: its head has a note.
+void RegisterRead::read_elements() {
+  std::vector<Bytes> names;
+  std::optional<std::uint64_t> object;
+  for (auto name = elements_.begin(); name != elements_.end() && names.size() < batch_records_;) {
+    const std::uint64_t own = redis::element_in(name->first)->object;
+    const auto key = known_.keys.find(own);
+    if (key == known_.keys.end() && !known_.is_complete) {
+      spans_.push_back({.purpose = Span::For::heads,
+                        .from = Bytes(1, redis::key_mark),
+                        .to = Bytes(1, redis::key_mark + 1)});
+      return read_span();
+    }
+    if (key == known_.keys.end()) {
+      name = elements_.erase(name);
+      continue;
+    }
+    if (std::exchange(object, own) != own) names.push_back(redis::head_key(key->second));
+    names.push_back((name++)->first);
+  }
+  if (names.empty()) return step();
+  read_names(std::move(names), [this](const auto& read, const Records& records, auto /*revision*/) {
+    std::optional<Collection> collection;
+    for (std::size_t i = 0; i < read.size(); ++i) {
+      const auto element = redis::element_in(read[i]);
+      if (!element) collection = collection_in(read[i], records[i]);
+      if (element && collection && collection->object == element->object) {
+        deliver(element_event(*collection, element->key, records[i]));
+      }
+      elements_.erase(read[i]);
+    }
+  });
+}
+
+void RegisterRead::deliver(std::optional<FeedEvent> event, bool may_repeat) {
+  if (!event || (is_redis_ && task_.partition_key == redis::catalog_partition_key)) return;
+  event->partition = task_.route.partition;
+  work_.deliver(*std::move(event), may_repeat);
+}
+
+}  // namespace coterie::client::feed

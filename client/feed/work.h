@@ -1,0 +1,100 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "base/wire/codec.h"
+#include "base/wire/feed_limits.h"
+#include "client/core/core.h"
+#include "client/feed_events.h"
+
+namespace coterie::client::feed {
+
+/// Maps hashes to numbers, and forgets the oldest entries.
+class Memory {
+ public:
+  [[nodiscard]] bool has(std::uint64_t name, std::uint64_t value = 0) const;
+  void put(std::uint64_t name, std::uint64_t value = 0);
+
+ private:
+  std::unordered_map<std::uint64_t, std::uint64_t> young_;
+  std::unordered_map<std::uint64_t, std::uint64_t> old_;
+};
+
+/// Counts the failures of one source in a row, and spaces out its tries.
+struct Tries {
+  std::uint32_t failures = 0;
+  Instant next = {};
+  std::optional<Error> last_error = {};
+
+  void on_failure(Error error, Instant now);
+  [[nodiscard]] std::chrono::milliseconds patience() const;
+};
+
+/// What the parts of a reader share, from its start or a gap until the next gap. Answers that
+/// arrive after this object is destroyed are dropped.
+class Work {
+ public:
+  /// `wake` is called after each answer.
+  Work(ClientCore& core, Bucket bucket, std::function<void()> wake)
+      : core_(core), bucket_(std::move(bucket)), wake_(std::move(wake)) {}
+
+  [[nodiscard]] ClientCore& core() const { return core_; }
+  [[nodiscard]] const Bucket& bucket() const { return bucket_; }
+  void set_bucket(const Bucket& bucket) { bucket_ = bucket; }
+  [[nodiscard]] Instant now() const { return core_.environment().clock.now(); }
+  [[nodiscard]] PartitionId partition_of(BytesView key) const {
+    return core_.epoch()->partition(core_.epoch()->token(bucket_, key));
+  }
+
+  struct Route {
+    PartitionId partition = {};
+    std::optional<Target> target = {};  ///< without one, any owner of the partition is asked
+    std::chrono::milliseconds deadline;
+  };
+  /// Sends a request. `then` gets a Result<Reply>, whose views are valid during the call.
+  template <class Reply, class Then>
+  void send(const Route& route, Bytes frame, Then then) {
+    auto done = [this, alive = std::weak_ptr(alive_),
+                 then = std::move(then)](Result<Bytes> body) mutable {
+      if (alive.expired()) return;
+      if (!body) note_failure(body.error());
+      then(body ? wire::decode<Reply>(*body) : std::unexpected(body.error()));
+      wake_();
+    };
+    core_.send(FrameCall{.bucket = bucket_.name,
+                         .partition = route.partition,
+                         .target = route.target,
+                         .frame = std::move(frame),
+                         .done = std::move(done)},
+               route.deadline);
+  }
+  /// Returns an error that no retry can mend, if a request has got one.
+  [[nodiscard]] const std::optional<Error>& refusal() const { return refusal_; }
+
+  /// Adds an event for the program, unless it repeats the last one of its record.
+  void deliver(FeedEvent event, bool may_repeat = false);
+  [[nodiscard]] bool has_events() const { return !events_.empty(); }
+  [[nodiscard]] bool has_room() const { return event_bytes_ < limits::feed_event_bytes; }
+  [[nodiscard]] std::vector<FeedEvent> take_events();
+
+ private:
+  void note_failure(const Error& error);
+
+  ClientCore& core_;
+  Bucket bucket_;
+  std::function<void()> wake_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  std::optional<Error> refusal_;
+  std::vector<FeedEvent> events_;
+  std::size_t event_bytes_ = 0;
+  Memory delivered_;
+};
+
+}  // namespace coterie::client::feed
