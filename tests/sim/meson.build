@@ -114,6 +114,15 @@ test('sim files sees swept upload', executable('sim_files_swept_upload',
   link_whole: sim_files_lib, link_with: sim_cluster_lib, dependencies: [s3_store, sim_env]),
   args: ['--seeds', '30', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
 
+# Change feeds.
+sim_feed_lib = static_library('coterie_sim_feed',
+  'feed/mirror.cc', 'feed/run.cc', 'feed/writers.cc', 'programs/feed_main.cc',
+  cpp_args: test_args, implicit_include_directories: false, override_options: unhurried,
+  dependencies: [client, node, redis_commands, sim_env])
+test('sim feed', executable('sim_feed', link_whole: sim_feed_lib, link_with: sim_cluster_lib,
+  dependencies: [client, node, redis_commands, sim_env]),
+  args: ['--seeds', '30', '--small', '2'], suite: 'sim', timeout: 300)
+
 test('sim clients', executable('sim_clients', 'programs/clients_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [client, node, sim_env]),
   args: ['--seeds', '2', '--small', '1'], suite: 'sim', timeout: 300)

@@ -1,0 +1,41 @@
+// Simulates change feeds (tests/sim/feed/run.h). Afterwards it checks that each important event has
+// happened often enough.
+
+#include <cstdio>
+
+#include "tests/sim/feed/run.h"
+#include "tests/sim/programs/seed_runs.h"
+
+namespace coterie::sim {
+namespace {
+
+/// With fewer seeds than this, the program does not check how often each event has happened.
+constexpr std::uint64_t floors_from = 30;
+
+constexpr Floor floors[] = {
+    {"writes", 2500},
+};
+
+int run(const SeedArguments& arguments) {
+  Tally totals;
+  const auto done = run_seeds(arguments, [&](std::uint64_t seed, const Story::Line& listen) {
+    FeedRun feed(seed);
+    auto violation = feed.run(listen);
+    for (const auto& [what, count] : feed.tally()) totals[what] += count;
+    if (seed == 1 && !arguments.stops_at_failure) {
+      std::printf("TRACE feed %llx\n", static_cast<unsigned long long>(feed.hash()));
+    }
+    return violation;
+  });
+  print_totals(done, totals);
+  const bool is_many = done.seeds >= floors_from && !arguments.stops_at_failure;
+  return done.failed == 0 && (!is_many || reaches_floors(totals, floors)) ? 0 : 1;
+}
+
+}  // namespace
+}  // namespace coterie::sim
+
+int main(int count, char** values) {
+  const auto arguments = coterie::sim::parse_seeds(count, values, "sim_feed");
+  return arguments ? coterie::sim::run(*arguments) : 2;
+}
