@@ -220,6 +220,7 @@ struct Commands {
   CLI::App* import;
   CLI::App* export_;
   CLI::App* compare;
+  CLI::App* changes;
 };
 
 CLI::App* add_get(CLI::App& app, Arguments& out, Raw& raw) {
@@ -372,6 +373,11 @@ CLI::App* add_compare(CLI::App& app, Arguments& out, Raw& raw) {
   return command;
 }
 
+CLI::App* with_common(CLI::App* command, Arguments& out, Raw& raw) {
+  add_common(*command, out, raw, false, false);
+  return command;
+}
+
 Commands add_commands(CLI::App& app, Arguments& out, Raw& raw) {
   return {.get = add_get(app, out, raw),
           .put = add_put(app, out, raw),
@@ -382,7 +388,8 @@ Commands add_commands(CLI::App& app, Arguments& out, Raw& raw) {
           .elect = add_elect(app, out, raw),
           .import = add_import(app, out, raw),
           .export_ = add_export(app, out, raw),
-          .compare = add_compare(app, out, raw)};
+          .compare = add_compare(app, out, raw),
+          .changes = with_common(add_changes_command(app, out.feed), out, raw)};
 }
 
 Command command_of(const Commands& all) {
@@ -395,6 +402,7 @@ Command command_of(const Commands& all) {
   if (all.import->parsed()) return Command::import;
   if (all.export_->parsed()) return Command::export_;
   if (all.compare->parsed()) return Command::compare;
+  if (all.changes->parsed()) return Command::changes;
   return Command::get;
 }
 

@@ -12,6 +12,7 @@
 #include "client/cli/access.h"
 #include "client/options.h"
 #include "client/tool/coordination.h"
+#include "client/tool/feed_options.h"
 #include "client/tool/files/choice.h"
 #include "client/tool/progress.h"
 
@@ -23,6 +24,8 @@ enum class Command : std::uint8_t {
   remove,
   add,
   watch,
+  changes,
+  analyze,
   lock,
   elect,
   import,
@@ -56,6 +59,7 @@ struct Arguments {
   std::optional<Bytes> context;
   std::int64_t time_to_live_ms = 0;  // the time to live of the value that `put` writes
   Coordination coordination;
+  FeedChoice feed;
   // The fields from here on belong to the commands `import`, `export` and `compare`.
 
   // The output format of `export`. For `import` and `compare`, the input format is in `file`.

@@ -16,6 +16,8 @@ namespace coterie::tool {
                                        Bytes value);
 [[nodiscard]] Exit run_add(const Arguments& arguments, client::Client& client);
 [[nodiscard]] Exit run_watch(const Arguments& arguments, client::Client& client);
+[[nodiscard]] Exit run_changes(const Arguments& arguments, client::Client& client);
+[[nodiscard]] Exit run_analyze(const Arguments& arguments, client::Client& client);
 /// Runs the `lock` or `elect` command. If the command starts a child program, the result may be
 /// that program's exit code.
 [[nodiscard]] Exit run_with_lock(const Arguments& arguments);

@@ -30,6 +30,9 @@ Exit run(Arguments arguments) {
       return run_add(arguments, *client);
     case Command::watch:
       return run_watch(arguments, *client);
+    case Command::changes:
+      return run_changes(arguments, *client);
+    case Command::analyze:
     case Command::lock:
     case Command::elect:
       break;

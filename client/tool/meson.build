@@ -10,6 +10,7 @@ command_line_lib = static_library('coterie_command_line', '../cli/command_line.c
   dependencies: [client, cli11, json_library, dependency('tomlplusplus', include_type: 'system')])
 command_line = declare_dependency(link_with: command_line_lib, include_directories: root)
 tool_arguments_lib = static_library('coterie_tool_arguments', 'arguments.cc', 'coordination.cc', 'file_options.cc',
+  'feed_options.cc',
   cpp_args: ['-DCOTERIE_VERSION="' + meson.project_version() + '"'],
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   dependencies: [client, command_line, cli11])
@@ -28,4 +29,9 @@ tool_lib = static_library('coterie_tool',
   include_directories: root, implicit_include_directories: false,
   override_options: get_option('b_sanitize') == 'none' ? [] : unhurried,
   link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library, hiredis, redis_dump])
-tool = declare_dependency(link_with: tool_lib, include_directories: root, dependencies: [client])
+tool_changes_lib = static_library('coterie_tool_changes',
+  'changes/changes_command.cc', 'changes/durable_files.cc', 'changes/event_text.cc', 'changes/follow.cc',
+  'changes/text_sinks.cc',
+  include_directories: root, implicit_include_directories: false, override_options: unhurried,
+  link_with: tool_lib, dependencies: [client])
+tool = declare_dependency(link_with: [tool_lib, tool_changes_lib], include_directories: root, dependencies: [client])

@@ -1,0 +1,71 @@
+// The command `changes`: it chooses the target and the place of the cursor.
+
+#include "client/feed.h"
+#include "client/tool/changes/follow.h"
+#include "client/tool/changes/text_sinks.h"
+#include "client/tool/commands.h"
+
+namespace coterie::tool {
+namespace {
+
+/// Returns the start of a target up to its colon, such as "sqlite:". For a path it is empty.
+std::string scheme_of_target(const std::string& target) {
+  const std::size_t colon = target.find_first_of(":/");
+  return colon != std::string::npos && target[colon] == ':' ? target.substr(0, colon + 1) : "";
+}
+
+Result<std::unique_ptr<Sink>> open_sink(const Arguments& arguments, Target& /*target*/) {
+  const FeedChoice& choice = arguments.feed;
+  const std::string scheme = scheme_of_target(choice.target);
+  if (choice.target.empty() || choice.target == "-") return open_output_sink(arguments.json);
+  if (scheme.empty()) return open_folder_sink(choice);
+  // The rest of a URL may have a password, so the message leaves it out.
+  return fail(ErrorCode::invalid_argument,
+              "--to knows no target \"" + scheme +
+                  "\"; give sqlite:FILE, kafka://BROKER/TOPIC or a folder. If the name of a folder "
+                  "has a colon, begin it with ./");
+}
+
+Result<void> open_target(const Arguments& arguments, Target& target) {
+  const FeedChoice& choice = arguments.feed;
+  const std::string scheme = scheme_of_target(choice.target);
+  const bool is_folder = scheme.empty() && !choice.target.empty() && choice.target != "-";
+  if (!choice.table.empty() && scheme != "sqlite:") {
+    return fail(ErrorCode::invalid_argument, "--table needs --to sqlite:FILE");
+  }
+  if (choice.file_every_ms != 0 && !is_folder) {
+    return fail(ErrorCode::invalid_argument, "--file-every needs --to with a folder");
+  }
+  target.how_to_reset = "run the command once with --forget";
+  auto sink = open_sink(arguments, target);
+  if (!sink) return std::unexpected(sink.error());
+  target.sink = *std::move(sink);
+
+  std::string path = choice.cursor_file;
+  if (is_folder && path.empty() && choice.reader.empty()) {
+    path = choice.target + "/.cursor-" + choice.part_name();
+  }
+  if (path.empty()) return {};
+  target.how_to_reset = "remove " + path + ". Then drop the records that do not come again";
+  auto file = CursorFile::open(path);
+  if (!file) return std::unexpected(file.error());
+  target.cursor_file = *std::move(file);
+  return {};
+}
+
+}  // namespace
+
+Exit run_changes(const Arguments& arguments, client::Client& client) {
+  Target target;
+  const auto ready = arguments.feed.forgets
+                         ? client::FeedReader::forget(
+                               client, {.bucket = arguments.bucket, .name = arguments.feed.reader})
+                         : open_target(arguments, target);
+  if (!ready) return complain(arguments, with_advice(ready.error(), arguments, target));
+  if (arguments.feed.forgets) return Exit::success;
+  const Interruption interruption;
+  const auto outcome = follow_feed(arguments, client, target, interruption);
+  return end_feed_command(arguments, outcome, interruption);
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,97 @@
+#include "client/tool/changes/durable_files.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+#include "base/base64.h"
+#include "base/utf8.h"
+#include "client/tool/changes/limits.h"
+
+namespace coterie::tool {
+
+std::unexpected<Error> cannot(const std::string& what) {
+  return fail(ErrorCode::io, "cannot " + what + ": " + std::strerror(errno));
+}
+
+bool write_fully(int descriptor, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
+    if (written >= 0) {
+      bytes.remove_prefix(static_cast<std::size_t>(written));
+    } else if (errno == EAGAIN) {
+      pollfd output{.fd = descriptor, .events = POLLOUT, .revents = 0};
+      ::poll(&output, 1, -1);
+    } else if (errno != EINTR) {
+      return false;
+    }
+  }
+  return true;
+}
+
+Result<void> sync_and_rename(int descriptor, const std::string& from, const std::string& to) {
+  if (::fsync(descriptor) != 0) return cannot("write " + from);
+  if (std::rename(from.c_str(), to.c_str()) != 0) return cannot("create " + to);
+  const std::string folder = to.substr(0, to.rfind('/') + 1) + '.';
+  const FileDescriptor opened(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
+  if (opened.get() < 0 || ::fsync(opened.get()) != 0) return cannot("sync the folder of " + to);
+  return {};
+}
+
+Result<FileDescriptor> lock_for_reader(const std::string& path, const std::string& subject) {
+  FileDescriptor lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666));
+  if (lock.get() < 0) return cannot("use " + subject);
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
+  if (errno != EWOULDBLOCK) return cannot("lock " + subject);
+  return fail(ErrorCode::refused, "another reader is using " + subject);
+}
+
+Result<CursorFile> CursorFile::open(const std::string& path) {
+  CursorFile out;
+  // A rename would replace a symbolic link, and not the file behind it.
+  char* real = ::realpath(path.c_str(), nullptr);
+  out.path_ = real != nullptr ? real : path;
+  std::free(real);
+  struct stat status {};
+  if (::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode)) {
+    return fail(ErrorCode::invalid_argument, "the cursor " + path + " is not a regular file");
+  }
+  // Each save replaces the cursor's file, so the lock needs a file of its own.
+  auto lock = lock_for_reader(out.path_ + ".lock", "the cursor " + path);
+  if (!lock) return std::unexpected(lock.error());
+  out.lock_ = *std::move(lock);
+
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() < 0 && errno == ENOENT) return out;
+  if (file.get() < 0 || ::fstat(file.get(), &status) != 0) return cannot("read " + path);
+  const auto size = static_cast<std::size_t>(status.st_size);
+  if (size > limits::cursor_file_bytes) return fail(ErrorCode::corrupt, "the cursor is damaged");
+  std::string text(size, '\0');
+  if (::read(file.get(), text.data(), size) != status.st_size) return cannot("read " + path);
+  auto cursor = from_base64(bare_line(text));
+  if (!cursor) return fail(ErrorCode::corrupt, "the cursor is damaged");
+  out.cursor_ = *std::move(cursor);
+  return out;
+}
+
+Result<void> CursorFile::save(const Bytes& cursor) {
+  if (cursor == cursor_) return {};
+  const std::string fresh = path_ + ".writing";
+  const FileDescriptor file(
+      ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666));
+  if (file.get() < 0 || !write_fully(file.get(), to_base64(cursor) + '\n')) {
+    return cannot("save the cursor in " + fresh);
+  }
+  if (auto renamed = sync_and_rename(file.get(), fresh, path_); !renamed) return renamed;
+  cursor_ = cursor;
+  return {};
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/env/posix/file_descriptor.h"
+#include "base/error.h"
+
+namespace coterie::tool {
+
+/// Returns the error `io` for the failed system call that has set errno: "cannot <what>: <cause>".
+[[nodiscard]] std::unexpected<Error> cannot(const std::string& what);
+
+/// Writes all bytes, and waits for as long as a pipe is full. Returns false and sets errno if that
+/// fails.
+[[nodiscard]] bool write_fully(int descriptor, std::string_view bytes);
+
+/// Syncs the open file `from`, renames it to `to`, and syncs the folder.
+[[nodiscard]] Result<void> sync_and_rename(int descriptor, const std::string& from,
+                                           const std::string& to);
+
+/// Creates and locks the file `path` for as long as the result lives. `subject` says in the error
+/// what another process is using.
+[[nodiscard]] Result<FileDescriptor> lock_for_reader(const std::string& path,
+                                                     const std::string& subject);
+
+/// A cursor as one line of Base64 in a file. Only one process at a time can open the file.
+class CursorFile {
+ public:
+  /// A missing or empty file has an empty cursor. Error `corrupt` means that it holds no cursor.
+  [[nodiscard]] static Result<CursorFile> open(const std::string& path);
+
+  [[nodiscard]] const Bytes& cursor() const { return cursor_; }
+  /// Replaces the cursor atomically and durably, if it differs.
+  [[nodiscard]] Result<void> save(const Bytes& cursor);
+
+ private:
+  std::string path_;
+  FileDescriptor lock_;
+  Bytes cursor_;
+};
+
+}  // namespace coterie::tool

@@ -1,0 +1,188 @@
+#include "client/tool/changes/follow.h"
+
+#include <csignal>
+#include <cstdio>
+#include <thread>
+
+#include "client/core/lock_rules.h"
+#include "client/feed.h"
+#include "client/tool/changes/limits.h"
+#include "client/tool/commands.h"
+#include "client/tool/output.h"
+
+namespace coterie::tool {
+namespace {
+
+bool is_out_of_patience(const FeedChoice& choice, Steady::duration waited) {
+  return !choice.follows && waited >= std::chrono::seconds(choice.retry_for_s);
+}
+
+std::unexpected<Error> gave_up(const Error& last) {
+  return fail(ErrorCode::unavailable, "gave up after --retry-for: " + last.message);
+}
+
+/// Moves the pages of one reader to one target.
+class Follower {
+ public:
+  Follower(const Arguments& arguments, Target& target, const Interruption& interruption)
+      : arguments_(arguments), choice_(arguments.feed), target_(target), stop_(interruption) {}
+
+  Result<void> open(client::Client& client) {
+    client::FeedOptions options{.bucket = arguments_.bucket,
+                                .from_now = choice_.from_now,
+                                .part = choice_.part,
+                                .parts = choice_.parts,
+                                .name = choice_.reader};
+    if (target_.cursor_file) options.cursor = target_.cursor_file->cursor();
+    if (target_.own_cursor) options.cursor = *target_.own_cursor;
+    const auto open_as = [&](std::optional<client::FeedReader>& out) -> Result<void> {
+      auto opened = client::FeedReader::open(client, options);
+      if (!opened) return std::unexpected(opened.error());
+      out = *std::move(opened);
+      return {};
+    };
+    // A new mirror needs all records, so it must not begin at the cursor that the name has.
+    if (target_.own_cursor && options.cursor.empty() && !options.name.empty()) {
+      if (auto opened = open_as(publisher_); !opened) return opened;
+      options.name.clear();
+    }
+    return open_as(reader_);
+  }
+
+  Result<void> run() {
+    Result<void> outcome;
+    for (bool is_done = false; !is_done && outcome && stop_.signal() == 0;) {
+      auto page = reader_->next(limits::changes_page_wait);
+      if (!page) {
+        outcome = std::unexpected(page.error());
+        break;
+      }
+      if (auto taken = take(*page); !taken) return taken;
+      is_done = page->is_caught_up && !choice_.follows;
+      if (!page->trouble) {
+        reading_.end("the cluster answers again");
+      } else if (is_out_of_patience(choice_, reading_.note(*page->trouble)) && !is_done) {
+        outcome = gave_up(*page->trouble);
+      }
+    }
+    // The sink has all pages so far, also if the cluster has failed.
+    if (auto saved = save(); !saved) return saved;
+    if (outcome) return keep_trying(choice_, stop_, [this] { return publish(); });
+    (void)publish();
+    return outcome;
+  }
+
+ private:
+  Result<void> take(client::FeedPage& page) {
+    for (const auto& event : page.events) {
+      if (event.kind != client::FeedEvent::Kind::gap) continue;
+      std::fprintf(stderr, "coterie: the feed has a gap, so all records are read again: %s\n",
+                   event.cause.c_str());
+    }
+    if (auto written = target_.sink->write(page, reader_->partitions()); !written) return written;
+    cursor_ = std::move(page.cursor);
+    has_news_ = has_news_ || !page.events.empty();
+    const auto pause = has_news_ ? limits::changes_save_pause : limits::changes_idle_save_pause;
+    if (Steady::now() < saved_at_ + pause || !target_.sink->wants_flush()) return {};
+    if (auto saved = save(); !saved) return saved;
+    auto published = publish();
+    saved_at_ = Steady::now();
+    if (published) {
+      publishing_.end("the cursor is stored again");
+    } else if (client::may_pass(published.error())) {
+      publishing_.note(published.error());
+      return {};
+    }
+    return published;
+  }
+
+  Result<void> save() {
+    if (cursor_.empty()) return {};
+    if (auto flushed = target_.sink->flush(); !flushed) return flushed;
+    has_news_ = false;
+    return target_.cursor_file ? target_.cursor_file->save(cursor_) : Result<void>();
+  }
+
+  Result<void> publish() {
+    if (choice_.reader.empty() || cursor_.empty()) return {};
+    return (publisher_ ? *publisher_ : *reader_).commit(cursor_);
+  }
+
+  const Arguments& arguments_;
+  const FeedChoice& choice_;
+  Target& target_;
+  const Interruption& stop_;
+  std::optional<client::FeedReader> reader_;
+  std::optional<client::FeedReader> publisher_;  // only stores the cursor, if reader_ has no name
+  Bytes cursor_;                                 // behind the last page that the sink has got
+  bool has_news_ = false;                        // true if events came since the last save
+  Steady::time_point saved_at_;
+  Trouble reading_;
+  Trouble publishing_;
+};
+
+}  // namespace
+
+Steady::duration Trouble::note(const Error& error) {
+  const auto now = Steady::now();
+  if (!since_ || now >= shown_ + limits::changes_reminder_pause) {
+    std::fprintf(stderr, "coterie: %s; trying again\n", error.message.c_str());
+    shown_ = now;
+  }
+  if (!since_) since_ = now;
+  return now - *since_;
+}
+
+void Trouble::end(const char* message) {
+  if (since_) std::fprintf(stderr, "coterie: %s\n", message);
+  since_.reset();
+}
+
+Result<void> keep_trying(const FeedChoice& choice, const Interruption& interruption,
+                         const std::function<Result<void>()>& attempt) {
+  const auto began = Steady::now();
+  for (Trouble trouble;;) {
+    auto outcome = attempt();
+    if (outcome || !client::may_pass(outcome.error()) || interruption.signal() != 0) return outcome;
+    if (is_out_of_patience(choice, Steady::now() - began)) return gave_up(outcome.error());
+    trouble.note(outcome.error());
+    std::this_thread::sleep_for(limits::changes_retry_pause);
+  }
+}
+
+Result<void> follow_feed(const Arguments& arguments, client::Client& client, Target& target,
+                         const Interruption& interruption) {
+  Follower follower(arguments, target, interruption);
+  auto outcome = keep_trying(arguments.feed, interruption, [&] { return follower.open(client); });
+  if (outcome) outcome = follower.run();
+  if (!outcome) return std::unexpected(with_advice(outcome.error(), arguments, target));
+  return {};
+}
+
+Error with_advice(Error error, const Arguments& arguments, const Target& target) {
+  if (error.code == ErrorCode::corrupt && error.message.contains("cursor")) {
+    error.message +=
+        "; nothing was read. To begin again with all present records, " + target.how_to_reset;
+  }
+  if (error.code == ErrorCode::forbidden && error.message.contains("coterie.feeds")) {
+    const std::string& user = arguments.access.account.user;
+    error.message += ". An administrator can allow it: cluster-admin user grant " +
+                     (user.empty() ? "USER" : user) + " write --bucket coterie.feeds --prefix " +
+                     arguments.bucket;
+  }
+  return error;
+}
+
+Exit end_feed_command(const Arguments& arguments, const Result<void>& outcome,
+                      const Interruption& interruption) {
+  if (!outcome && outcome.error().code == ErrorCode::closed && is_reader_gone()) {
+    Interruption::end_by(SIGPIPE);
+  }
+  if (!outcome) return complain(arguments, outcome.error());
+  if (interruption.signal() != 0 && !arguments.feed.follows) {
+    Interruption::end_by(interruption.signal());
+  }
+  return Exit::success;
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+/// The limits of `coterie changes` and `coterie analyze`.
+namespace coterie::limits {
+
+/// The command waits this long for a page. Then it looks at signals and at its timers.
+inline constexpr std::chrono::milliseconds changes_page_wait{100};
+/// The shortest time between two saves of the cursor, if events came in between and if none came.
+inline constexpr std::chrono::milliseconds changes_save_pause{200};
+inline constexpr std::chrono::milliseconds changes_idle_save_pause{1000};
+/// The pause before a failed request to the cluster is repeated.
+inline constexpr std::chrono::milliseconds changes_retry_pause{250};
+/// A lasting problem is shown again after this time.
+inline constexpr std::chrono::minutes changes_reminder_pause{5};
+inline constexpr std::size_t cursor_file_bytes = 16U << 20;
+
+/// A file in a folder is finished when it is this old or this large.
+inline constexpr std::chrono::milliseconds changes_file_time_default{5000};
+inline constexpr std::size_t changes_file_bytes = 128U << 20;
+
+}  // namespace coterie::limits
