@@ -17,7 +17,8 @@ namespace coterie::client {
 /// reader, and not from a callback of the client.
 class FeedReader final {
  public:
-  /// Opens a reader. With FeedOptions::from_now, it gets every change that begins after this call.
+  /// Opens a reader. It gets every change that begins after this call. The first page of a new
+  /// cursor has no events; keep its cursor before you handle further pages.
   /// Errors: `invalid_argument` (the bucket has no feed, or the options or the cursor do not fit
   /// it), `corrupt` (a damaged cursor), `unknown_bucket`, `forbidden`, `unavailable`.
   [[nodiscard]] static Result<FeedReader> open(Client& client, FeedOptions options);

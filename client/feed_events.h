@@ -54,7 +54,7 @@ struct FeedPage {
   /// A reader that is opened with this cursor goes on behind `events`. Keep it once you have
   /// handled them.
   Bytes cursor{};
-  /// A random number that is new for a new cursor, and from the page with a gap on.
+  /// A random number that is new for a new cursor, and with each gap.
   std::uint64_t pass = 0;
   /// True once the reader has delivered all changes that were acknowledged before it was opened.
   /// A gap makes it false until the reader has caught up again.

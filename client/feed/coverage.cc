@@ -15,10 +15,10 @@ std::uint64_t sum_of_configurations(const FeedCursor& cursor, const Epoch& epoch
   return sum;
 }
 
-/// Returns `now`, or the W from before a resize that the reader has not caught up with.
-std::uint32_t lowest_since(const FeedCursor& cursor, const Bucket& bucket, std::uint32_t now) {
+/// Returns the lowest W of the writes that the reader may not have got yet.
+std::uint32_t lowest_w_since(const FeedCursor& cursor, const Bucket& bucket) {
   const bool was_resized = bucket.feed.resized_in > cursor.settled_epoch;
-  return was_resized ? std::min(now, bucket.feed.former_w) : now;
+  return std::min(bucket.lowest_w(), was_resized ? bucket.feed.former_w : UINT32_MAX);
 }
 
 /// Returns the highest number of owners of one partition whose notes are not covered.
@@ -36,7 +36,7 @@ std::uint64_t most_uncovered(const FeedCursor& cursor, const Epoch& epoch,
   std::ptrdiff_t most = 0;
   for (PartitionId at{cursor.first_partition};
        !uncovered.empty() && at.value < cursor.end_partition; ++at.value) {
-    most = std::max(most, std::ranges::count_if(epoch.owners(at), is_uncovered));
+    most = std::max(most, std::ranges::count_if(epoch.holders(at), is_uncovered));
   }
   return static_cast<std::uint64_t>(most);
 }
@@ -65,25 +65,19 @@ void follow_members(FeedCursor& cursor, const Epoch& epoch,
 bool has_all_notes(const FeedCursor& cursor, const Epoch& epoch,
                    const std::function<bool(const FeedCursor::Node&)>& is_covered) {
   const Bucket& bucket = *epoch.bucket(cursor.bucket_id);
-  return most_uncovered(cursor, epoch, is_covered) <
-         lowest_since(cursor, bucket, bucket.lowest_w());
+  return most_uncovered(cursor, epoch, is_covered) < lowest_w_since(cursor, bucket);
 }
 
 std::optional<std::string> gap_in(const FeedCursor& cursor, const Epoch& epoch) {
-  const auto is_there = [](const FeedCursor::Node& node) { return !node.is_missing; };
-  if (!has_all_notes(cursor, epoch, is_there)) {
-    return "too many nodes have dropped or lost changes that this reader had not read, or have "
-           "left the cluster";
-  }
-  // A write that reaches its owners one after the other has few notes at any moment, so each of
-  // them can be skipped alone. One copy must remain whose notes are complete.
+  // A scar counts for ever. A write may reach its owners one after the other, so its notes can be
+  // skipped one after the other, too, with rounds in between.
   const auto is_whole = [](const auto& node) { return !node.is_missing && !node.is_scarred; };
-  const std::uint32_t copies =
-      lowest_since(cursor, *epoch.bucket(cursor.bucket_id), epoch.replicas());
-  if (most_uncovered(cursor, epoch, is_whole) >= copies) {
-    return "over time, too many nodes have dropped changes that this reader had not read";
+  if (has_all_notes(cursor, epoch, is_whole)) return std::nullopt;
+  if (std::ranges::any_of(cursor.nodes, &FeedCursor::Node::is_scarred)) {
+    return "nodes no longer have changes that this reader had not read; if it is often so far "
+           "behind, raise the bucket's --feed, or the nodes' feed.disk_percent";
   }
-  return std::nullopt;
+  return "too many nodes have lost their data or left the cluster";
 }
 
 void settle(FeedCursor& cursor, const Epoch& epoch) {

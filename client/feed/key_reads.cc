@@ -105,6 +105,8 @@ void KeyReads::get(Keys::iterator key, std::vector<Wish> wishes) {
                                              .sort_key = name.second,
                                              .context = reply->context,
                                              .siblings = reply->siblings}));
+    // The read may have missed the noted write, if the copy that noted it answers no reads. So
+    // only the notes of the state that was read are used up in the other logs, too.
     used_notes_.put(hash_of({name.first, name.second, reply->digest}));
     end(key, wishes, nullptr);
   };
@@ -147,7 +149,9 @@ void KeyReads::end_register_read(Running& running) {
   const bool has_left = !revision && running.wishes.front().needs_own_copy &&
                         revision.error().code == ErrorCode::not_owner;
   std::erase_if(running.wishes, [&](Wish& wish) {
-    if (!revision || wish.needs_own_copy || wish.revision <= *revision) return false;
+    const bool is_decided = revision && wish.revision <= *revision;
+    if (is_decided && wish.note != 0) used_notes_.put(wish.note);
+    if (!revision || is_decided || wish.needs_own_copy) return false;
     wish.needs_own_copy = true;
     running.key->second.push_back(wish);
     return true;
@@ -159,7 +163,6 @@ void KeyReads::end(Keys::iterator key, const std::vector<Wish>& wishes, const Er
   for (const Wish& wish : wishes) {
     --wish.ticket->open;
     if (failure != nullptr) wish.ticket->failure = *failure;
-    if (failure == nullptr && wish.note != 0) used_notes_.put(wish.note);
   }
   --reads_;
   if (key->second.empty()) {

@@ -53,6 +53,7 @@ bool NotePolls::take_stock() {
     } else if (FeedCursor::Node* node = node_of(target)) {
       node->places[target.shard.value] = source.page_end;
       source.tries = {.next = source.tries.next};
+      source.lossy_log = 0;
     }
   }
   const auto is_done = [this](const auto& node) { return is_passed(node) || is_failing(node); };
@@ -73,7 +74,7 @@ void NotePolls::end_round() {
       node.is_missing = node.is_scarred = true;
     } else if (is_passed(node)) {
       // Until its copies are whole again, a second loss could take records that the reader has got.
-      const auto refills = [](const Source& source, auto&) { return source.is_refilling; };
+      const auto refills = [](const Source& source, auto&) { return !source.is_refilled; };
       node.is_missing = node.is_missing && any_shard(node, refills);
     }
   }
@@ -129,17 +130,21 @@ void NotePolls::take(const Target& target, Source& source, const wire::NotesRepl
   // Under a newer epoch, members that the reader does not know may have notes.
   const bool knows_more = reply.epoch > cursor_.epoch;
   if (knows_more) work_.core().refresh_ring();
+  FeedCursor::Node& node = *node_of(target);
+  const bool was_refilled = std::exchange(source.is_refilled, !reply.is_refilling);
   if (reply.has_lost || reply.has_skipped) {
-    FeedCursor::Node& node = *node_of(target);
     node.is_missing = true;
     node.is_scarred = node.is_scarred || reply.has_skipped;
     has_news_of_loss_ = true;
+    source.goal.reset();
+    // A page that is fetched again must not keep the other nodes from ending a round.
+    if (std::exchange(source.lossy_log, reply.reached.log) != reply.reached.log) begin_round();
+  } else if (node.is_missing && source.is_refilled && !was_refilled) {
     begin_round();
   } else if (sets_goal && !knows_more && !source.goal) {
     source.goal = {.log = reply.reached.log, .number = reply.last};
   }
   if (knows_more && reply.notes.empty()) source.tries.next = work_.now() + limits::feed_pause_least;
-  source.is_refilling = reply.is_refilling;
   source.page_end = reply.reached;
   source.page = std::make_shared<Ticket>(target, source.tries.patience());
   for (const wire::Note& note : reply.notes) reads_.add(source.page, note);

@@ -39,7 +39,10 @@ class NotePolls {
     wire::NotePlace page_end;
     /// The shard's last note in this round, once it has said so.
     std::optional<wire::NotePlace> goal;
-    bool is_refilling = false;
+    /// True if the shard has said before this round that its copies lack nothing.
+    bool is_refilled = false;
+    /// The log in which the shard has reported a loss, until the reader has passed that page.
+    std::uint64_t lossy_log = 0;
     Tries tries;
   };
 

@@ -39,8 +39,11 @@ struct Reader::Pass {
   KeyReads reads{work};
   FirstRead first_read{work, reads, cursor};
   NotePolls polls{work, reads, cursor};
+  std::string cause_of_gap;
+  /// The first cursor of a pass gets a page without records. A program can thus keep it before any
+  /// record, and learns of that record's delete even after a crash.
+  bool owes_page = false;
   bool is_caught_up = false;
-  bool has_told_caught_up = false;
 };
 
 Reader::Reader(ClientCore& core, FeedOptions options, Random random)
@@ -81,8 +84,8 @@ void Reader::look() {
   const bool has_ring = pass_ != nullptr && !doubts_ring_since_;
   if (opened_) {
     if (!advanced) return std::exchange(opened_, nullptr)(std::unexpected(advanced.error()));
-    const bool has_start = has_ring && (pass_->cursor.phase != Phase::starting ||
-                                        pass_->cursor.follows_gap || !options_.from_now);
+    const bool has_start =
+        has_ring && (pass_->cursor.phase != Phase::starting || pass_->cursor.follows_gap);
     if (has_start) return std::exchange(opened_, nullptr)(true);
     if (now >= until_) {
       return std::exchange(opened_, nullptr)(std::unexpected(trouble().value_or(
@@ -90,8 +93,7 @@ void Reader::look() {
     }
   } else if (!advanced) {
     return std::exchange(waiting_, nullptr)(std::unexpected(advanced.error()));
-  } else if (now >= until_ || pass_->work.has_events() ||
-             pass_->is_caught_up != pass_->has_told_caught_up) {
+  } else if (now >= until_ || pass_->work.has_events() || pass_->owes_page) {
     return std::exchange(waiting_, nullptr)(take_page());
   }
   wake(std::min<Duration>(look_pause, until_ - now));
@@ -169,7 +171,10 @@ Result<void> Reader::begin(const Bucket& bucket) {
                 "the cursor belongs to another part of the bucket; a reader keeps its part for as "
                 "long as it keeps its cursor");
   }
-  options_.from_now = false;
+  if (cursor->phase == Phase::starting) {
+    start_anew(bucket, "the reader was stopped at the beginning of a gap");
+    return {};
+  }
   pass_ = std::make_unique<Pass>(*this, bucket, *std::move(cursor));
   return {};
 }
@@ -190,8 +195,7 @@ void Reader::start_anew(const Bucket& bucket, const std::string& cause_of_gap) {
   // The events that still wait are dropped, because all records follow again.
   pass_ = std::make_unique<Pass>(*this, bucket, std::move(cursor));
   next_ring_look_ = {};
-  if (cause_of_gap.empty()) return;
-  pass_->work.deliver({.kind = FeedEvent::Kind::gap, .cause = cause_of_gap});
+  pass_->cause_of_gap = cause_of_gap;
 }
 
 void Reader::follow_ring(const Bucket& bucket) {
@@ -226,9 +230,15 @@ void Reader::follow_ring(const Bucket& bucket) {
 void Reader::run_phase() {
   Pass& pass = *pass_;
   FeedCursor& cursor = pass.cursor;
+  if (pass.owes_page) return;
   pass.reads.advance();
   if (cursor.phase == Phase::starting && pass.polls.take_stock()) {
     cursor.phase = options_.from_now && !cursor.follows_gap ? Phase::following : Phase::reading;
+    if (cursor.follows_gap) {
+      pass.work.deliver({.kind = FeedEvent::Kind::gap, .cause = pass.cause_of_gap});
+    }
+    pass.owes_page = true;
+    return;
   }
   if (cursor.phase == Phase::reading) {
     pass.first_read.advance();
@@ -236,7 +246,9 @@ void Reader::run_phase() {
     pass.work.deliver({.kind = FeedEvent::Kind::complete, .ends_gap = cursor.follows_gap});
     cursor.phase = Phase::following;
   }
-  if (cursor.phase == Phase::following && pass.polls.take_stock()) pass.is_caught_up = true;
+  if (cursor.phase == Phase::following && pass.polls.take_stock()) {
+    pass.owes_page = !std::exchange(pass.is_caught_up, true);
+  }
   if (pass.work.has_room()) pass.polls.poll();
 }
 
@@ -247,7 +259,7 @@ std::optional<Error> Reader::trouble() const {
 }
 
 FeedPage Reader::take_page() {
-  pass_->has_told_caught_up = pass_->is_caught_up;
+  pass_->owes_page = false;
   return {.events = pass_->work.take_events(),
           .cursor = wire::encode(pass_->cursor),
           .pass = pass_->cursor.pass,

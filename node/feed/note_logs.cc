@@ -219,7 +219,9 @@ Mark NoteLogs::start_of(const Log& log, const wire::Notes& asked, wire::NotesRep
     reply.has_skipped = log.head.origin == Origin::broken || dropped.number != 0;
     return dropped;
   }
-  if (after.number == dropped.number && after.stamp == dropped.stamp) return dropped;
+  for (const Mark& known : {dropped, log.last}) {
+    if (after.number == known.number && after.stamp == known.stamp) return known;
+  }
   const bool is_kept = after.number > dropped.number && after.number <= log.last.number;
   const auto known = is_kept ? note_at({log.id, after.number}) : std::nullopt;
   if (known && known->mark.stamp == after.stamp) return known->mark;

@@ -41,7 +41,6 @@ void Mirror::read() {
 void Mirror::take(const client::FeedPage& page) {
   using Kind = client::FeedEvent::Kind;
   if (std::exchange(pass_, page.pass) != page.pass) replaced_.clear();
-  bool must_save = false;
   for (const client::FeedEvent& event : page.events) {
     if (event.kind == Kind::record) take_record(event, page.pass);
     if (event.kind == Kind::key_deleted) {
@@ -55,10 +54,8 @@ void Mirror::take(const client::FeedPage& page) {
     if (event.kind == Kind::complete) {
       std::erase_if(rows_, [&](const auto& row) { return row.second.pass != page.pass; });
     }
-    // Rows are stamped with the pass, so a cursor must not go back to an earlier one.
-    must_save = must_save || event.kind == Kind::gap;
   }
-  if (must_save || options_.cursor.empty() || random_.chance(0.3)) options_.cursor = page.cursor;
+  if (options_.cursor.empty() || random_.chance(0.3)) options_.cursor = page.cursor;
   if (page.is_caught_up && !is_caught_up_) check_acknowledged();
   is_caught_up_ = page.is_caught_up;
 }
