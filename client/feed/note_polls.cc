@@ -132,16 +132,19 @@ void NotePolls::take(const Target& target, Source& source, const wire::NotesRepl
   if (knows_more) work_.core().refresh_ring();
   FeedCursor::Node& node = *node_of(target);
   const bool was_refilled = std::exchange(source.is_refilled, !reply.is_refilling);
-  if (reply.has_lost || reply.has_skipped) {
+  const bool tells_loss = reply.has_lost || reply.has_skipped;
+  // A page that is fetched again must not keep the other nodes from ending a round.
+  const bool is_new_loss =
+      tells_loss && std::exchange(source.lossy_log, reply.reached.log) != reply.reached.log;
+  if (tells_loss) {
     node.is_missing = true;
     node.is_scarred = node.is_scarred || reply.has_skipped;
     has_news_of_loss_ = true;
     source.goal.reset();
-    // A page that is fetched again must not keep the other nodes from ending a round.
-    if (std::exchange(source.lossy_log, reply.reached.log) != reply.reached.log) begin_round();
-  } else if (node.is_missing && source.is_refilled && !was_refilled) {
+  }
+  if (is_new_loss || (node.is_missing && source.is_refilled && !was_refilled)) {
     begin_round();
-  } else if (sets_goal && !knows_more && !source.goal) {
+  } else if (sets_goal && !tells_loss && !knows_more && !source.goal) {
     source.goal = {.log = reply.reached.log, .number = reply.last};
   }
   if (knows_more && reply.notes.empty()) source.tries.next = work_.now() + limits::feed_pause_least;

@@ -10,6 +10,7 @@ http_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first
 values_counted = not get_option('fuzz') ? [] : declare_dependency(link_args: first_wins,
   sources: files('../../node/redis/formats/hyperloglog.cc', '../../node/redis/lua/message_pack.cc',
     '../../node/redis/lua/structs.cc'))
+notes_counted = declare_dependency(sources: files('../../node/feed/note_format.cc'))
 fuzz_targets = [
   ['acceptor', [ring]],
   ['backup', [wire]],
@@ -17,6 +18,7 @@ fuzz_targets = [
   ['codec', [base]],
   ['context', [storage]],
   ['epoch', [ring]],
+  ['feed', [wire, notes_counted]],
   ['frame_stream', [env]],
   ['gossip_cipher', [gossip]],
   ['gossip_packet', [gossip]],

@@ -212,6 +212,15 @@ class SideBySide(unittest.TestCase):
                          for method in ("none", "zstd"))
         self.assertLess(packed, plain)
 
+    def test_feed_measures_cost_and_delay(self):
+        rows = self.rows("feed", "--duration", "0.2", "--records", "1000", "--kinds", "eventual")
+        without, feeding, ratio = map(float, rows["eventual"])
+        self.assertAlmostEqual(feeding / without, ratio, delta=0.02)
+        for system in ("etcd", "eventual"):
+            rate, median, p99, longest, _ = map(float, rows[f"{system}, half, a node is killed"])
+            self.assertGreater(rate, 0)
+            self.assertTrue(median <= p99 <= longest)
+
     @unittest.skipUnless(shutil.which("garage"), "garage is not installed; conda-forge has it")
     def test_files_measures_both_systems(self):
         rows = self.rows("files", "--duration", "0.1", "--kib", "1500", "--connections", "3",

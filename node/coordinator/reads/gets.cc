@@ -567,18 +567,29 @@ void Gets::advance_repair(std::uint64_t id, Operation& operation, const Now& now
       if (operation.holds_result(owner)) holders |= bit;
       if (operation.answers[owner].repair == Repair::sent) hoped_for |= bit;
     }
-    if (operation.quorum.is_reached(holders)) return answer(id, operation, now);
+    if (are_enough_holders(operation, holders)) return answer(id, operation, now);
     // An owner has run a purge since it answered this read. Repairing that owner with the merged
     // record could bring back deleted values, so restart the read.
     if (operation.generation < operation.purged && operation.differed) {
       return restart(id, operation, now);
     }
-    if (operation.quorum.is_reached(holders | hoped_for)) return;
+    if (are_enough_holders(operation, holders | hoped_for)) return;
     if (repair_another(id, operation)) continue;
     if (hoped_for != 0) return;
     if (!operation.is_for_feed) return answer(id, operation, now);
     return fail(id, operation, ErrorCode::unavailable, "too few owners could store the record");
   }
+}
+
+/// While owners change, the result of a read for a feed must be on as many new owners as a write.
+/// Otherwise a read after the change could return an older version.
+bool Gets::are_enough_holders(const Operation& operation, transition::Places holders) const {
+  if (!operation.quorum.is_reached(holders)) return false;
+  const Owners& owners = operation.owners;
+  if (!operation.is_for_feed || owners.groups.stage == Stage::stable) return true;
+  const Needed w = w_of(parts_.outbox.quorums(operation.bucket), owners);
+  return operation.result.record.empty() ||
+         transition::PlaceQuorum::of_write(owners.groups, w).is_reached(holders);
 }
 
 /// Sends the merged record to one more owner, because the repair of another owner failed. Returns
@@ -591,6 +602,12 @@ bool Gets::repair_another(std::uint64_t id, Operation& operation) {
     const Answer& answer = operation.answers[owner];
     if (answer.repair != Repair::none || answer.read == Read::failed) continue;
     if (operation.holds_result(owner)) continue;
+    repair(id, operation, owner);
+    return true;
+  }
+  for (std::uint8_t owner = 0; operation.is_for_feed && owner < operation.owners.count; ++owner) {
+    const bool answers_reads = (operation.owners.groups.readers() >> owner & 1) != 0;
+    if (answers_reads || operation.answers[owner].repair != Repair::none) continue;
     repair(id, operation, owner);
     return true;
   }

@@ -137,6 +137,8 @@ class Gets {
   void begin(std::uint64_t id, Operation& operation, const Now& now);
   void begin_repair(std::uint64_t id, Operation& operation, const Now& now);
   void advance_repair(std::uint64_t id, Operation& operation, const Now& now);
+  [[nodiscard]] bool are_enough_holders(const Operation& operation,
+                                        transition::Places holders) const;
   [[nodiscard]] bool repair_another(std::uint64_t id, Operation& operation);
   void repair(std::uint64_t id, Operation& operation, std::uint8_t owner);
   [[nodiscard]] static bool may_replace_damaged(const Operation& operation);

@@ -535,7 +535,9 @@ bool Scans::merge_key(Operation& operation, BytesView key, Record& record) {
 /// Returns false if an owner's record was damaged.
 bool Scans::add_record(Operation& operation, const KeyParts& parts, Merged& merged,
                        const Now& now) {
-  const bool is_unsettled = operation.is_for_feed && !do_agree(operation, merged.last);
+  const bool is_changing = operation.owners.groups.stage != Stage::stable;
+  const bool is_unsettled =
+      operation.is_for_feed && (is_changing || !do_agree(operation, merged.last));
   Record record;
   if (!merge_key(operation, merged.last, record)) return false;
   wire::ScanEntry entry{.partition_key = parts.partition_key,

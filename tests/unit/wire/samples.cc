@@ -169,6 +169,18 @@ void add_log_ins(std::vector<SampleFrame>& out) {
   out.push_back({"log_in_reply", encode(LogInReply{}, envelope)});
 }
 
+void add_feeds(std::vector<SampleFrame>& out) {
+  const NotePlace place{.log = 7, .number = 8, .stamp = 9};
+  out.push_back({"notes", encode(Notes{BucketId{3}, 4, place, true, 16, 32, 1000}, envelope)});
+  const Note note{"key", "sort", 5, 6, Note::voids_key};
+  out.push_back(
+      {"notes_reply", encode(NotesReply{{note}, place, 10, true, true, true, {1, 2}}, envelope)});
+  out.push_back(
+      {"get_for_feed", encode(Get{.key = {BucketId{3}, "key", {}}, .for_feed = true}, envelope)});
+  out.push_back({"get_reply_for_feed", encode(GetReply{.digest = 5}, envelope)});
+  out.push_back({"scan_for_feed", encode(Scan{.bucket = BucketId{3}, .for_feed = true}, envelope)});
+}
+
 void add_broadcasts(std::vector<SampleFrame>& out) {
   out.push_back({"broadcast", encode(Broadcast{.words = {"news", "hello"}}, envelope)});
   out.push_back({"broadcast_reply",
@@ -447,6 +459,7 @@ std::vector<SampleFrame> sample_frames() {
   add_registers(out);
   add_replica(out);
   add_log_ins(out);
+  add_feeds(out);
   add_broadcasts(out);
   add_trees(out);
   add_purge(out);

@@ -1,0 +1,95 @@
+#include "node/feed/changed_records.h"
+
+#include <doctest/doctest.h>
+
+#include <map>
+#include <vector>
+
+#include "base/wire/messages_feed.h"
+#include "ring/redis/records.h"
+#include "storage/records/key.h"
+#include "storage/records/register.h"
+
+namespace coterie::feed {
+namespace {
+
+using Changed = std::map<Bytes, int>;
+using Entries = std::vector<RegisterEntry>;
+
+/// One copy of a register. Each write returns the sort keys and flags of its notes.
+struct RegisterCopy {
+  Changed store(const Bytes& name, const Bytes& record) {
+    Changed out;
+    const auto stored = [this](BytesView of) { return records[Bytes(of)]; };
+    for (const auto& one : changed_records(name, record, stored).records) {
+      out[one.sort_key] = one.flags;
+    }
+    records[name] = record;
+    return out;
+  }
+  [[nodiscard]] Bytes page(std::uint64_t number, Entries entries) const {
+    return encode_register(page_key(key, number),
+                           {.accepted = page_ballot(1), .entries = std::move(entries)});
+  }
+  Changed store_root(Register root) {
+    root.accepted = {.configuration = {1}, .counter = ++rounds, .coordinator = {1}};
+    root.revision = root.page_counter = 99;
+    return store(key, encode_register(key, root));
+  }
+  Changed store_large(std::vector<HeldPage> held) {
+    return store_root({.height = 1, .links = {{.page = {1, 1}, .records = 1}}, .held = held});
+  }
+
+  Bytes key = *encode_key({Token{1}, BucketId{1}, "key", {}});
+  std::map<Bytes, Bytes> records;
+  std::uint64_t rounds = 0;
+};
+
+TEST_CASE_FIXTURE(RegisterCopy, "only the records that differ are named") {
+  CHECK(store_root({.entries = {{"a", 1}, {"b", 1}, {"c", 1}}}).size() == 3);
+  CHECK(store_root({.entries = {{"a", 1}, {"c", 2}, {"d", 2}}}) ==
+        Changed{{"b", 0}, {"c", 0}, {"d", 0}});
+  CHECK(store_root({.entries = {{"a", 1}, {"c", 2}, {"d", 2}}}).empty());
+}
+
+TEST_CASE_FIXTURE(RegisterCopy, "records that only move between pages are not named") {
+  (void)store_root({.entries = {{"a", 1}, {"b", 1}}});
+  const Bytes left = page(1, {{"a", 1}});
+  const Bytes right = page(2, {{"b", 1}, {"c", 2}});
+  CHECK(store_large({{{1, 1}, left}, {{2, 1}, right}}) == Changed{{"c", 0}});
+  CHECK(store(page_key(key, 1), left).empty());
+  CHECK(store(page_key(key, 2), right).empty());
+  CHECK(store_large({}).empty());
+
+  SUBCASE("the records of a dropped page are named when it is erased") {
+    const Bytes erased = page(2, {});
+    CHECK(store_large({{{2, 1}, erased}}) == Changed{{"b", 0}, {"c", 0}});
+  }
+  SUBCASE("a copy that has missed changes names them when it gets the page") {
+    CHECK(store(page_key(key, 2), page(2, {{"c", 2}, {"d", 5}})) == Changed{{"b", 0}, {"d", 0}});
+  }
+}
+
+TEST_CASE_FIXTURE(RegisterCopy, "the head of a Redis key says what became of its contents") {
+  using wire::Note;
+  const Bytes head = redis::head_key("name");
+  const Bytes hash = redis::collection_head(redis::Type::hash, 1);
+  const Bytes field = redis::element_prefix(1) + redis::member_key("field");
+  CHECK(store_root({.entries = {{head, 1, 0, "\1text"}}}) == Changed{{head, 0}});
+  CHECK(store_root({.entries = {{head, 2, 0, hash}, {field, 2}}}) ==
+        Changed{{head, Note::voids_key | Note::renews_key | Note::held_string}, {field, 0}});
+  CHECK(store_root({.entries = {{head, 3, 0, hash}, {field, 3}}}) ==
+        Changed{{head, 0}, {field, 0}});
+  CHECK(store_root({.entries = {{head, 4, 5000, hash}, {field, 3}}}) ==
+        Changed{{head, Note::renews_key}});
+  CHECK(store_root({}) == Changed{{head, Note::voids_key}});
+}
+
+TEST_CASE_FIXTURE(RegisterCopy, "a lock is noted, so that a reader finishes its transaction") {
+  const TransactionMarks locked{.lock = RegisterLock{"home", 1, 1, 1, 100, 1}};
+  CHECK(store_root({.marks = locked}) == Changed{{"", wire::Note::is_lock}});
+  CHECK(store_root({.marks = locked}).empty());
+}
+
+}  // namespace
+}  // namespace coterie::feed
