@@ -221,6 +221,7 @@ struct Commands {
   CLI::App* export_;
   CLI::App* compare;
   CLI::App* changes;
+  CLI::App* analyze;
 };
 
 CLI::App* add_get(CLI::App& app, Arguments& out, Raw& raw) {
@@ -389,7 +390,8 @@ Commands add_commands(CLI::App& app, Arguments& out, Raw& raw) {
           .import = add_import(app, out, raw),
           .export_ = add_export(app, out, raw),
           .compare = add_compare(app, out, raw),
-          .changes = with_common(add_changes_command(app, out.feed), out, raw)};
+          .changes = with_common(add_changes_command(app, out.feed), out, raw),
+          .analyze = with_common(add_analyze_command(app, out.feed), out, raw)};
 }
 
 Command command_of(const Commands& all) {
@@ -403,6 +405,7 @@ Command command_of(const Commands& all) {
   if (all.export_->parsed()) return Command::export_;
   if (all.compare->parsed()) return Command::compare;
   if (all.changes->parsed()) return Command::changes;
+  if (all.analyze->parsed()) return Command::analyze;
   return Command::get;
 }
 

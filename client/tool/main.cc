@@ -33,6 +33,7 @@ Exit run(Arguments arguments) {
     case Command::changes:
       return run_changes(arguments, *client);
     case Command::analyze:
+      return run_analyze(arguments, *client);
     case Command::lock:
     case Command::elect:
       break;

@@ -31,7 +31,8 @@ tool_lib = static_library('coterie_tool',
   link_with: tool_arguments_lib, dependencies: [client, json_library, zlib, csv_library, hiredis, redis_dump])
 tool_changes_lib = static_library('coterie_tool_changes',
   'changes/changes_command.cc', 'changes/durable_files.cc', 'changes/event_text.cc', 'changes/follow.cc',
-  'changes/text_sinks.cc',
+  'changes/text_sinks.cc', 'changes/database.cc', 'changes/mirror.cc', 'changes/analyze_command.cc',
+  'changes/query.cc', 'changes/result_writer.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
-  link_with: tool_lib, dependencies: [client])
+  link_with: tool_lib, dependencies: [client, dependency('sqlite3', version: '>=3.38', include_type: 'system')])
 tool = declare_dependency(link_with: [tool_lib, tool_changes_lib], include_directories: root, dependencies: [client])

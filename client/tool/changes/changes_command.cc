@@ -2,6 +2,7 @@
 
 #include "client/feed.h"
 #include "client/tool/changes/follow.h"
+#include "client/tool/changes/mirror.h"
 #include "client/tool/changes/text_sinks.h"
 #include "client/tool/commands.h"
 
@@ -14,11 +15,31 @@ std::string scheme_of_target(const std::string& target) {
   return colon != std::string::npos && target[colon] == ':' ? target.substr(0, colon + 1) : "";
 }
 
-Result<std::unique_ptr<Sink>> open_sink(const Arguments& arguments, Target& /*target*/) {
+Result<std::unique_ptr<Sink>> open_sqlite_sink(const Arguments& arguments, Target& target) {
+  const FeedChoice& choice = arguments.feed;
+  const std::string file = choice.target.substr(choice.target.find(':') + 1);
+  if (file.empty() || file.starts_with("//")) {
+    return fail(ErrorCode::invalid_argument,
+                "give the file right after the colon: sqlite:mirror.db or sqlite:/data/mirror.db");
+  }
+  if (!choice.cursor_file.empty()) {
+    return fail(ErrorCode::invalid_argument,
+                "leave out --cursor: the SQLite file keeps the cursor with the table");
+  }
+  auto mirror = Mirror::open(
+      {file, choice.table.empty() ? arguments.bucket : choice.table, arguments.bucket}, choice);
+  if (!mirror) return std::unexpected(mirror.error());
+  target.own_cursor = (*mirror)->cursor();
+  target.how_to_reset = (*mirror)->how_to_reset();
+  return *std::move(mirror);
+}
+
+Result<std::unique_ptr<Sink>> open_sink(const Arguments& arguments, Target& target) {
   const FeedChoice& choice = arguments.feed;
   const std::string scheme = scheme_of_target(choice.target);
   if (choice.target.empty() || choice.target == "-") return open_output_sink(arguments.json);
   if (scheme.empty()) return open_folder_sink(choice);
+  if (scheme == "sqlite:") return open_sqlite_sink(arguments, target);
   // The rest of a URL may have a password, so the message leaves it out.
   return fail(ErrorCode::invalid_argument,
               "--to knows no target \"" + scheme +

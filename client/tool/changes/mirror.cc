@@ -1,0 +1,207 @@
+#include "client/tool/changes/mirror.h"
+
+#include <limits>
+
+#include "base/base64.h"
+#include "client/tool/changes/event_text.h"
+#include "client/tool/changes/limits.h"
+
+namespace coterie::tool {
+namespace {
+
+/// SQLite keeps comments in the definition of a table. This one tells mirrors from other tables.
+constexpr const char* mirror_mark = "/* a mirror of a Coterie bucket, format 1 */";
+
+constexpr const char* mirror_columns = R"(
+  key TEXT NOT NULL, sort_key TEXT NOT NULL, sibling INTEGER NOT NULL, value TEXT NOT NULL,
+  time_ms INTEGER NOT NULL, expires_ms INTEGER, revision INTEGER, type TEXT,
+  partition_id INTEGER NOT NULL, pass INTEGER NOT NULL,
+  PRIMARY KEY (key, sort_key, sibling)))";
+
+constexpr const char* cursors_table = R"(CREATE TABLE IF NOT EXISTS coterie_cursors (
+  mirror TEXT NOT NULL COLLATE NOCASE, part INTEGER NOT NULL, parts INTEGER NOT NULL,
+  bucket TEXT NOT NULL, keep_ms INTEGER NOT NULL, lacks_old_records INTEGER NOT NULL DEFAULT 0,
+  cursor TEXT NOT NULL DEFAULT '', PRIMARY KEY (mirror, part, parts)))";
+
+// A repeated event of a linearizable bucket keeps the time of its first arrival.
+constexpr const char* put_values = R"( VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+  ON CONFLICT (key, sort_key, sibling) DO UPDATE SET value = excluded.value,
+  time_ms = iif(revision = excluded.revision, time_ms, excluded.time_ms),
+  expires_ms = excluded.expires_ms, revision = excluded.revision, type = excluded.type,
+  partition_id = excluded.partition_id, pass = excluded.pass)";
+
+SqlParameter null_if_zero(std::uint64_t number) {
+  return number == 0 ? SqlParameter() : SqlParameter(static_cast<std::int64_t>(number));
+}
+
+Result<void> without_rows(const Result<SqlRows>& rows) {
+  if (!rows) return std::unexpected(rows.error());
+  return {};
+}
+
+}  // namespace
+
+Mirror::Mirror(Database database, const Place& place, const FeedChoice& choice)
+    : database_(std::move(database)),
+      place_(place),
+      part_(choice.part),
+      parts_(choice.parts),
+      keep_ms_(choice.keep_ms),
+      table_("main." + sql_name(place.table)),
+      put_sql_("INSERT INTO " + table_ + put_values),
+      trim_sql_("DELETE FROM " + table_ + " WHERE key = ? AND sort_key = ? AND sibling >= ?") {}
+
+Result<std::unique_ptr<Mirror>> Mirror::open(const Place& place, const FeedChoice& choice) {
+  auto database = Database::open(place.file, std::chrono::seconds(choice.retry_for_s));
+  if (!database) return std::unexpected(database.error());
+  auto mirror = std::make_unique<Mirror>(*std::move(database), place, choice);
+  // After an error, closing the database undoes the transaction.
+  Result<void> done = mirror->database_.run_script("BEGIN IMMEDIATE");
+  if (done) done = mirror->create_tables();
+  if (done) done = mirror->load_cursor();
+  if (done) done = mirror->database_.run_script("COMMIT");
+  if (done) done = mirror->database_.use_write_ahead_log();
+  if (!done) return std::unexpected(done.error());
+  return mirror;
+}
+
+Result<void> Mirror::create_tables() {
+  if (auto made = database_.run_script(cursors_table); !made) return made;
+  const auto found = database_.run(
+      "SELECT sql FROM main.sqlite_master WHERE name = ? COLLATE NOCASE", {place_.table});
+  if (!found) return std::unexpected(found.error());
+  if (!found->empty() && !found->front()[0].text.contains(mirror_mark)) {
+    return fail(ErrorCode::invalid_argument,
+                place_.file + " already has a table " + sql_name(place_.table) +
+                    " that is not a mirror; choose another file or another table");
+  }
+  const auto index = [this](const std::string& column) {
+    return "CREATE INDEX IF NOT EXISTS " + sql_name(place_.table + " by " + column) + " ON " +
+           sql_name(place_.table) + " (" + column + ") WHERE " + column + " IS NOT NULL;";
+  };
+  if (found->empty()) {
+    // The user may have dropped the table. Its cursors would then skip all present records.
+    auto done =
+        without_rows(database_.run("DELETE FROM coterie_cursors WHERE mirror = ?", {place_.table}));
+    if (done) {
+      done = database_.run_script("CREATE TABLE " + table_ + " (" + mirror_mark + mirror_columns);
+    }
+    if (!done) return done;
+  }
+  return database_.run_script(index("expires_ms") + (keep_ms_ != 0 ? index("time_ms") : ""));
+}
+
+Result<void> Mirror::load_cursor() {
+  const auto other =
+      database_.run("SELECT bucket FROM coterie_cursors WHERE mirror = ? AND bucket <> ?",
+                    {place_.table, place_.bucket});
+  if (!other) return std::unexpected(other.error());
+  if (!other->empty()) {
+    return fail(ErrorCode::invalid_argument, "the table " + sql_name(place_.table) + " in " +
+                                                 place_.file + " mirrors the bucket " +
+                                                 other->front()[0].text + ", not " + place_.bucket);
+  }
+  // With other parts or another --keep, the reader begins again.
+  auto rows =
+      database_.run("DELETE FROM coterie_cursors WHERE mirror = ? AND (parts <> ? OR keep_ms <> ?)",
+                    {place_.table, parts_, keep_ms_});
+  if (!rows) return std::unexpected(rows.error());
+  rows = database_.run(
+      "INSERT INTO coterie_cursors (mirror, part, parts, bucket, keep_ms) VALUES (?, ?, ?, ?, ?) "
+      "ON CONFLICT DO UPDATE SET part = part RETURNING cursor, lacks_old_records",
+      {place_.table, part_, parts_, place_.bucket, keep_ms_});
+  if (!rows) return std::unexpected(rows.error());
+  const auto cursor = from_base64(rows->front()[0].text);
+  // The reader reports a damaged cursor, so it gets one that is no Base64, too.
+  cursor_ = cursor.value_or(rows->front()[0].text);
+  lacks_old_records_ = rows->front()[1].text != "0";
+  return {};
+}
+
+std::string Mirror::how_to_reset() const {
+  return "drop the table " + sql_name(place_.table) + " in " + place_.file + ", or remove the file";
+}
+
+Result<void> Mirror::write(const client::FeedPage& page, OwnPartitions own) {
+  if (page.events.empty() && page.cursor == cursor_ && Steady::now() < prune_due_) return {};
+  return commit(page, own);
+}
+
+Result<void> Mirror::prune() {
+  prune_due_ = {};
+  return commit({.cursor = cursor_}, {});
+}
+
+Result<void> Mirror::commit(const client::FeedPage& page, OwnPartitions own) {
+  Result<void> done = without_rows(database_.run("BEGIN IMMEDIATE"));
+  for (const auto& event : page.events) {
+    if (done) done = apply(event, static_cast<std::int64_t>(page.pass), own);
+  }
+  if (done && Steady::now() >= prune_due_) done = delete_old_rows();
+  if (done) {
+    done =
+        without_rows(database_.run("UPDATE coterie_cursors SET cursor = ?, lacks_old_records = ? "
+                                   "WHERE mirror = ? AND part = ? AND parts = ? AND cursor = ?",
+                                   {to_base64(page.cursor), lacks_old_records_ ? 1 : 0,
+                                    place_.table, part_, parts_, to_base64(cursor_)}));
+  }
+  if (done && database_.changed_rows() != 1) {
+    done = fail(ErrorCode::refused, "another reader is writing to the table " +
+                                        sql_name(place_.table) + " in " + place_.file);
+  }
+  if (done) done = without_rows(database_.run("COMMIT"));
+  if (done) {
+    cursor_ = page.cursor;
+  } else {
+    (void)database_.run("ROLLBACK");
+  }
+  return done;
+}
+
+Result<void> Mirror::apply(const client::FeedEvent& event, std::int64_t pass, OwnPartitions own) {
+  using Kind = client::FeedEvent::Kind;
+  if (event.kind == Kind::record) return apply_record(event, pass);
+  if (event.kind == Kind::gap) return {};
+  if (event.kind == Kind::key_deleted) {
+    return without_rows(database_.run("DELETE FROM " + table_ + " WHERE key = ?", {event.key}));
+  }
+  // The rows may come from an earlier cluster with more partitions. The last part drops those.
+  const std::int64_t end =
+      part_ == parts_ ? std::numeric_limits<std::int64_t>::max() : own.second.value;
+  return without_rows(database_.run(
+      "DELETE FROM " + table_ + " WHERE pass <> ? AND partition_id >= ? AND partition_id < ?",
+      {pass, own.first.value, end}));
+}
+
+Result<void> Mirror::apply_record(const client::FeedEvent& event, std::int64_t pass) {
+  const SqlParameter key(event.key);
+  const SqlParameter sort_key(event.sort_key);
+  const std::string fields = event.fields.empty() ? "" : fields_as_json(event);
+  const std::int64_t now_ms = wall_clock_ms();
+  std::int64_t siblings = 0;
+  for (const client::Sibling& one : event.values) {
+    lacks_old_records_ = lacks_old_records_ || one.expires_ms != 0;
+    const auto written_ms = static_cast<std::int64_t>(one.timestamp.wall_ms());
+    const auto put = database_.run(
+        put_sql_, {key, sort_key, siblings++, fields.empty() ? one.value : fields,
+                   written_ms != 0 ? written_ms : now_ms, null_if_zero(one.expires_ms),
+                   null_if_zero(event.revision),
+                   event.redis_type.empty() ? SqlParameter() : SqlParameter(event.redis_type),
+                   event.partition.value, pass});
+    if (!put) return std::unexpected(put.error());
+  }
+  return without_rows(database_.run(trim_sql_, {key, sort_key, siblings}));
+}
+
+Result<void> Mirror::delete_old_rows() {
+  prune_due_ = Steady::now() + limits::mirror_prune_pause;
+  const std::int64_t now_ms = wall_clock_ms();
+  auto done = database_.run("DELETE FROM " + table_ + " WHERE expires_ms <= ?", {now_ms});
+  if (done && keep_ms_ != 0) {
+    done = database_.run("DELETE FROM " + table_ + " WHERE time_ms < ?", {now_ms - keep_ms_});
+    lacks_old_records_ = lacks_old_records_ || database_.changed_rows() > 0;
+  }
+  return without_rows(done);
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "client/tool/changes/clocks.h"
+#include "client/tool/changes/database.h"
+#include "client/tool/changes/sink.h"
+#include "client/tool/feed_options.h"
+
+namespace coterie::tool {
+
+/// A table in SQLite with one row for each value of a bucket. Each page is one transaction, which
+/// also stores the page's cursor. So the table and the cursor agree after any crash.
+class Mirror final : public Sink {
+ public:
+  struct Place {
+    std::string file;  // empty for a temporary database
+    std::string table;
+    std::string bucket;
+  };
+
+  /// Opens or creates the table. Refuses a table that is not a mirror of this bucket. `choice`
+  /// gives the part, --keep and --retry-for.
+  [[nodiscard]] static Result<std::unique_ptr<Mirror>> open(const Place& place,
+                                                            const FeedChoice& choice);
+  Mirror(Database database, const Place& place, const FeedChoice& choice);
+
+  Result<void> write(const client::FeedPage& page, OwnPartitions own) override;
+  bool wants_flush() const override { return true; }
+  /// Does nothing. A power loss may undo the last transactions, but then their cursors, too.
+  Result<void> flush() override { return {}; }
+
+  /// Deletes the rows that have expired or are older than --keep.
+  [[nodiscard]] Result<void> prune();
+
+  [[nodiscard]] const Bytes& cursor() const { return cursor_; }
+  /// Returns true if records may be missing because of their age or their expiry.
+  [[nodiscard]] bool lacks_old_records() const { return lacks_old_records_; }
+  /// Says how a user can make the mirror begin again.
+  [[nodiscard]] std::string how_to_reset() const;
+  [[nodiscard]] Database& database() { return database_; }
+
+ private:
+  Result<void> create_tables();
+  Result<void> load_cursor();
+  Result<void> apply(const client::FeedEvent& event, std::int64_t pass, OwnPartitions own);
+  Result<void> apply_record(const client::FeedEvent& event, std::int64_t pass);
+  Result<void> delete_old_rows();
+  /// Runs one transaction that applies `page`, prunes if that is due, and stores the cursor.
+  Result<void> commit(const client::FeedPage& page, OwnPartitions own);
+
+  Database database_;
+  Place place_;
+  std::int64_t part_;
+  std::int64_t parts_;
+  std::int64_t keep_ms_;
+  std::string table_;  // as SQL
+  std::string put_sql_;
+  std::string trim_sql_;
+  Bytes cursor_;
+  bool lacks_old_records_ = false;
+  Steady::time_point prune_due_;
+};
+
+}  // namespace coterie::tool
