@@ -155,3 +155,11 @@ foreach plant : ['late commit', 'swept upload']
     link_with: explore_files_lib, dependencies: [unit_main, s3_store]),
     args: ['--abort-after=1', '--test-case=two collectors*'], suite: 'planted', should_fail: true, timeout: 900)
 endforeach
+
+# The reader of a change feed. Its world switches the rules off by itself, so it needs no planted builds.
+explore_feed_lib = static_library('coterie_explore_feed', 'feed/world.cc',
+  include_directories: root, implicit_include_directories: false, dependencies: client)
+explore_feed = executable('explore_feed', 'feed_test.cc',
+  implicit_include_directories: false, override_options: unit_options,
+  link_with: explore_feed_lib, dependencies: [unit_main, client])
+test('unit explore feed', explore_feed, timeout: 900)
