@@ -43,6 +43,7 @@ foreach name, suites : {
     'redis_port': ['process'],
     'redis_layout': ['process'],
     'moving': ['process'],
+    'changes_command': ['process'], 'analyze': ['process'],
     'redis_tools': ['process', 'tsan'],
     'redis_transactions': ['process'],
     'growth': ['process'], 'replanning': ['process'],
@@ -62,7 +63,7 @@ foreach name, suites : {
     args: ['-B', meson.current_source_dir() / name + '_test.py'],
     env: {'COTERIE_BUILD': meson.project_build_root()},
     depends: [coterie_node, coterie_tool, cluster_admin, client_example, coordination_example, power_loss, load] +
-             (name == 'daily' ? [coterie_bench] : []),
+             (name == 'changes_command' ? [feed_example] : []) + (name == 'daily' ? [coterie_bench] : []),
     suite: suites, timeout: 400,
     is_parallel: name in ['accounts', 'disk', 'faults', 'monitoring', 'owners', 'redis_transactions', 'soak', 'first_session'])
 endforeach

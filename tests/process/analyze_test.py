@@ -1,0 +1,124 @@
+"""`coterie analyze` against a real node."""
+
+import json
+import os
+import time
+import unittest
+
+from cluster import wait_until
+from feed_commands import FeedCase, objects
+
+SUMS = "SELECT key AS host, sum(value ->> 'n') AS n FROM records GROUP BY 1"
+
+
+def measured(host, *numbers):
+    return [(host, str(number), json.dumps({"n": number})) for number in numbers]
+
+
+class Analyze(FeedCase):
+    peers = 1
+
+    def results(self, bucket, key):
+        """Returns the lines of `export` by their sort keys. No record may have siblings."""
+        lines = objects(self.coterie("export", "-b", bucket, key, "--json"))
+        by_sort_key = {line["sort_key"]: line for line in lines}
+        self.assertEqual(len(by_sort_key), len(lines))
+        return by_sort_key
+
+    def numbers(self, bucket, key):
+        return {sort_key: json.loads(line["value"])["n"]
+                for sort_key, line in self.results(bucket, key).items()
+                if line["value"].startswith("{")}
+
+    def test_rows_are_printed(self):
+        self.bucket("my-events")
+        self.load("my-events", measured("a", 1, 2) + measured("bé", 40))
+        words = ("analyze", "-b", "my-events")
+        self.assertEqual(self.coterie(*words, SUMS), "host   n\na      3\nbé    40\n")
+        query = """SELECT 1.5 AS z, NULL AS a, 'x"' AS t, x'ff' AS b, count(*) FROM "my-events";"""
+        self.assertEqual(self.coterie(*words, "--json", query),
+                         '{"z":1.5,"a":null,"t":"x\\"","b_base64":"/w==","count(*)":3}\n')
+
+    def test_wrong_queries_are_refused_before_the_feed_is_opened(self):
+        other = self.path("other")
+        for query, message in (  # the bucket `default` has no feed
+                ("SELEC 1", "syntax error"), ("SELECT x FROM records", "no such column: x"),
+                ('SELECT * FROM default', "also called records"), ("", "exactly one SELECT"),
+                ("SELECT 1; SELECT 2", "exactly one SELECT"), ("SELECT ?", "parameter"),
+                ('DELETE FROM main."default" RETURNING key', "exactly one SELECT"),
+                ("PRAGMA table_list", "exactly one SELECT"),
+                (f"ATTACH '{other}' AS o", "exactly one SELECT"),
+                ("SELECT 1 AS a, 2 AS a", 'rename "a"'), ("SELECT 1", "has no feed")):
+            self.refused(2, message, "analyze", query)
+        self.assertFalse(os.path.exists(other))
+        self.refused(2, "another bucket", "analyze", "--into", "default", "SELECT 1")
+        self.refused(2, "missing", "analyze", "--into", "missing", "SELECT 1")
+
+    def test_results_follow_the_bucket_across_kills(self):
+        for kind, state in (("eventual", ("--state", self.path("state"))), ("linearizable", ())):
+            source, into = f"from-{kind}", f"into-{kind}"
+            self.bucket(source, "--kind", kind)
+            self.bucket(into, "--kind", kind, feed="0")
+            self.load(into, [(source, "foreign", "stays")])
+            self.load(source, measured("a", 1, 2) + measured("b", 5) + measured("c", 7))
+            words = ("analyze", "-b", source, "--into", into, "--keep", "1h", *state, SUMS)
+            with self.running(*words, "--every", "100ms") as analysis:
+                self.becomes(lambda: self.numbers(into, source), {"a": 3, "b": 5, "c": 7})
+                before = self.results(into, source)
+                self.assertEqual(before["a"]["value"], '{"host":"a","n":3}')
+                self.assertAlmostEqual(before["a"]["expires_ms"] / 1000, time.time() + 3600,
+                                       delta=100)
+                self.load(source, measured("a", 2, 4) + [("a", "bad", "no JSON")])
+                self.becomes(lambda: self.numbers(into, source), {"a": 7, "b": 5, "c": 7})
+                self.becomes(lambda: analysis.errors().count('sort key "bad" is not JSON'), 1)
+            self.coterie("delete", "-b", source, "b", "--sort-key", "5")
+            self.load(source, measured("a", 10))
+            self.coterie(*words)
+            self.assertEqual(self.numbers(into, source), {"a": 17, "c": 7})
+            after = self.results(into, source)
+            self.assertEqual(after["c"], before["c"])  # a write would have renewed the expiry
+            self.assertEqual(after["foreign"]["value"], "stays")
+
+    def test_sort_keys(self):
+        self.bucket("keys")
+        self.load("keys", measured("a", 1, 2))
+        words = ("analyze", "-b", "keys", "--into", "default", "--key", "k")
+        self.refused(2, 'two rows have the sort key "a"', *words, "SELECT key, 1 FROM keys")
+        self.assertEqual(self.results("default", "k"), {})
+        self.coterie(*words, "SELECT 1.7e9 AS time, key, 5 AS n, sort_key FROM keys")
+        self.assertEqual(list(self.results("default", "k")), ["1700000000/a/1", "1700000000/a/2"])
+        self.refused(2, "cannot write the row", *words,
+                     "SELECT hex(zeroblob(500)) AS x UNION SELECT 'short'")
+        self.assertIn("short", self.results("default", "k"))
+
+    def test_a_finished_window_keeps_its_count_while_its_records_are_dropped(self):
+        self.bucket("aging")
+        self.bucket("windows")
+        start = int(time.time())
+        words = ("analyze", "-b", "aging", "--every", "100ms", "--keep", "4s")
+        query = f"SELECT {start} AS time, count(*) AS n FROM aging GROUP BY 1"
+        with (self.running(*words, "--into", "windows", query) as analysis,
+              self.running("changes", "-b", "windows", "--json", "--follow") as written,
+              self.running(*words, "--json", query) as printed):
+            self.load("aging", measured("a", 1, 2))
+            wait_until(lambda: '"n":2' in printed.out(), "the first records")
+            time.sleep(0.7)
+            self.load("aging", measured("a", 3))
+            self.becomes(lambda: printed.out().partition('"n":3')[2].count('"n":1'), 1)
+            time.sleep(0.3)
+            self.stop(analysis)
+            counts = [json.loads(event["value"])["n"] for event in objects(written.out())]
+        self.assertEqual((counts, counts[-1]), (sorted(counts), 3))
+
+    def test_no_query_sees_a_half_filled_mirror(self):
+        self.bucket("large")
+        self.load("large", [(f"k{i}", "", "1") for i in range(5000)])
+        with self.running("analyze", "-b", "large", "--every", "100ms", "--json",
+                          "SELECT count(*) AS n FROM large") as analysis:
+            wait_until(analysis.out, "a result")
+            self.stop(analysis)
+            self.assertEqual(analysis.out(), '{"n":5000}\n')
+
+
+if __name__ == "__main__":
+    unittest.main()
