@@ -2,10 +2,12 @@
 
 import json
 import os
+import signal
+import subprocess
 import time
 import unittest
 
-from cluster import wait_until
+from cluster import PATIENCE, wait_until
 from feed_commands import FeedCase, objects
 
 SUMS = "SELECT key AS host, sum(value ->> 'n') AS n FROM records GROUP BY 1"
@@ -38,6 +40,17 @@ class Analyze(FeedCase):
         query = """SELECT 1.5 AS z, NULL AS a, 'x"' AS t, x'ff' AS b, count(*) FROM "my-events";"""
         self.assertEqual(self.coterie(*words, "--json", query),
                          '{"z":1.5,"a":null,"t":"x\\"","b_base64":"/w==","count(*)":3}\n')
+
+    def test_a_closed_pipe_ends_the_command(self):
+        self.bucket("piped")
+        command = self.command("analyze", "-b", "piped", "--every", "100ms", "SELECT 1")
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as analysis:
+            try:
+                self.assertEqual(analysis.stdout.read(4), b"1\n1\n")
+                analysis.stdout.close()
+                self.assertEqual(analysis.wait(PATIENCE), -signal.SIGPIPE)
+            finally:
+                analysis.kill()
 
     def test_wrong_queries_are_refused_before_the_feed_is_opened(self):
         other = self.path("other")
@@ -94,16 +107,16 @@ class Analyze(FeedCase):
     def test_a_finished_window_keeps_its_count_while_its_records_are_dropped(self):
         self.bucket("aging")
         self.bucket("windows")
-        start = int(time.time())
-        words = ("analyze", "-b", "aging", "--every", "100ms", "--keep", "4s")
-        query = f"SELECT {start} AS time, count(*) AS n FROM aging GROUP BY 1"
+        words = ("analyze", "-b", "aging", "--every", "100ms", "--keep", "3s")
+        query = "SELECT value ->> 'window' AS time, count(*) AS n FROM aging GROUP BY 1"
         with (self.running(*words, "--into", "windows", query) as analysis,
               self.running("changes", "-b", "windows", "--json", "--follow") as written,
               self.running(*words, "--json", query) as printed):
-            self.load("aging", measured("a", 1, 2))
+            value = json.dumps({"window": int(time.time() * 1000)})
+            self.load("aging", [("a", "", value), ("b", "", value)])
             wait_until(lambda: '"n":2' in printed.out(), "the first records")
-            time.sleep(0.7)
-            self.load("aging", measured("a", 3))
+            time.sleep(0.5)
+            self.load("aging", [("c", "", value)])
             self.becomes(lambda: printed.out().partition('"n":3')[2].count('"n":1'), 1)
             time.sleep(0.3)
             self.stop(analysis)

@@ -152,9 +152,11 @@ class Changes(FeedCase):
         self.coterie(*words)
         for value in ('{"n":1}', b"\xff"):
             self.coterie("put", "-b", "kinds", "k", value, "--blind")
-        self.coterie("put", "-b", "kinds", "short", "x", "--time-to-live", "2s")
         with self.running(*words, "--follow") as reader:
-            self.becomes(values, {'{"n":1}', b"\xff", "x"})
+            self.becomes(values, {'{"n":1}', b"\xff"})
+            self.coterie("put", "-b", "kinds", "short", "x", "--time-to-live", "1500ms")
+            wait_until(lambda: "x" in values(), "the value that expires")
+            self.refused(1, "another reader is using the table", *words)
             self.coterie("put", "-b", "kinds", "k", "merged")
             self.becomes(values, {"merged"})
             self.stop(reader)

@@ -2,7 +2,6 @@
 
 #include <strings.h>
 
-#include "client/core/lock_rules.h"
 #include "client/tool/changes/follow.h"
 #include "client/tool/changes/mirror.h"
 #include "client/tool/changes/query.h"
@@ -78,7 +77,7 @@ class Analysis final : public Sink {
  private:
   /// If a query has worked before, new records have caused its error, and later ones may end it.
   static bool may_go_on(const Error& error, bool is_first_run) {
-    return client::may_pass(error) || error.code == ErrorCode::too_large ||
+    return is_passing(error) || error.code == ErrorCode::too_large ||
            (error.code == ErrorCode::invalid_argument && !is_first_run);
   }
 

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,6 +11,7 @@
 #include <cstring>
 
 #include "base/base64.h"
+#include "base/hash.h"
 #include "base/utf8.h"
 #include "client/tool/changes/limits.h"
 
@@ -45,11 +45,16 @@ Result<void> sync_and_rename(int descriptor, const std::string& from, const std:
   return {};
 }
 
-Result<FileDescriptor> lock_for_reader(const std::string& path, const std::string& subject) {
+Result<FileDescriptor> lock_for_reader(const std::string& path, const std::string& subject,
+                                       std::string_view name) {
   FileDescriptor lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666));
   if (lock.get() < 0) return cannot("use " + subject);
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
-  if (errno != EWOULDBLOCK) return cannot("lock " + subject);
+  const struct flock byte_of_name {
+    .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = static_cast<off_t>(hash64(name) >> 2),
+    .l_len = 1, .l_pid = 0
+  };
+  if (::fcntl(lock.get(), F_OFD_SETLK, &byte_of_name) == 0) return lock;
+  if (errno != EAGAIN && errno != EACCES) return cannot("lock " + subject);
   return fail(ErrorCode::refused, "another reader is using " + subject);
 }
 

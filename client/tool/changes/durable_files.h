@@ -20,9 +20,10 @@ namespace coterie::tool {
                                            const std::string& to);
 
 /// Creates and locks the file `path` for as long as the result lives. `subject` says in the error
-/// what another process is using.
+/// what another process is using. Readers with a different `name` can share the file.
 [[nodiscard]] Result<FileDescriptor> lock_for_reader(const std::string& path,
-                                                     const std::string& subject);
+                                                     const std::string& subject,
+                                                     std::string_view name = {});
 
 /// A cursor as one line of Base64 in a file. Only one process at a time can open the file.
 class CursorFile {

@@ -82,6 +82,13 @@ class Follower {
     if (auto written = target_.sink->write(page, reader_->partitions()); !written) return written;
     cursor_ = std::move(page.cursor);
     has_news_ = has_news_ || !page.events.empty();
+    if (std::exchange(pass_, page.pass) != page.pass) {
+      // The first cursor of a pass is kept before any record. Otherwise, a crash could hide the
+      // delete of a record that the sink already has.
+      if (auto saved = save(); !saved) return saved;
+      saved_at_ = Steady::now();
+      return keep_trying(choice_, stop_, [this] { return publish(); });
+    }
     const auto pause = has_news_ ? limits::changes_save_pause : limits::changes_idle_save_pause;
     if (Steady::now() < saved_at_ + pause || !target_.sink->wants_flush()) return {};
     if (auto saved = save(); !saved) return saved;
@@ -116,12 +123,17 @@ class Follower {
   std::optional<client::FeedReader> publisher_;  // only stores the cursor, if reader_ has no name
   Bytes cursor_;                                 // behind the last page that the sink has got
   bool has_news_ = false;                        // true if events came since the last save
+  std::optional<std::uint64_t> pass_;
   Steady::time_point saved_at_;
   Trouble reading_;
   Trouble publishing_;
 };
 
 }  // namespace
+
+bool is_passing(const Error& error) {
+  return client::may_pass(error) && error.code != ErrorCode::io && error.code != ErrorCode::closed;
+}
 
 Steady::duration Trouble::note(const Error& error) {
   const auto now = Steady::now();
@@ -143,7 +155,7 @@ Result<void> keep_trying(const FeedChoice& choice, const Interruption& interrupt
   const auto began = Steady::now();
   for (Trouble trouble;;) {
     auto outcome = attempt();
-    if (outcome || !client::may_pass(outcome.error()) || interruption.signal() != 0) return outcome;
+    if (outcome || !is_passing(outcome.error()) || interruption.signal() != 0) return outcome;
     if (is_out_of_patience(choice, Steady::now() - began)) return gave_up(outcome.error());
     trouble.note(outcome.error());
     std::this_thread::sleep_for(limits::changes_retry_pause);

@@ -25,6 +25,10 @@ struct Target {
   std::string how_to_reset{};
 };
 
+/// Returns true if waiting for the cluster may end the error. A full disk or a closed pipe on this
+/// machine ends the command instead.
+[[nodiscard]] bool is_passing(const Error& error);
+
 /// Shows a lasting problem on standard error once, and measures how long it lasts.
 class Trouble {
  public:

@@ -3,6 +3,7 @@
 #include <limits>
 
 #include "base/base64.h"
+#include "client/tool/changes/durable_files.h"
 #include "client/tool/changes/event_text.h"
 #include "client/tool/changes/limits.h"
 
@@ -55,6 +56,13 @@ Result<std::unique_ptr<Mirror>> Mirror::open(const Place& place, const FeedChoic
   auto database = Database::open(place.file, std::chrono::seconds(choice.retry_for_s));
   if (!database) return std::unexpected(database.error());
   auto mirror = std::make_unique<Mirror>(*std::move(database), place, choice);
+  if (!place.file.empty()) {
+    auto lock = lock_for_reader(place.file + ".lock",
+                                "the table " + sql_name(place.table) + " in " + place.file,
+                                choice.part_name() + ' ' + place.table);
+    if (!lock) return std::unexpected(lock.error());
+    mirror->lock_ = *std::move(lock);
+  }
   // After an error, closing the database undoes the transaction.
   Result<void> done = mirror->database_.run_script("BEGIN IMMEDIATE");
   if (done) done = mirror->create_tables();

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "base/env/posix/file_descriptor.h"
 #include "client/tool/changes/clocks.h"
 #include "client/tool/changes/database.h"
 #include "client/tool/changes/sink.h"
@@ -50,6 +51,7 @@ class Mirror final : public Sink {
   /// Runs one transaction that applies `page`, prunes if that is due, and stores the cursor.
   Result<void> commit(const client::FeedPage& page, OwnPartitions own);
 
+  FileDescriptor lock_;
   Database database_;
   Place place_;
   std::int64_t part_;

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <limits>
 
+#include "client/core/lock_rules.h"
 #include "client/tool/changes/clocks.h"
 #include "client/tool/changes/limits.h"
 #include "client/tool/files/excerpt.h"
@@ -134,7 +135,9 @@ Result<void> ResultWriter::store(const std::vector<Bytes>& sort_keys, const Entr
     error.message = "cannot write the row " + excerpt(sort_key) + " to the bucket " +
                     place_.bucket + ": " + error.message;
     // A linearizable bucket refuses a write if the record has changed since it was read.
-    if (error.code == ErrorCode::condition_failed) error.code = ErrorCode::unavailable;
+    if (error.code == ErrorCode::condition_failed || client::may_pass(error)) {
+      error.code = ErrorCode::unavailable;
+    }
     if (outcome) outcome = std::unexpected(std::move(error));
   };
   std::vector<client::Key> keys;

@@ -139,7 +139,7 @@ Result<std::unique_ptr<Sink>> open_folder_sink(const FeedChoice& choice) {
       return cannot("create the folder " + folder);
     }
   }
-  auto lock = lock_for_reader(folder + "/.lock-" + choice.part_name(), "the folder " + folder);
+  auto lock = lock_for_reader(folder + "/.lock", "the folder " + folder, choice.part_name());
   if (!lock) return std::unexpected(lock.error());
   const auto highest = highest_file_number(folder);
   if (!highest) return std::unexpected(highest.error());
