@@ -324,13 +324,16 @@ CLI::App* add_import(CLI::App& app, Arguments& out, Raw& raw) {
       "Write the records of a file to a bucket\n\nFrom an RDB file or from "
       "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], the keys go to the Redis databases with "
       "the same numbers, or to --bucket. Keys that exist keep their values, unless --overwrite is "
-      "given.");
+      "given.\n\nWith --follow, and from kafka://BROKER[,BROKER]/TOPIC, each line or message "
+      "replaces the values of its key. If it has no key, its position becomes the key.");
   add_common(*command, out, raw, false, true);
   add_reading(
       *command, out, raw,
       "Examples:\n  coterie import --bucket words words.tsv\n  coterie import --dry-run --key "
       "id prices.csv\n  ssh db dump | coterie import -b words\n  coterie import dump.rdb\n  "
-      "coterie import redis://old.example.org\n");
+      "coterie import redis://old.example.org\n  coterie import -b logs --follow --cursor "
+      "app.cursor "
+      "app.log\n  coterie import -b orders --group coterie kafka://broker:9092/orders\n");
   command->add_option_function<std::uint32_t>(
       "--database", [&out](const std::uint32_t& number) { out.database = number; },
       "import only the Redis database with this number");
@@ -339,6 +342,7 @@ CLI::App* add_import(CLI::App& app, Arguments& out, Raw& raw) {
                     "times, its last value stays");
   command->add_flag("--dry-run", out.is_dry_run,
                     "show the first records as they would be stored, but write nothing");
+  add_collect_options(*command, out.collecting);
   return command;
 }
 

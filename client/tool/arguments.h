@@ -33,6 +33,15 @@ enum class Command : std::uint8_t {
   compare
 };
 
+/// The options of `import --follow` and `import kafka://`.
+struct Collecting {
+  bool follows = false;
+  std::string cursor;
+  std::string rejects;
+  std::string group;
+  std::string kafka_config;
+};
+
 /// The command line of `coterie`.
 struct Arguments {
   Command command = Command::get;
@@ -69,6 +78,7 @@ struct Arguments {
   bool is_raw = false;  // `export` prints the records that hold Redis keys, not the keys
   std::size_t in_flight = 128;
   FileChoice file;
+  Collecting collecting;
   std::int64_t retry_for_s = 60;
   bool overwrite = false;
   bool is_dry_run = false;

@@ -22,6 +22,9 @@ namespace coterie::tool {
 /// that program's exit code.
 [[nodiscard]] Exit run_with_lock(const Arguments& arguments);
 [[nodiscard]] Exit run_import(const Arguments& arguments, client::Client& client);
+/// Returns true for `import --follow` and `import kafka://`, which run_collect() runs.
+[[nodiscard]] bool is_collecting(const Arguments& arguments);
+[[nodiscard]] Exit run_collect(Arguments arguments);
 /// Runs `import --dry-run`, which does not contact the cluster.
 [[nodiscard]] Exit run_dry_import(const Arguments& arguments);
 [[nodiscard]] Exit run_compare(const Arguments& arguments, client::Client& client);

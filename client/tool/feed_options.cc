@@ -63,8 +63,10 @@ CLI::App* add_changes_command(CLI::App& app, FeedChoice& out) {
                      return std::string(take_part(text, out) ? "" : "give a part from 1/N to N/N");
                    });
   auto* to = add_filled(*command, "--to", out.target,
-                        "sqlite:FILE for a table that mirrors the bucket, or a folder for files "
-                        "of JSON lines");
+                        "sqlite:FILE for a table that mirrors the bucket, kafka://BROKER/TOPIC, or "
+                        "a folder for files of JSON lines");
+  add_filled(*command, "--kafka-config", out.kafka_config,
+             "file with lines of NAME=VALUE for librdkafka, such as for TLS and SASL");
   add_filled(*command, "--table", out.table,
              "name of the table in SQLite; the default is the name of the bucket");
   take_time(*command

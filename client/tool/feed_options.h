@@ -22,6 +22,7 @@ struct FeedChoice {
   std::int64_t retry_for_s = 60;
   std::string target;  // empty for standard output
   std::string table;
+  std::string kafka_config;
   std::int64_t file_every_ms = 0;  // 0 if the option is not given
 
   // The fields from here on belong to `analyze`.

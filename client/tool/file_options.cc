@@ -6,6 +6,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "client/tool/arguments.h"
+
 namespace coterie::tool {
 namespace {
 
@@ -48,6 +50,21 @@ void add_file_options(CLI::App& command, FileChoice& choice, RawFileOptions& raw
       "skip this number of lines above the header or the first record");
   command.add_flag("--skip-bad-lines", choice.skips_bad_lines,
                    "use the good lines of a file that has bad ones; the exit code is still 2");
+}
+
+void add_collect_options(CLI::App& command, Collecting& out) {
+  command.add_flag("--follow", out.follows,
+                   "write each line of a pipe or a growing file, or each message of a topic, when "
+                   "it arrives; wait for as long as the cluster is unavailable");
+  command.add_option("--cursor", out.cursor,
+                     "with --follow: file that keeps the position in the log for the next run");
+  command.add_option("--rejects", out.rejects,
+                     "with --follow or kafka://: append the lines or messages that cannot be "
+                     "stored to this file, and not to standard error");
+  command.add_option("--group", out.group,
+                     "consumer group that keeps the position in the topic for the next run");
+  command.add_option("--kafka-config", out.kafka_config,
+                     "file with lines of NAME=VALUE for librdkafka, such as for TLS and SASL");
 }
 
 Result<void> interpret_file_options(const RawFileOptions& raw, FileChoice& choice) {

@@ -12,6 +12,8 @@ class App;
 
 namespace coterie::tool {
 
+struct Collecting;
+
 /// The options that say how to read a file, as the user typed them. interpret_file_options() checks
 /// them when all options have been read.
 struct RawFileOptions {
@@ -26,6 +28,9 @@ struct RawFileOptions {
 
 /// Adds the options that name a file and say how to read it.
 void add_file_options(CLI::App& command, FileChoice& choice, RawFileOptions& raw);
+
+/// Adds the options of `import --follow` and `import kafka://`.
+void add_collect_options(CLI::App& command, Collecting& out);
 
 /// Validates the options in `raw` and stores them in `choice`. Error: `invalid_argument` if a value
 /// is invalid or two options conflict.

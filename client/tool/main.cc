@@ -13,6 +13,7 @@ namespace {
 
 Exit run(Arguments arguments) {
   if (arguments.has_usual_seeds) arguments.seeds = usual_addresses(NodePort::client);
+  if (is_collecting(arguments)) return run_collect(arguments);
   if (arguments.is_dry_run) return run_dry_import(arguments);
   if (arguments.command == Command::lock || arguments.command == Command::elect) {
     return run_with_lock(arguments);

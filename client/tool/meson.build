@@ -35,4 +35,10 @@ tool_changes_lib = static_library('coterie_tool_changes',
   'changes/query.cc', 'changes/result_writer.cc',
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   link_with: tool_lib, dependencies: [client, dependency('sqlite3', version: '>=3.38', include_type: 'system')])
-tool = declare_dependency(link_with: [tool_lib, tool_changes_lib], include_directories: root, dependencies: [client])
+tool_collect_lib = static_library('coterie_tool_collect',
+  'collect/item_writer.cc', 'collect/kafka_source.cc', 'collect/line_items.cc', 'collect/log_cursor.cc',
+  'collect/log_source.cc', 'collect/pipe_source.cc', 'collect/rejects.cc', 'collect/run_collect.cc',
+  'kafka/connection.cc', 'kafka/kafka_sink.cc', 'kafka/message.cc', 'kafka/topic_index.cc', 'kafka/topic_reader.cc',
+  include_directories: root, implicit_include_directories: false, override_options: unhurried,
+  link_with: tool_changes_lib, dependencies: [client, dependency('rdkafka', version: '>=1.6', include_type: 'system')])
+tool = declare_dependency(link_with: [tool_lib, tool_changes_lib, tool_collect_lib], include_directories: root, dependencies: [client])

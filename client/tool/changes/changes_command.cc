@@ -5,6 +5,7 @@
 #include "client/tool/changes/mirror.h"
 #include "client/tool/changes/text_sinks.h"
 #include "client/tool/commands.h"
+#include "client/tool/kafka/kafka_sink.h"
 
 namespace coterie::tool {
 namespace {
@@ -34,6 +35,17 @@ Result<std::unique_ptr<Sink>> open_sqlite_sink(const Arguments& arguments, Targe
   return *std::move(mirror);
 }
 
+KafkaSinkOptions kafka_options(const Arguments& arguments, const client::Client& client,
+                               const Interruption& interruption) {
+  const FeedChoice& choice = arguments.feed;
+  Patience patience{.is_interrupted = [&interruption] { return interruption.signal() != 0; }};
+  if (!choice.follows) patience.retry_for = std::chrono::seconds(choice.retry_for_s);
+  return {.kafka = {.url = choice.target, .config_file = choice.kafka_config, .patience = patience},
+          .bucket = arguments.bucket,
+          .partitions = client.partitions(),
+          .follows = choice.follows};
+}
+
 Result<std::unique_ptr<Sink>> open_sink(const Arguments& arguments, Target& target) {
   const FeedChoice& choice = arguments.feed;
   const std::string scheme = scheme_of_target(choice.target);
@@ -47,7 +59,8 @@ Result<std::unique_ptr<Sink>> open_sink(const Arguments& arguments, Target& targ
                   "has a colon, begin it with ./");
 }
 
-Result<void> open_target(const Arguments& arguments, Target& target) {
+Result<void> open_target(const Arguments& arguments, const client::Client& client,
+                         const Interruption& interruption, Target& target) {
   const FeedChoice& choice = arguments.feed;
   const std::string scheme = scheme_of_target(choice.target);
   const bool is_folder = scheme.empty() && !choice.target.empty() && choice.target != "-";
@@ -57,8 +70,12 @@ Result<void> open_target(const Arguments& arguments, Target& target) {
   if (choice.file_every_ms != 0 && !is_folder) {
     return fail(ErrorCode::invalid_argument, "--file-every needs --to with a folder");
   }
+  if (!choice.kafka_config.empty() && scheme != "kafka:") {
+    return fail(ErrorCode::invalid_argument, "--kafka-config needs --to kafka://BROKER/TOPIC");
+  }
   target.how_to_reset = "run the command once with --forget";
-  auto sink = open_sink(arguments, target);
+  auto sink = scheme == "kafka:" ? open_kafka_sink(kafka_options(arguments, client, interruption))
+                                 : open_sink(arguments, target);
   if (!sink) return std::unexpected(sink.error());
   target.sink = *std::move(sink);
 
@@ -77,14 +94,14 @@ Result<void> open_target(const Arguments& arguments, Target& target) {
 }  // namespace
 
 Exit run_changes(const Arguments& arguments, client::Client& client) {
+  const Interruption interruption;
   Target target;
   const auto ready = arguments.feed.forgets
                          ? client::FeedReader::forget(
                                client, {.bucket = arguments.bucket, .name = arguments.feed.reader})
-                         : open_target(arguments, target);
+                         : open_target(arguments, client, interruption, target);
   if (!ready) return complain(arguments, with_advice(ready.error(), arguments, target));
   if (arguments.feed.forgets) return Exit::success;
-  const Interruption interruption;
   const auto outcome = follow_feed(arguments, client, target, interruption);
   return end_feed_command(arguments, outcome, interruption);
 }

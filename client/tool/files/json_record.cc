@@ -90,12 +90,21 @@ Result<FileRecord> record_of_object(std::string_view object, const FileChoice& c
     return record;
   }
   if (!choice.key) return no_record("--key is missing; it names the field that has the key");
-  if (!Json::accept(object)) return no_record("it is not a JSON object");
-  FileRecord record{.key = {}, .sort_key = {}, .value = compact(object)};
+  return record_of_fields(object, choice, {});
+}
+
+Result<FileRecord> record_of_fields(std::string_view object, const FileChoice& choice,
+                                    Bytes usual_key) {
+  // The library takes a null byte for the end of the text.
+  if (object.contains('\0') || !Json::accept(object)) return no_record("it is not a JSON object");
+  FileRecord record{.key = std::move(usual_key), .sort_key = {}, .value = compact(object)};
+  if (!record.value.starts_with('{')) return no_record("it is not a JSON object");
   const auto members = members_of(record.value);
-  auto key = key_part(members, *choice.key);
-  if (!key) return std::unexpected(key.error());
-  record.key = std::move(*key);
+  if (choice.key) {
+    auto key = key_part(members, *choice.key);
+    if (!key) return std::unexpected(key.error());
+    record.key = std::move(*key);
+  }
   if (choice.sort_key) {
     auto sort_key = key_part(members, *choice.sort_key);
     if (!sort_key) return std::unexpected(sort_key.error());

@@ -16,6 +16,11 @@ namespace coterie::tool {
 [[nodiscard]] Result<FileRecord> record_of_object(std::string_view object,
                                                   const FileChoice& choice);
 
+/// Like record_of_object(), for an object of any shape. If `choice` names no field for the key, the
+/// record has `usual_key`.
+[[nodiscard]] Result<FileRecord> record_of_fields(std::string_view object, const FileChoice& choice,
+                                                  Bytes usual_key);
+
 /// Makes a JSON object whose values are strings. Error: `invalid_argument` if a name or a value is
 /// not UTF-8.
 [[nodiscard]] Result<std::string> to_json_object(

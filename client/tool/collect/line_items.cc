@@ -1,0 +1,118 @@
+#include "client/tool/collect/line_items.h"
+
+#include <algorithm>
+#include <array>
+#include <cinttypes>
+#include <utility>
+
+#include "base/hash.h"
+#include "base/limits.h"
+#include "base/utf8.h"
+#include "client/tool/files/columns.h"
+#include "client/tool/files/json.h"
+#include "client/tool/files/json_record.h"
+#include "client/tool/files/tsv.h"
+
+namespace coterie::tool {
+namespace {
+
+constexpr std::size_t line_bytes_most = limits::value_bytes_most;
+
+Result<FileRecord> record_of_tsv_line(std::string_view line, const FileChoice& choice) {
+  Row row;
+  for (std::size_t begin = 0; begin <= line.size();) {
+    const std::size_t end = std::min(line.find('\t', begin), line.size());
+    Result<Bytes> field = Bytes(line.substr(begin, end - begin));
+    if (choice.has_escapes.value_or(!choice.has_columns())) field = unescape_tsv(*field);
+    if (!field) return std::unexpected(field.error());
+    row.fields.push_back(*std::move(field));
+    begin = end + 1;
+  }
+  const auto columns = Columns::choose(choice, Format::tsv, row);
+  if (!columns) return std::unexpected(columns.error());
+  return columns->record(row);
+}
+
+}  // namespace
+
+void extend_tail(Bytes& tail, std::string_view bytes) {
+  tail += bytes.substr(bytes.size() - std::min(bytes.size(), line_tail_bytes));
+  tail.erase(0, tail.size() - std::min(tail.size(), line_tail_bytes));
+}
+
+LineItems::LineItems(FileChoice choice, Origin origin, LinePosition start)
+    : choice_(std::move(choice)), origin_(std::move(origin)), position_(std::move(start)) {}
+
+void LineItems::add(std::string_view bytes, std::vector<Item>& out) {
+  // A program that goes on writing at its old offset after a truncation leaves zeros before it.
+  if (position_.lines == 0 && begun_.empty() && passed_bytes_ == 0) {
+    const std::size_t zeros = std::min(bytes.find_first_not_of('\0'), bytes.size());
+    position_.offset += zeros;
+    bytes.remove_prefix(zeros);
+  }
+  while (!bytes.empty()) {
+    if (begun_.size() > line_bytes_most) {
+      out.push_back(begun_item());
+      passed_bytes_ += std::exchange(begun_, {}).size();
+      position_.tail.clear();
+    }
+    const std::size_t size = std::min(bytes.find('\n'), bytes.size() - 1) + 1;
+    begun_ += bytes.substr(0, size);
+    bytes.remove_prefix(size);
+    if (begun_.ends_with('\n')) end_line(out);
+  }
+}
+
+void LineItems::finish(std::vector<Item>& out) {
+  if (!begun_.empty()) end_line(out);
+}
+
+Item LineItems::begun_item() const {
+  Item item{.place = origin_.name + ", line " + std::to_string(position_.lines + 1),
+            .text = begun_};
+  if (passed_bytes_ + begun_.size() > line_bytes_most) {
+    item.problem = "it is longer than " + std::to_string(line_bytes_most) + " bytes";
+  }
+  return item;
+}
+
+void LineItems::end_line(std::vector<Item>& out) {
+  Item item = begun_item();
+  if (!item.text.ends_with('\n')) item.text += '\n';
+  const std::string_view line = bare_line(begun_);
+  if (!item.problem.empty()) {
+    out.push_back(std::move(item));
+  } else if (line.find_first_not_of(" \t") != std::string_view::npos) {
+    if (auto record = parse(line); !record) {
+      item.problem = record.error().message;
+    } else if (!record->stored.empty()) {
+      item.problem = "it is Redis data, which import reads only without --follow";
+    } else {
+      item.key = std::move(record->key);
+      item.sort_key = std::move(record->sort_key);
+      item.values.push_back({.value = std::move(record->value), .expires_ms = record->expires_ms});
+    }
+    out.push_back(std::move(item));
+  }
+  position_.offset += std::exchange(passed_bytes_, 0) + begun_.size();
+  ++position_.lines;
+  extend_tail(position_.tail, begun_);
+  begun_.clear();
+}
+
+Result<FileRecord> LineItems::parse(std::string_view line) const {
+  if (choice_.format == Format::tsv) return record_of_tsv_line(line, choice_);
+  // The hash of the line keeps it from replacing another line, if a file was truncated unseen.
+  std::array<char, 64> place{};
+  std::snprintf(place.data(), place.size(), ":%016" PRIx64 ":%012" PRIu64 ":%08" PRIx64, origin_.id,
+                position_.offset, hash64(line) >> 32);
+  Bytes key = origin_.label + place.data();
+  if (!choice_.format)
+    return FileRecord{.key = std::move(key), .sort_key = {}, .value = Bytes(line)};
+  if (!choice_.has_columns()) {
+    if (auto exported = from_json_line(line)) return exported;
+  }
+  return record_of_fields(line, choice_, std::move(key));
+}
+
+}  // namespace coterie::tool

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "client/tool/kafka/outage.h"
+
+namespace coterie::tool {
+
+inline constexpr std::string_view kafka_scheme = "kafka://";
+
+struct KafkaOptions {
+  std::string url;            ///< kafka://BROKER[,BROKER]/TOPIC
+  std::string config_file{};  ///< lines of NAME=VALUE with properties of librdkafka; may be empty
+  Patience patience{};
+};
+
+}  // namespace coterie::tool
