@@ -42,6 +42,7 @@ foreach name, suites : {
     'doctor': ['process'],
     'redis_port': ['process'],
     'redis_layout': ['process'],
+    'collect': ['process'], 'kafka': ['process'],
     'moving': ['process'],
     'changes_command': ['process'], 'analyze': ['process'],
     'redis_tools': ['process', 'tsan'],

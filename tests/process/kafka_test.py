@@ -1,0 +1,175 @@
+"""coterie import kafka:// and coterie changes --to kafka://, against the mock cluster of
+librdkafka. kcat is at the other end."""
+
+import json
+import os
+import shutil
+import subprocess
+import unittest
+
+import redis
+from cluster import ADMIN, PATIENCE, run, wait_until
+from collecting import DONE, FAILED, UNAVAILABLE, USAGE, CollectingTest, buckets
+from mock_kafka import PRODUCE, MockKafka
+from redis_cluster import RedisCluster
+
+UNKNOWN_TOPIC, MESSAGE_TOO_LARGE = 3, 10  # errors in Kafka's protocol
+
+
+@unittest.skipUnless(shutil.which("kcat"), "kcat is missing; `tests/setup full` installs it")
+class Kafka(CollectingTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.kafka = cls.enterClassContext(MockKafka())
+        cls.cluster = cls.enterClassContext(RedisCluster(
+            peers=1, partitions=16, settings='databases = ["redis-lin"]\n',
+            extra=buckets("in", "in-lin", "fields", "group", "copy", "followed", "redis-lin")))
+        cls.cluster.start()
+        node = "--node=" + cls.cluster.peers[0].address("admin")
+        for words in [("set", "redis-lin")] + [
+                ("create", name) for name in ("out", "parts", "expiring", "outage")]:
+            wait_until(lambda: run([ADMIN, "bucket", *words, "--feed=1h", node])[0] == DONE, words)
+
+    def kcat(self, topic, *words, text=""):
+        return subprocess.run(["kcat", "-b", self.kafka.brokers, "-t", topic, *words], input=text,
+                              text=True, capture_output=True, timeout=PATIENCE, check=True).stdout
+
+    def produce(self, topic, text):
+        """Sends lines of KEY=VALUE. An empty value is a tombstone."""
+        self.kcat(topic, "-P", "-K=", "-Z", text=text)
+
+    def messages(self, topic):
+        text = self.kcat(topic, "-C", "-e", "-J", "-X", "fetch.wait.max.ms=10")
+        return [json.loads(line) for line in text.splitlines()]
+
+    def compacted(self, topic):
+        latest = {each["key"]: each["payload"] for each in self.messages(topic)}
+        return {key: value for key, value in latest.items() if value is not None}
+
+    def changes(self, bucket, *words):
+        return ("changes", bucket, "--to", f"kafka://{self.kafka.brokers}/{bucket}",
+                "--cursor", self.cluster.path(bucket + ".cursor"), *words)
+
+    def test_import_with_keys_and_tombstones(self):
+        url = self.kafka.create("in")
+        self.produce("in", "a=1\nb=2\na=3\nc=4\n")
+        self.kcat("in", "-P", "-p", "1", text="no key\n")
+        for bucket in ("in", "in-lin"):
+            self.coterie("import", bucket, url)
+        self.produce("in", "b=\nnever=\n")
+        for bucket in ("in", "in-lin"):
+            self.coterie("import", bucket, url)
+            self.assertEqual(self.values(bucket), ["3", "4", "no key"])
+            self.assertRegex(self.records(bucket)[2][0], r"^in:1:\d$")
+
+    def test_import_by_a_field(self):
+        url = self.kafka.create("fields", partitions=1)
+        self.produce("fields", 'x={"id":1}\nx=no json\nx={"id":2}\nx={"id":3}\n{"id":1}=\n3=\n')
+        _, errors = self.coterie("import", "fields", "--key=id", url, code=USAGE)
+        self.assertIn("fields, partition 0, offset 1: it is not a JSON object", errors)
+        self.assertEqual(self.records("fields"), [("2", "", '{"id":2}')])
+
+    def test_a_group_commits_only_what_is_acknowledged(self):
+        words = ("import", "group", "--json", "--group=g", self.kafka.create("group"))
+        self.produce("group", "a=1\nb=2\n")
+        self.coterie(*words, "--w=7", code=USAGE)
+        self.assertEqual(json.loads(self.coterie(*words)[0])["acknowledged"], 2)
+        self.produce("group", "c=3\n")
+        self.assertEqual(json.loads(self.coterie(*words)[0])["acknowledged"], 1)
+
+    def test_a_topic_mirrors_a_bucket_and_gives_it_back(self):
+        url = self.kafka.create("out")
+        for words in (["a", "1"], ["a", "--sort-key=b", "2"], ["a\tb", "3"], ["empty", ""],
+                      ["gone", "4"], ["two", "old"], ["two", "new", "--blind"],
+                      ["later", "5", "--time-to-live=1h"]):
+            self.coterie("put", "out", *words)
+        self.coterie(*self.changes("out"))
+        self.coterie("delete", "out", "gone")
+        self.coterie(*self.changes("out"))
+        self.assertEqual(self.compacted("out"), {"a": "1", "a\tb": "2", "a\\tb\t": "3", "empty": "",
+                                                 "two": "new", "later": "5"})
+        self.coterie("import", "copy", url)
+        self.coterie("import", "copy", url)
+        self.assertEqual(self.records("copy"), self.records("out"))
+        self.assertEqual([each["key"] for each in self.export("copy") if "expires_ms" in each],
+                         ["later"])
+
+    def test_a_new_cursor_removes_the_keys_that_are_gone_from_its_part(self):
+        url = self.kafka.create("parts")
+        self.produce("parts", "foreign=1\n")
+        keys = [f"k{n}" for n in range(20)]
+        for key in keys:
+            self.coterie("put", "parts", key, "v")
+        self.coterie("changes", "parts", "--to", url)
+        first = {json.loads(line)["key"] for line in
+                 self.coterie("changes", "parts", "--part=1/2", "--json")[0].splitlines()}
+        for key in keys[1:]:
+            self.coterie("delete", "parts", key)
+        self.coterie("changes", "parts", "--part=1/2", "--to", url)
+        self.assertEqual(set(self.compacted("parts")), set(keys) - first | {"k0", "foreign"})
+        self.coterie("changes", "parts", "--part=2/2", "--to", url)
+        self.assertEqual(set(self.compacted("parts")), {"k0", "foreign"})
+
+    def test_a_deleted_collection_gets_a_tombstone_for_each_element(self):
+        self.kafka.create("redis-lin")
+        with redis.Redis(port=self.cluster.redis_ports[0]) as db:
+            db.hset("h", mapping={"a": 1, "b": 2})
+            db.hset("h2", "a", 3)
+            db.xadd("s", {"f": "v"}, id="1-1")
+            self.coterie(*self.changes("redis-lin"))
+            self.assertEqual(len(self.compacted("redis-lin")), 4)
+            db.delete("h")
+        self.coterie(*self.changes("redis-lin"))
+        self.assertEqual(self.compacted("redis-lin"), {"h2\ta": "3", "s\t1-1": '{"f":"v"}'})
+
+    def test_an_expired_value_gets_a_tombstone_from_a_later_run(self):
+        self.kafka.create("expiring")
+        self.coterie(*self.changes("expiring"))
+        self.coterie("put", "expiring", "stays", "1")
+        self.coterie("put", "expiring", "goes", "2", "--time-to-live=2s")
+        self.coterie(*self.changes("expiring"))
+        self.start(*self.changes("expiring", "--follow"))
+        wait_until(lambda: self.compacted("expiring") == {"stays": "1"}, "the tombstone")
+
+    def test_brokers_that_are_away_or_refuse_lose_nothing(self):
+        url = self.kafka.create("outage")
+        self.coterie("put", "outage", "a", "1")
+        self.kafka.fail_next(PRODUCE, MESSAGE_TOO_LARGE)
+        self.assertIn('has not taken the record "a"',
+                      self.coterie(*self.changes("outage"), code=FAILED)[1])
+        writer = self.start(*self.changes("outage", "--follow"))
+        reader = self.start("import", "followed", "--follow", "--group=followed", url)
+        self.wait_for_values("followed", ["1"])
+        self.kafka.set_up(False)
+        try:
+            self.coterie("put", "outage", "b", "2")
+            hasty = [self.start("import", "in", "--retry-for=0", url),
+                     self.start("changes", "out", "--retry-for=0", "--to", url)]
+            for each in hasty:
+                self.assertEqual(each.process.wait(PATIENCE), UNAVAILABLE)
+                self.assertRegex(each.errors(), "Kafka at .* unavailable: .*refused")
+            for each in (writer, reader):
+                each.wait_for("waiting for Kafka at")
+        finally:
+            self.kafka.set_up(True)
+        self.wait_for_values("followed", ["1", "2"])
+        self.assertEqual([writer.end(), reader.end()], [DONE, DONE])
+
+    def test_wrong_topics_and_properties(self):
+        url = self.kafka.create("unknown")
+        self.kafka.fail_topic("unknown", UNKNOWN_TOPIC)
+        config = self.cluster.path("kafka.properties")
+        with open(config, "w", encoding="utf-8") as out:
+            out.write("# a comment\nclient.id = test\nsasl.password secret\n")
+        os.chmod(config, 0o600)
+        for words, message in (([url], "Kafka has no topic unknown"),
+                               ([url + "/x"], "kafka://BROKER[,BROKER]/TOPIC"),
+                               ([url, "--kafka-config", config], "line 3: it is not NAME=VALUE")):
+            for command in (("import", "in"), ("changes", "out", "--to")):
+                errors = self.coterie(*command, *words, code=USAGE)[1]
+                self.assertIn(message, errors)
+                self.assertNotIn("secret", errors)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
