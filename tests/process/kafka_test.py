@@ -23,7 +23,8 @@ class Kafka(CollectingTest):
         cls.kafka = cls.enterClassContext(MockKafka())
         cls.cluster = cls.enterClassContext(RedisCluster(
             peers=1, partitions=16, settings='databases = ["redis-lin"]\n',
-            extra=buckets("in", "in-lin", "fields", "group", "copy", "followed", "redis-lin")))
+            extra=buckets("in", "in-lin", "fields", "group", "copy", "copy-lin", "followed",
+                          "redis-lin")))
         cls.cluster.start()
         node = "--node=" + cls.cluster.peers[0].address("admin")
         for words in [("set", "redis-lin")] + [
@@ -93,6 +94,8 @@ class Kafka(CollectingTest):
         self.assertEqual(self.records("copy"), self.records("out"))
         self.assertEqual([each["key"] for each in self.export("copy") if "expires_ms" in each],
                          ["later"])
+        self.coterie("import", "copy-lin", url)
+        self.assertEqual(self.values("copy-lin"), ["", "1", "2", "3", "5", "new"])
 
     def test_a_new_cursor_removes_the_keys_that_are_gone_from_its_part(self):
         url = self.kafka.create("parts")

@@ -78,11 +78,12 @@ void ItemWriter::read(Job& job) {
     std::erase_if(job.items.back()->values, [](const client::Sibling& value) {
       return value.expires_ms != 0 && time_left(value).count() <= 0;
     });
-    write(job, found->context, 0);
+    write(job, found->context, std::max<std::size_t>(job.items.back()->values.size(), 1) - 1);
   });
 }
 
-/// Writes the value with this index, and then those behind it as its siblings.
+/// Writes the value with this index, and then those before it as its siblings. So a bucket that
+/// keeps only one value ends with the first.
 void ItemWriter::write(Job& job, const client::Context& context, std::size_t index) {
   const auto succeed = [&job] {
     for (Item* item : std::exchange(job.items, {})) item->is_stored = true;
@@ -101,11 +102,9 @@ void ItemWriter::write(Job& job, const client::Context& context, std::size_t ind
                     job.is_in_doubt = client::in_doubt(written.error());
                     return on_error(job, written.error());
                   }
-                  const bool takes_siblings = written->revision == 0;
-                  if (takes_siblings && index + 1 < job.items.back()->values.size()) {
-                    return write(job, {}, index + 1);
-                  }
-                  succeed();
+                  if (index == 0) return succeed();
+                  const bool is_linearizable = written->revision != 0;
+                  write(job, is_linearizable ? written->context : client::Context(), index - 1);
                 });
 }
 

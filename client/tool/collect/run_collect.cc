@@ -18,6 +18,7 @@ namespace {
 /// The position is saved at most this often. After a kill, the items since then come again.
 constexpr std::chrono::milliseconds collect_commit_pause{200};
 constexpr std::chrono::milliseconds collect_connect_pause{500};
+constexpr const char* not_acknowledged = "the cluster has not acknowledged it";
 
 enum class Input : std::uint8_t { pipe, log, kafka };
 
@@ -146,7 +147,7 @@ struct Collector {
       ++tally.read;
       ++(item.is_stored ? tally.good : item.problem.empty() ? tally.failed : tally.bad_lines);
       // No later run can read these lines again.
-      if (rest && !item.is_stored && item.problem.empty()) item.problem = "it is not acknowledged";
+      if (rest && !item.is_stored && item.problem.empty()) item.problem = not_acknowledged;
     }
     const auto kept = rejects.keep(items);
     return stored ? kept : stored;
@@ -180,7 +181,14 @@ Exit run_collect(Arguments arguments) {
                                             : open_pipe_source(arguments);
   if (!source) return complain_of_file(arguments, source.error());
   auto client = connect_patiently(arguments, patience);
-  if (!client) return complain(arguments, client.error());
+  if (!client) {
+    auto unread = interruption.signal() != 0 ? (*source)->abandon() : std::nullopt;
+    if (unread) {
+      for (Item& item : *unread) item.problem = not_acknowledged;
+      (void)rejects->keep(*unread);  // after a failure, the lines are on standard error
+    }
+    return complain(arguments, client.error());
+  }
 
   const Instant begun = SystemClock().now();
   Collector collector{arguments, patience, *client, **source, *rejects};

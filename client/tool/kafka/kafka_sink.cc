@@ -38,7 +38,11 @@ class KafkaSink final : public Sink {
     if (!page.is_caught_up || page.trouble) return {};
     // Values that an earlier run has sent may expire. Only the topic knows them.
     if (!index_ && (options_.follows || has_sent_expiry_)) {
-      if (auto loaded = load_index(); !loaded) return loaded;
+      // No event depends on this read, so Ctrl-C may end it without an error.
+      if (auto loaded = load_index(); !loaded) {
+        index_.reset();
+        return options_.kafka.patience.is_interrupted() ? Result<void>() : loaded;
+      }
     }
     if (!index_) return {};
     const auto now_ms = SystemClock().wall_now().time_since_epoch().count();

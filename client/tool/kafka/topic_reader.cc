@@ -1,11 +1,25 @@
 #include "client/tool/kafka/topic_reader.h"
 
+#include <algorithm>
+#include <array>
+#include <span>
+
 namespace coterie::tool {
 namespace {
 
 constexpr std::size_t read_messages_most = 4096;
 constexpr std::size_t read_message_bytes_most = 4U << 20;
 constexpr int read_wait_ms = 50;
+
+/// librdkafka tries again after these errors. After the others, it may stop or skip messages.
+constexpr std::array passing_read_errors{RD_KAFKA_RESP_ERR__TRANSPORT,
+                                         RD_KAFKA_RESP_ERR__TIMED_OUT,
+                                         RD_KAFKA_RESP_ERR__TIMED_OUT_QUEUE,
+                                         RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT,
+                                         RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE,
+                                         RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION,
+                                         RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE,
+                                         RD_KAFKA_RESP_ERR_COORDINATOR_LOAD_IN_PROGRESS};
 
 using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t,
                                       decltype(&rd_kafka_topic_partition_list_destroy)>;
@@ -79,16 +93,30 @@ Result<void> TopicReader::add_partitions() {
       if (begin == end) continue;
       ends_[partition] = end;
     }
-    starts[partition] = options_.group.empty() ? RD_KAFKA_OFFSET_BEGINNING : RD_KAFKA_OFFSET_STORED;
+    starts[partition] = RD_KAFKA_OFFSET_BEGINNING;
   }
+  const PartitionList list = partition_list(topic(), starts);
+  if (auto found = find_committed(*list); !found) return found;
   partitions_ = std::max(partitions_, *count);
   if (starts.empty()) return {};
-  rd_kafka_error_t* error =
-      rd_kafka_incremental_assign(connection_->handle(), partition_list(topic(), starts).get());
+  rd_kafka_error_t* error = rd_kafka_incremental_assign(connection_->handle(), list.get());
   if (error == nullptr) return {};
   const std::string why = rd_kafka_error_string(error);
   rd_kafka_error_destroy(error);
   return fail(ErrorCode::io, "cannot read the topic " + topic() + ": " + why);
+}
+
+/// Sets the offsets in `list` to those of the group. librdkafka can do this by itself, but it would
+/// not try again after a failure.
+Result<void> TopicReader::find_committed(rd_kafka_topic_partition_list_t& list) {
+  if (options_.group.empty() || list.cnt == 0) return {};
+  auto code = rd_kafka_committed(connection_->handle(), &list, kafka_answer_time.count());
+  for (auto& partition : std::span(list.elems, static_cast<std::size_t>(list.cnt))) {
+    if (code == RD_KAFKA_RESP_ERR_NO_ERROR) code = partition.err;
+    if (partition.offset < 0) partition.offset = RD_KAFKA_OFFSET_BEGINNING;
+  }
+  if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return std::unexpected(connection_->error(code));
+  return {};
 }
 
 Result<std::vector<KafkaMessage>> TopicReader::read() {
@@ -114,7 +142,7 @@ Result<void> TopicReader::take(const rd_kafka_message_t& message, std::vector<Ka
     if (message.err == RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED && options_.group.empty()) {
       return {};
     }
-    // librdkafka handles the errors that pass. After the others, it may skip messages.
+    if (std::ranges::count(passing_read_errors, message.err) > 0) return {};
     return fail(ErrorCode::io,
                 "cannot read the topic " + topic() + ": " + rd_kafka_message_errstr(&message));
   }

@@ -37,6 +37,7 @@ class TopicReader {
   TopicReader(std::unique_ptr<KafkaConnection> connection, Options options)
       : connection_(std::move(connection)), options_(std::move(options)) {}
   Result<void> add_partitions();
+  Result<void> find_committed(rd_kafka_topic_partition_list_t& list);
   Result<void> take(const rd_kafka_message_t& message, std::vector<KafkaMessage>& out);
   Result<void> check_brokers();
   Result<void> try_commit();
