@@ -52,7 +52,8 @@ Result<void> check_step(const Step& step) {
   if (step.condition > Condition::value || step.action > Action::clear) {
     return fail(ErrorCode::unsupported_version, "this build does not know a part of the batch");
   }
-  if (step.sort_key.size() > limits::key_bytes) {
+  // Redis commands write longer sort keys, which the reader of a feed must be able to read.
+  if (step.action != Action::read && step.sort_key.size() > limits::key_bytes) {
     return fail(ErrorCode::too_large,
                 "a sort key may have " + std::to_string(limits::key_bytes) + " bytes");
   }

@@ -553,10 +553,9 @@ Bytes ClientCore::frame_of(Call& call, const Bucket& bucket, TryId try_id, Insta
   const wire::Envelope envelope{.request_id = try_id.value,
                                 .deadline_ms = wire_deadline_ms(call.deadline - now)};
   const auto* scan = std::get_if<ScanCall>(&call.request);
-  if (!bucket.is_linearizable() || std::holds_alternative<FrameCall>(call.request) ||
-      (scan != nullptr && scan->range.partition_key.empty())) {
-    return encode(call.request, bucket.id, envelope);
-  }
+  const bool is_plain = std::holds_alternative<FrameCall>(call.request) ||
+                        (scan != nullptr && scan->range.partition_key.empty());
+  if (is_plain || !bucket.is_linearizable()) return encode(call.request, bucket.id, envelope);
   const bool follows_silence = call.last_sent_error && call.last_sent_error->code == ErrorCode::io;
   if (!call.is_write()) {
     return encode_apply(call.request, bucket.id, {.id = {}, .follows_silence = follows_silence},

@@ -70,14 +70,15 @@ void RegisterRead::read_names(
 }
 
 void RegisterRead::read_heads() {
-  std::vector<Bytes> names;
-  for (auto name = task_.names.begin(); name != task_.names.end() && names.size() < batch_records_;
-       ++name) {
-    names.push_back(name->first);
+  Names batch;
+  for (auto name = task_.names.begin(); name != task_.names.end() && has_room(batch); ++name) {
+    batch.add(name->first);
   }
-  read_names(std::move(names), [this](const auto& read, const Records& records, auto revision) {
-    for (std::size_t i = 0; i < read.size(); ++i) take_head(read[i], records[i], revision);
-  });
+  read_names(std::move(batch.names),
+             [this](const auto& read, const Records& records, auto revision) {
+               for (std::size_t i = 0; i < read.size(); ++i)
+                 take_head(read[i], records[i], revision);
+             });
 }
 
 /// Takes a record that is no element of a Redis collection.
@@ -152,9 +153,9 @@ void RegisterRead::take_in_order(BytesView sort_key, const wire::StepResult& rec
 /// Reads elements together with their heads, because an object number may have passed to another
 /// key. The elements of a collection that is gone or renamed are dropped: its head has a note.
 void RegisterRead::read_elements() {
-  std::vector<Bytes> names;
+  Names batch;
   std::optional<std::uint64_t> object;
-  for (auto name = elements_.begin(); name != elements_.end() && names.size() < batch_records_;) {
+  for (auto name = elements_.begin(); name != elements_.end() && has_room(batch);) {
     const std::uint64_t own = redis::element_in(name->first)->object;
     const auto key = known_.keys.find(own);
     if (key == known_.keys.end() && !known_.is_complete) {
@@ -167,21 +168,22 @@ void RegisterRead::read_elements() {
       name = elements_.erase(name);
       continue;
     }
-    if (std::exchange(object, own) != own) names.push_back(redis::head_key(key->second));
-    names.push_back((name++)->first);
+    if (std::exchange(object, own) != own) batch.add(redis::head_key(key->second));
+    batch.add((name++)->first);
   }
-  if (names.empty()) return step();
-  read_names(std::move(names), [this](const auto& read, const Records& records, auto /*revision*/) {
-    std::optional<Collection> collection;
-    for (std::size_t i = 0; i < read.size(); ++i) {
-      const auto element = redis::element_in(read[i]);
-      if (!element) collection = collection_in(read[i], records[i]);
-      if (element && collection && collection->object == element->object) {
-        deliver(element_event(*collection, element->key, records[i]));
-      }
-      elements_.erase(read[i]);
-    }
-  });
+  if (batch.names.empty()) return step();
+  read_names(std::move(batch.names),
+             [this](const auto& read, const Records& records, auto /*revision*/) {
+               std::optional<Collection> collection;
+               for (std::size_t i = 0; i < read.size(); ++i) {
+                 const auto element = redis::element_in(read[i]);
+                 if (!element) collection = collection_in(read[i], records[i]);
+                 if (element && collection && collection->object == element->object) {
+                   deliver(element_event(*collection, element->key, records[i]));
+                 }
+                 elements_.erase(read[i]);
+               }
+             });
 }
 
 void RegisterRead::deliver(std::optional<FeedEvent> event, bool may_repeat) {

@@ -52,8 +52,18 @@ class RegisterRead {
     /// Later elements may belong to another collection. They have notes of their own.
     std::uint64_t through_revision = 0;
   };
+  /// The sort keys for one request.
+  struct Names {
+    std::vector<Bytes> names;
+    std::size_t bytes = 0;
+
+    void add(Bytes name) { bytes += names.emplace_back(std::move(name)).size(); }
+  };
   using Records = std::vector<wire::StepResult>;
 
+  [[nodiscard]] bool has_room(const Names& batch) const {
+    return batch.names.size() < batch_records_ && batch.bytes < limits::scan_page_bytes;
+  }
   void ask(BytesView function, const Bytes& arguments,
            std::move_only_function<Result<void>(const wire::ApplyReply&)> take);
   void read_names(std::vector<Bytes> names,

@@ -26,6 +26,7 @@ class Connections {
   };
 
   void attach(Transport& transport) { transport_ = &transport; }
+  [[nodiscard]] bool is_attached() const { return transport_ != nullptr; }
   void on_open(ConnectionId connection, const wire::Hello& theirs);
   void on_closed(ConnectionId connection);
   /// Installs the access check for frames from clients. Call this before the first connection

@@ -101,8 +101,7 @@ Result<std::unique_ptr<ShardThread::Running>> ShardThread::open() {
   const std::uint64_t share =
       unknown || disk.capacity == 0 ? UINT64_MAX : disk.capacity / shard.shards;
   options_.shard.store.fit_to_disk(share);
-  shard.upkeep.note_bytes =
-      std::min(share, options_.map_bytes) / 100 * options_.shard.feed_disk_percent;
+  shard.note_bytes = std::min(share, options_.map_bytes) / 100 * options_.shard.feed_disk_percent;
   options_.shard.boot = boot_id();
   options_.shard.store.at_rest = give_back_idle_memory;
   auto life = ShardLifecycle::open(

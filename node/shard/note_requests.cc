@@ -8,9 +8,9 @@
 
 namespace coterie {
 
-NoteRequests::NoteRequests(const Parts& parts)
-    : parts_(parts), alarm_(parts.clock, parts.timers, [this] { answer_due(); }) {
-  parts_.notes.set_note_handler([this] {
+NoteRequests::NoteRequests(const Parts& parts, feed::NoteLogs& notes)
+    : parts_(parts), notes_(notes), alarm_(parts.clock, parts.timers, [this] { answer_due(); }) {
+  notes_.set_note_handler([this] {
     if (!waiting_.empty()) alarm_.set(parts_.clock.now() + limits::feed_gather);
   });
 }
@@ -25,7 +25,7 @@ void NoteRequests::on_frame(ConnectionId connection, const wire::FrameHeader& he
   const auto asked = wire::decode<wire::Notes>(body);
   if (!asked) return refuse(request, asked.error());
   request.asked = *asked;
-  if (asked->wait_ms == 0 || !parts_.notes.is_at_end(*asked)) return serve(request);
+  if (asked->wait_ms == 0 || !notes_.is_at_end(*asked)) return serve(request);
   if (waiting_.size() >= limits::feed_waiting_readers) {
     return refuse(request, {.code = ErrorCode::overloaded,
                             .message = "too many readers wait for changes at this node",
@@ -40,7 +40,7 @@ void NoteRequests::on_frame(ConnectionId connection, const wire::FrameHeader& he
 void NoteRequests::answer_due() {
   const Instant now = parts_.clock.now();
   for (const Request& request : std::exchange(waiting_, {})) {
-    if (request.until <= now || !parts_.notes.is_at_end(request.asked)) {
+    if (request.until <= now || !notes_.is_at_end(request.asked)) {
       serve(request);
     } else {
       waiting_.push_back(request);
@@ -51,7 +51,7 @@ void NoteRequests::answer_due() {
 
 void NoteRequests::serve(const Request& request) {
   if (parts_.store.is_at_hand(Space::hints, {})) return answer(request);
-  ParkedFrames::Request cold{.wanted = {parts_.notes.wanted_by(request.asked)},
+  ParkedFrames::Request cold{.wanted = {notes_.wanted_by(request.asked)},
                              .whose = ParkedFrames::Whose::background};
   if (!parts_.parked.park(std::move(cold), [this, request](bool) { answer(request); })) {
     refuse(request, ParkedFrames::no_room());
@@ -61,7 +61,7 @@ void NoteRequests::serve(const Request& request) {
 void NoteRequests::answer(const Request& request) {
   feed::NoteLogs::Page page;
   auto done = parts_.held.check_serving();
-  if (done) done = parts_.notes.read(request.asked, page);
+  if (done) done = notes_.read(request.asked, page);
   if (!done) return refuse(request, done.error());
   auto* from = parts_.connections.find(request.connection);
   if (from == nullptr) return;

@@ -21,15 +21,14 @@ class NoteRequests {
   struct Parts {
     const Clock& clock;
     Timers& timers;
-    const Store& store;
-    feed::NoteLogs& notes;
-    const HeldCopies& held;
+    Store& store;
+    HeldCopies& held;
     DurableGate& gate;
     ParkedFrames& parked;
     Connections& connections;
   };
 
-  explicit NoteRequests(const Parts& parts);
+  NoteRequests(const Parts& parts, feed::NoteLogs& notes);
   void on_frame(ConnectionId connection, const wire::FrameHeader& header, BytesView body);
 
  private:
@@ -46,6 +45,7 @@ class NoteRequests {
   void refuse(const Request& request, const Error& error);
 
   Parts parts_;
+  feed::NoteLogs& notes_;
   std::vector<Request> waiting_;
   Alarm alarm_;
 };

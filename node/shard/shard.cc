@@ -29,8 +29,6 @@ Shard::Shard(const Environment& environment, Options options, Random random,
             const ClampedClock::Hold hold(clock_);
             coordinator_.on_local_durable(tag, now());
           }),
-      notes_(env_.store, env_.clock,
-             {.self = options_.node, .stamp = options_.run.value, .power_loss = options_.doubt}),
       replicas_(env_.store, gate_, options_.upkeep.handoff.book, options_.doubt, random),
       parked_(env_.store, env_.timers, env_.clock),
       calls_(env_.timers, links_),
@@ -49,7 +47,9 @@ Shard::Shard(const Environment& environment, Options options, Random random,
       upkeep_(upkeep_parts(), options_.node, options_.shard, options_.shards, options_.upkeep,
               random),
       peer_requests_(peer_requests_parts()),
-      note_requests_(note_requests_parts()),
+      feeds_(note_requests_parts(),
+             {.self = options_.node, .stamp = options_.run.value, .power_loss = options_.doubt},
+             options_.note_bytes),
       drain_({.clock = env_.clock,
               .timers = env_.timers,
               .is_idle =
@@ -63,7 +63,6 @@ Shard::Shard(const Environment& environment, Options options, Random random,
         coordinator_.on_time(now());
         settle();
       }) {
-  copies().writer().set_notes(notes_);
   replicas_.registers().set_change_handler(
       [this](BytesView key) { coordinator_.on_register_changed(key); });
   copies().set_gain_handler(
@@ -127,7 +126,6 @@ Upkeep::Parts Shard::upkeep_parts() {
           .store = env_.store,
           .log = env_.log,
           .replicas = replicas_,
-          .notes = notes_,
           .gate = gate_,
           .links = links_,
           .calls = calls_,
@@ -164,7 +162,6 @@ NoteRequests::Parts Shard::note_requests_parts() {
   return {.clock = clock_,
           .timers = env_.timers,
           .store = env_.store,
-          .notes = notes_,
           .held = replicas_.held(),
           .gate = gate_,
           .parked = parked_,
@@ -172,7 +169,6 @@ NoteRequests::Parts Shard::note_requests_parts() {
 }
 
 void Shard::attach(Transport& transport) {
-  is_attached_ = true;
   transport_.attach(transport);
   connections_.attach(transport_);
   links_.attach(transport_);
@@ -197,11 +193,11 @@ void Shard::set_view(std::shared_ptr<const RingView> view) {
   port_.set_view(view_);
   peer_requests_.set_view(view_);
   if (has_new_epoch) {
-    notes_.set_epoch(view_->epoch);
+    feeds_.set_epoch(view_->epoch);
     replicas_.set_epoch(view_->epoch, options_.node, options_.shard, options_.shards);
   }
   upkeep_.set_view(view_);
-  if (is_attached_) {
+  if (connections_.is_attached()) {
     // Handle lost links before the calls below send new requests. report_lost_links() fails every
     // request that is pending on such a link, so calling it later would fail the new ones, too.
     report_lost_links();
@@ -258,7 +254,7 @@ void Shard::on_plain_frame(ConnectionId connection, const wire::FrameHeader& hea
   } else if (PeerRequests::takes(header.kind)) {
     peer_requests_.on_frame(connection, header, body);
   } else if (header.kind == wire::Kind::notes) {
-    note_requests_.on_frame(connection, header, body);
+    feeds_.requests().on_frame(connection, header, body);
   } else if (header.kind == wire::Kind::broadcast && on_broadcast_ &&
              connections_.peer(connection) != nullptr) {
     on_broadcast_(header.request_id, body, [this, connection](Bytes frame) {
@@ -409,7 +405,7 @@ ShardStatus Shard::status() const {
   out.parked_refused = parked_.refused();
   out.frames_undecodable = frames_undecodable_ + port_.undecodable();
   out.compression_saved_bytes = transport_.saved_bytes();
-  out.feeds = notes_.status();
+  out.feeds = notes().status();
   out.clients_cut_off = connections_.cut_off();
   if (const auto* turns = env_.turns.lengths()) out.turns = *turns;
   out.local = replicas_.copies().counters();

@@ -35,8 +35,8 @@
 #include "node/shard/copies/local_replicas.h"
 #include "node/shard/drain.h"
 #include "node/shard/inspections.h"
-#include "node/shard/note_requests.h"
 #include "node/shard/peer_requests.h"
+#include "node/shard/shard_feeds.h"
 #include "node/shard/shard_status.h"
 #include "node/shard/store_news.h"
 #include "node/shard/upkeep/upkeep.h"
@@ -73,6 +73,7 @@ class Shard final : public TransportHandler {
     coordinator::Admission::Limits admission;
     coordinator::Options coordinator;
     Upkeep::Options upkeep;
+    std::uint64_t note_bytes = UINT64_MAX;  ///< the room for the notes of all feeds
     Duration slow{0};  ///< requests slower than this are logged; 0 disables that logging
   };
 
@@ -116,7 +117,7 @@ class Shard final : public TransportHandler {
   [[nodiscard]] Store& store() { return env_.store; }
   [[nodiscard]] HeldCopies& copies() { return replicas_.held(); }
   [[nodiscard]] const HeldCopies& copies() const { return replicas_.held(); }
-  [[nodiscard]] const feed::NoteLogs& notes() const { return notes_; }
+  [[nodiscard]] const feed::NoteLogs& notes() const { return feeds_.notes(); }
   /// Returns this shard's incoming streams, so that their rate limit can be set.
   [[nodiscard]] transfer::Streams& streams() { return upkeep_.streams().streams(); }
 
@@ -186,12 +187,10 @@ class Shard final : public TransportHandler {
   Environment env_;
   Options options_;
   std::shared_ptr<const RingView> view_;
-  bool is_attached_ = false;
   PackingTransport transport_;
   Connections connections_;
   PeerLinks links_;
   DurableGate gate_;
-  feed::NoteLogs notes_;
   LocalReplicas replicas_;
   ParkedFrames parked_;
   PeerCalls calls_;
@@ -202,7 +201,7 @@ class Shard final : public TransportHandler {
   coordinator::Coordinator coordinator_;
   Upkeep upkeep_;
   PeerRequests peer_requests_;
-  NoteRequests note_requests_;
+  ShardFeeds feeds_;
   Drain drain_;
   Alarm wakeup_;
   StoreNews store_news_;

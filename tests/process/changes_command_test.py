@@ -217,7 +217,6 @@ class Changes(FeedCase):
             client.flushdb()
             expect()
 
-    @unittest.expectedFailure  # a node refuses the read for a note whose key exceeds 400 bytes
     def test_very_long_redis_keys(self):
         self.admin("bucket", "set", "redis-atomic", "--feed", "1h")
         file, long = self.path("db"), "L" * 2000

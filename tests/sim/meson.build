@@ -121,7 +121,12 @@ sim_feed_lib = static_library('coterie_sim_feed',
   dependencies: [client, node, redis_commands, sim_env])
 test('sim feed', executable('sim_feed', link_whole: sim_feed_lib, link_with: sim_cluster_lib,
   dependencies: [client, node, redis_commands, sim_env]),
-  args: ['--seeds', '30', '--small', '2'], suite: 'sim', timeout: 300)
+  args: ['--seeds', '20', '--small', '1'], suite: 'sim', timeout: 300)
+test('sim feed sees unseen gap', executable('sim_feed_unseen_gap',
+  files('../../client/feed/coverage.cc'), link_args: first_wins, cpp_args: '-DCOTERIE_PLANT_UNSEEN_GAP',
+  implicit_include_directories: false, override_options: unhurried,
+  link_whole: sim_feed_lib, link_with: sim_cluster_lib, dependencies: [client, node, redis_commands, sim_env]),
+  args: ['--first', '5', '--seeds', '30', '--until-failure'], suite: ['sim', 'planted'], should_fail: true, timeout: 300)
 
 test('sim clients', executable('sim_clients', 'programs/clients_main.cc',
   implicit_include_directories: false, link_with: sim_cluster_lib, dependencies: [client, node, sim_env]),

@@ -103,7 +103,7 @@ ARROWS = {
     "node/shard/copies": (*NODE, "storage/engine", "node/coordinator/common", "node/replica",
                           "node/feed", "node/transfer/hinted_handoff", "node/transfer/purge"),
     "node/shard/upkeep": (*SHARD, "node/replica", "node/service", "node/shard/copies",
-                          "node/feed", "node/transfer/*"),
+                          "node/transfer/*"),
     "node/transfer": SEAMS,
     "node/transfer/anti_entropy": (*TRANSFER, "node/transfer/hinted_handoff"),
     "node/transfer/hinted_handoff": TRANSFER,

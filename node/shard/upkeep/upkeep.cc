@@ -88,8 +88,7 @@ Upkeep::Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t 
                 .bytes_a_second = options.stream_bytes_a_second},
                random.fork()),
       tender_(parts.timers, parts.replicas.held(), [this] { return should_yield(); }),
-      sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }),
-      trimmer_({parts.clock, parts.timers, parts.notes, parts.parked}, options.note_bytes) {}
+      sweep_(sweep_parts(parts, handoff_), shard, [this] { return should_yield(); }) {}
 
 void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {
   const bool has_new_epoch = view_ == nullptr || view_->epoch != view->epoch;
@@ -99,7 +98,6 @@ void Upkeep::set_view(const std::shared_ptr<const RingView>& view) {
   purge_performer_.set_view(view);
   if (has_new_epoch) purge_.set_epoch(view->epoch);
   if (has_new_epoch) sweep_.set_epoch(view->epoch);
-  if (has_new_epoch) trimmer_.wake();
 }
 
 void Upkeep::set_view_of_senders() {

@@ -12,7 +12,6 @@
 #include "node/shard/copies/local_replicas.h"
 #include "node/shard/upkeep/bucket_sweep.h"
 #include "node/shard/upkeep/handoff_performer.h"
-#include "node/shard/upkeep/note_trimmer.h"
 #include "node/shard/upkeep/purge_performer.h"
 #include "node/shard/upkeep/shard_repair.h"
 #include "node/shard/upkeep/shard_streams.h"
@@ -32,7 +31,6 @@ class Upkeep {
     Store& store;
     Log& log;
     LocalReplicas& replicas;
-    feed::NoteLogs& notes;
     DurableGate& gate;
     const PeerLinks& links;
     PeerCalls& calls;
@@ -54,7 +52,6 @@ class Upkeep {
     transfer::AntiEntropyOptions anti_entropy;
     transfer::ScrubOptions scrub;
     std::uint64_t stream_bytes_a_second = limits::stream_rate_bytes;
-    std::uint64_t note_bytes = UINT64_MAX;  ///< the room for the notes of all feeds
   };
 
   Upkeep(const Parts& parts, NodeId self, ShardIndex shard, std::uint16_t shards,
@@ -96,7 +93,6 @@ class Upkeep {
   ShardStreams streams_;
   CopyTender tender_;
   BucketSweep sweep_;
-  NoteTrimmer trimmer_;
 };
 
 }  // namespace coterie

@@ -56,6 +56,7 @@ void Mirror::take(const client::FeedPage& page) {
     }
   }
   if (options_.cursor.empty() || random_.chance(0.3)) options_.cursor = page.cursor;
+  if (page.trouble) cluster_.story().tell("reader", bucket() + " waits: " + page.trouble->message);
   if (page.is_caught_up && !is_caught_up_) check_acknowledged();
   is_caught_up_ = page.is_caught_up;
 }
@@ -89,6 +90,8 @@ void Mirror::take_record(const client::FeedEvent& event, std::uint64_t pass) {
 
 void Mirror::check_acknowledged() {
   ++tally_["times caught up"];
+  // A write that fallbacks have acknowledged gets its notes when it reaches the owners.
+  if (cluster_.is_sloppy() && bucket() != register_bucket_name) return;
   const auto epoch = process_->host.core.epoch();
   const auto [first, end] = process_->reader->partitions();
   for (const RecordName& name : acknowledged_) {

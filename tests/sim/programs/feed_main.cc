@@ -10,10 +10,20 @@ namespace coterie::sim {
 namespace {
 
 /// With fewer seeds than this, the program does not check how often each event has happened.
-constexpr std::uint64_t floors_from = 30;
+constexpr std::uint64_t floors_from = 20;
 
 constexpr Floor floors[] = {
-    {"writes", 2500},
+    {"writes", 8000},
+    {"values delivered", 15'000},
+    {"deletes delivered", 3000},
+    {"collections deleted", 1000},
+    {"records compared", 3000},
+    {"faults", 200},
+    {"changes of the ring proposed", 15},
+    {"departures", 2},
+    {"readers started", 200},
+    {"gaps", 15},
+    {"losses without a gap", 10},
 };
 
 int run(const SeedArguments& arguments) {

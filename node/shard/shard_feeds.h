@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "node/feed/note_logs.h"
+#include "node/shard/note_requests.h"
+#include "node/shard/note_trimmer.h"
+
+namespace coterie {
+
+/// Joins the parts of one shard that keep, serve and drop the notes of feeds. Used by one thread.
+class ShardFeeds {
+ public:
+  /// `room_bytes` is the space for the notes of all feeds.
+  ShardFeeds(const NoteRequests::Parts& parts, const feed::NoteLogs::Options& options,
+             std::uint64_t room_bytes)
+      : notes_(parts.store, parts.clock, options),
+        requests_(parts, notes_),
+        trimmer_({parts.clock, parts.timers, notes_, parts.parked}, room_bytes) {
+    parts.held.writer().set_notes(notes_);
+  }
+
+  /// Call this before the copies get the epoch.
+  void set_epoch(const std::shared_ptr<const Epoch>& epoch) {
+    notes_.set_epoch(epoch);
+    trimmer_.wake();
+  }
+  [[nodiscard]] const feed::NoteLogs& notes() const { return notes_; }
+  [[nodiscard]] NoteRequests& requests() { return requests_; }
+
+ private:
+  feed::NoteLogs notes_;
+  NoteRequests requests_;
+  NoteTrimmer trimmer_;
+};
+
+}  // namespace coterie
