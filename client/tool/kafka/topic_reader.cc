@@ -58,14 +58,17 @@ KafkaMessage copy_of(const rd_kafka_message_t& message) {
 }  // namespace
 
 Result<TopicReader> TopicReader::open(const KafkaOptions& kafka, const Options& options) {
-  KafkaConnection::Role role{.type = RD_KAFKA_CONSUMER,
-                             // librdkafka needs the name of a group, even if it commits nothing.
-                             .defaults = {{"group.id", "coterie"},
-                                          {"auto.offset.reset", "earliest"},
-                                          {"fetch.wait.max.ms", "100"}},
-                             .fixed = {{"enable.auto.commit", "false"},
-                                       {"enable.auto.offset.store", "false"},
-                                       {"enable.partition.eof", "true"}}};
+  KafkaConnection::Role role{
+      .type = RD_KAFKA_CONSUMER,
+      // librdkafka needs the name of a group, even if it commits nothing.
+      .defaults = {{"group.id", "coterie"},
+                   {"auto.offset.reset", "earliest"},
+                   {"fetch.wait.max.ms", "100"}},
+      .fixed = {{"enable.auto.commit", "false"},
+                {"enable.auto.offset.store", "false"},
+                // Without a broker, a commit delays the end of the program for this long.
+                {"session.timeout.ms", std::to_string(kafka_answer_time.count())},
+                {"enable.partition.eof", "true"}}};
   if (!options.group.empty()) role.fixed.emplace_back("group.id", options.group);
   auto connection = KafkaConnection::open(kafka, role);
   if (!connection) return std::unexpected(connection.error());
