@@ -38,7 +38,7 @@ class FeedReader final {
   /// that there was none.
   [[nodiscard]] static Result<void> forget(Client& client, const FeedOptions& options);
 
-  /// Returns the reader's first partition, and the first one behind its last.
+  /// Returns the reader's first partition, and the one after its last.
   [[nodiscard]] std::pair<PartitionId, PartitionId> partitions() const;
 
  private:

@@ -11,7 +11,7 @@
 #include "base/ids.h"
 #include "client/results.h"
 
-/// What the reader of a change feed gets (docs/guides/changes.md).
+/// The events and pages of a change feed (docs/guides/changes.md).
 namespace coterie::client {
 
 struct FeedEvent {
@@ -51,7 +51,7 @@ struct FeedEvent {
 
 struct FeedPage {
   std::vector<FeedEvent> events{};
-  /// A reader that is opened with this cursor goes on behind `events`. Keep it once you have
+  /// A reader that is opened with this cursor goes on after `events`. Keep it once you have
   /// handled them.
   Bytes cursor{};
   /// A random number that is new for a new cursor, and with each gap.
@@ -73,7 +73,7 @@ struct FeedOptions {
   std::uint32_t part = 1;
   std::uint32_t parts = 1;
   /// If not empty, the cluster keeps the reader's cursor under this name; see FeedReader::commit().
-  /// `cursor` comes first if it is set.
+  /// If `cursor` is set, the reader ignores the stored cursor.
   std::string name{};
 };
 

@@ -33,13 +33,19 @@ void carry_feeds(const EpochContents& base, EpochContents& next) {
   next.departures = has_feeds(next.buckets) ? base.departures + left : 0;
 
   const auto has_readers = [](const Bucket& one) { return one.has_feed() && !one.is_staging(); };
-  if (std::ranges::none_of(next.buckets, has_readers)) return;
+  // The epoch that ends a change must not lower the smallest R or W, which a new bucket may do.
+  const bool ends_changes = !base.changes.empty() && next.changes.empty();
+  if (std::ranges::any_of(next.buckets, has_readers) && !ends_changes)
+    (void)add_cursor_bucket(next);
+}
+
+Result<void> add_cursor_bucket(EpochContents& next) {
+  if (std::ranges::count(next.buckets, cursor_bucket_name, &Bucket::name) != 0) return {};
   const std::uint32_t majority = next.replicas / 2 + 1;
-  // This fails if the bucket exists. If it fails for another reason, named readers say so.
-  (void)create_bucket(next, {.name = std::string(cursor_bucket_name),
-                             .kind = BucketKind::linearizable,
-                             .r = majority,
-                             .w = majority});
+  return create_bucket(next, {.name = std::string(cursor_bucket_name),
+                              .kind = BucketKind::linearizable,
+                              .r = majority,
+                              .w = majority});
 }
 
 }  // namespace coterie

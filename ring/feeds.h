@@ -14,9 +14,13 @@ namespace coterie {
   return std::ranges::any_of(buckets, &Bucket::has_feed);
 }
 
-/// Completes `next`, the draft of the epoch after `base`. It dates new feeds, creates the bucket
-/// for the cursors of named readers, and records the departures and resizes that a sleeping reader
+/// Completes `next`, the draft of the epoch after `base`. It sets Feed::since for new feeds, adds
+/// the bucket of cursors if it can, and records the departures and resizes that a stopped reader
 /// must learn of. Every proposed epoch passes through this function.
 void carry_feeds(const EpochContents& base, EpochContents& next);
+
+/// Adds the bucket for the cursors of named readers, unless it exists. Errors: those of
+/// create_bucket().
+[[nodiscard]] Result<void> add_cursor_bucket(EpochContents& next);
 
 }  // namespace coterie

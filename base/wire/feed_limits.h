@@ -16,10 +16,16 @@ inline constexpr std::chrono::milliseconds feed_wait_most{1000};
 /// After a new note, a shard waits this long for more before it answers the waiting readers.
 inline constexpr std::chrono::milliseconds feed_gather{4};
 inline constexpr std::size_t feed_waiting_readers = 1000;
-inline constexpr std::chrono::seconds feed_trim_pause{1};
+inline constexpr std::chrono::milliseconds feed_trim_pause{1000};
+inline constexpr std::chrono::milliseconds feed_trim_pause_on_full_disk{20};
+inline constexpr std::size_t feed_growth_on_full_disk_bytes = 512U << 10;
 
 /// The keys that a reader reads at the same time.
 inline constexpr std::size_t feed_reads = 256;
+/// It reads fewer keys if their answers would probably exceed this size together.
+inline constexpr std::size_t feed_answer_bytes = 64U << 20;
+/// A read of a register that has made progress is given up after this many failures in a row.
+inline constexpr unsigned feed_register_tries = 8;
 /// The records of one register that a reader asks for in one request.
 inline constexpr std::size_t feed_register_records = 400;
 /// The partitions that a reader scans at the same time.

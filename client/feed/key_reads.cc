@@ -49,11 +49,8 @@ void KeyReads::advance() {
       ++running;
     }
   }
-  if (names_read_ > 4 * limits::feed_memory_entries && registers_.empty()) {
-    collections_.clear();
-    names_read_ = 0;
-  }
-  while (!ready_.empty() && reads_ < limits::feed_reads && work_.has_room()) {
+  if (names_read_ > limits::feed_memory_entries) forget_collections();
+  while (!ready_.empty() && reads_ < work_.reads_most() && work_.has_room()) {
     const Keys::iterator key = ready_.front();
     ready_.pop_front();
     std::vector<Wish> wishes = take_wishes(key->second);
@@ -68,6 +65,16 @@ void KeyReads::advance() {
       get(key, std::move(wishes));
     }
   }
+}
+
+/// An atomic database keeps its entry for longer, because finding its heads again is costly.
+void KeyReads::forget_collections() {
+  names_read_ = 0;
+  std::erase_if(collections_, [this](const auto& entry) {
+    const bool is_worth_keeping = entry.first == redis::atomic_partition_key &&
+                                  entry.second.keys.size() < 16 * limits::feed_memory_entries;
+    return !is_worth_keeping && !keys_.contains({entry.first, {}});
+  });
 }
 
 /// Removes the wishes that one read can fulfil from `all`, and returns them.

@@ -15,7 +15,7 @@
 
 namespace coterie::client::feed {
 
-/// Stands for a page of notes or of a scan, whose keys must be read.
+/// Tracks the open reads for one page of notes, or of a scan.
 struct Ticket {
   std::optional<Target> noted_by = {};  ///< the shard that wrote the notes
   std::chrono::milliseconds patience;
@@ -34,7 +34,7 @@ class KeyReads {
   void add(const std::shared_ptr<Ticket>& ticket, const wire::Note& note);
   /// Asks for a read of one key, or of all records of a register.
   void add_unsettled(const std::shared_ptr<Ticket>& ticket, const wire::ScanEntry& entry);
-  /// Begins the reads that can begin.
+  /// Starts waiting reads, up to the limit.
   void advance();
 
  private:
@@ -56,6 +56,7 @@ class KeyReads {
   };
 
   void add(Name name, Wish wish);
+  void forget_collections();
   [[nodiscard]] std::vector<Wish> take_wishes(std::vector<Wish>& all);
   void get(Keys::iterator key, std::vector<Wish> wishes);
   void read_register(Keys::iterator key, std::vector<Wish> wishes);

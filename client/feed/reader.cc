@@ -24,6 +24,8 @@ std::string cause_of_other_feed(const FeedCursor& cursor, const Epoch& epoch,
   if (cursor.epoch > epoch.number()) return "the cluster was set back to an earlier state";
   if (cursor.bucket_id != bucket.id) return "the bucket was restored, or deleted and created again";
   if (cursor.since != bucket.feed.since) return "the feed was turned off for a time";
+  if (cursor.has_redis_keys != holds_redis_keys(bucket))
+    return "the bucket has become a Redis database";
   return {};
 }
 
@@ -61,7 +63,8 @@ void Reader::open(Callback<bool> done) {
 
 void Reader::next(std::chrono::milliseconds at_most, Callback<FeedPage> done) {
   waiting_ = std::move(done);
-  until_ = core_.environment().clock.now() + at_most;
+  until_ = core_.environment().clock.now() +
+           std::min<std::chrono::milliseconds>(at_most, std::chrono::days(365));
   wake({});
 }
 
@@ -185,6 +188,7 @@ void Reader::start_anew(const Bucket& bucket, const std::string& cause_of_gap) {
                     .cluster = epoch.cluster(),
                     .bucket_id = bucket.id,
                     .since = bucket.feed.since,
+                    .has_redis_keys = holds_redis_keys(bucket),
                     .first_partition = partitions_.first.value,
                     .end_partition = partitions_.second.value,
                     .next_partition = partitions_.first.value,

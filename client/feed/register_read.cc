@@ -11,7 +11,7 @@ RegisterRead::RegisterRead(Work& work, KnownCollections& known, Task task)
     : work_(work),
       known_(known),
       task_(std::move(task)),
-      is_redis_(work.bucket().has_redis_settings()) {
+      is_redis_(holds_redis_keys(work.bucket())) {
   if (task_.reads_all) spans_.emplace_back();
   for (auto name = task_.names.begin(); is_redis_ && name != task_.names.end();) {
     const auto next = std::next(name);
@@ -20,7 +20,7 @@ RegisterRead::RegisterRead(Work& work, KnownCollections& known, Task task)
   }
 }
 
-/// Heads come first, because they say whose the elements are.
+/// Heads come first, because they name the key of each element.
 void RegisterRead::step() {
   if (!task_.names.empty()) return read_heads();
   if (!spans_.empty()) return read_span();
@@ -41,9 +41,14 @@ void RegisterRead::ask(BytesView function, const Bytes& arguments,
     is_asking_ = false;
     if (reply && !first_revision_) first_revision_ = reply->revision;
     const auto taken = reply ? take(*reply) : std::unexpected(reply.error());
-    if (taken) return;
-    if (taken.error().code == ErrorCode::too_large && batch_records_ > 1) {
+    if (taken) {
+      tries_ = {};
+    } else if (taken.error().code == ErrorCode::too_large && batch_records_ > 1) {
       batch_records_ = (batch_records_ + 3) / 4;
+    } else if (first_revision_ && !task_.route.target &&
+               tries_.failures < limits::feed_register_tries) {
+      // A new read would begin at the first record again, and there may be millions.
+      tries_.on_failure(taken.error(), work_.now());
     } else {
       result_ = std::unexpected(taken.error());
     }

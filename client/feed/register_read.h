@@ -34,7 +34,9 @@ class RegisterRead {
 
   /// Sends the next request. Call this whenever is_due() and the events have room.
   void step();
-  [[nodiscard]] bool is_due() const { return !is_asking_ && !result_; }
+  [[nodiscard]] bool is_due() const {
+    return !is_asking_ && !result_ && work_.now() >= tries_.next;
+  }
   /// Once the read has ended: the register's revision at its beginning, or an error.
   [[nodiscard]] const std::optional<Result<std::uint64_t>>& result() const { return result_; }
 
@@ -86,6 +88,7 @@ class RegisterRead {
   std::size_t batch_records_ = limits::feed_register_records;
   std::optional<std::uint64_t> first_revision_;
   bool is_asking_ = false;
+  Tries tries_;
   std::optional<Result<std::uint64_t>> result_;
 };
 

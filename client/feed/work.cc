@@ -32,9 +32,12 @@ std::chrono::milliseconds Tries::patience() const {
                   limits::feed_patience_most);
 }
 
-void Work::note_failure(const Error& error) {
-  if (error.code == ErrorCode::forbidden || error.code == ErrorCode::unauthenticated) {
-    refusal_ = error;
+void Work::note_answer(const Result<Bytes>& body) {
+  if (body) {
+    large_answer_bytes_ = std::max(body->size(), large_answer_bytes_ - large_answer_bytes_ / 16);
+  } else if (body.error().code == ErrorCode::forbidden ||
+             body.error().code == ErrorCode::unauthenticated) {
+    refusal_ = body.error();
   }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -37,8 +38,8 @@ struct Tries {
   [[nodiscard]] std::chrono::milliseconds patience() const;
 };
 
-/// What the parts of a reader share, from its start or a gap until the next gap. Answers that
-/// arrive after this object is destroyed are dropped.
+/// The state that the parts of a reader share, from its start or a gap until the next gap. Answers
+/// that arrive after this object is destroyed are dropped.
 class Work {
  public:
   /// `wake` is called after each answer.
@@ -64,7 +65,7 @@ class Work {
     auto done = [this, alive = std::weak_ptr(alive_),
                  then = std::move(then)](Result<Bytes> body) mutable {
       if (alive.expired()) return;
-      if (!body) note_failure(body.error());
+      note_answer(body);
       then(body ? wire::decode<Reply>(*body) : std::unexpected(body.error()));
       wake_();
     };
@@ -74,6 +75,11 @@ class Work {
                          .frame = std::move(frame),
                          .done = std::move(done)},
                route.deadline);
+  }
+  /// Returns how many reads may be under way, judged by the sizes of recent answers.
+  [[nodiscard]] std::size_t reads_most() const {
+    return std::clamp<std::size_t>(limits::feed_answer_bytes / large_answer_bytes_, 2,
+                                   limits::feed_reads);
   }
   /// Returns an error that no retry can mend, if a request has got one.
   [[nodiscard]] const std::optional<Error>& refusal() const { return refusal_; }
@@ -85,7 +91,7 @@ class Work {
   [[nodiscard]] std::vector<FeedEvent> take_events();
 
  private:
-  void note_failure(const Error& error);
+  void note_answer(const Result<Bytes>& body);
 
   ClientCore& core_;
   Bucket bucket_;
@@ -94,6 +100,7 @@ class Work {
   std::optional<Error> refusal_;
   std::vector<FeedEvent> events_;
   std::size_t event_bytes_ = 0;
+  std::size_t large_answer_bytes_ = limits::feed_answer_bytes / 16;
   Memory delivered_;
 };
 

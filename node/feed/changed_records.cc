@@ -65,6 +65,9 @@ class Comparison {
   std::vector<ChangedRecord> differences() {
     std::ranges::stable_sort(before_, {}, &RegisterEntry::sort_key);
     std::ranges::stable_sort(after_, {}, &RegisterEntry::sort_key);
+    for (const RegisterEntry& entry : after_) {
+      if (const auto object = collection_in(&entry)) living_.insert(*object);
+    }
     auto old = before_.begin();
     auto now = after_.begin();
     while (old != before_.end() || now != after_.end()) {
@@ -90,7 +93,8 @@ class Comparison {
     std::uint8_t flags = 0;
     if (is_other && old != nullptr && (old_collection || is_collection)) {
       flags |= wire::Note::voids_key;
-      if (old_collection) voided_.insert(*old_collection);
+      // After FLUSHDB, the head in an erased page may have the number of a new collection.
+      if (old_collection && !living_.contains(*old_collection)) voided_.insert(*old_collection);
     }
     if (old != nullptr && !old_collection && redis::head_in(old->sort_key, old->value)) {
       flags |= wire::Note::held_string;
@@ -105,6 +109,8 @@ class Comparison {
   std::forward_list<Bytes> kept_;
   std::vector<RegisterEntry> before_;
   std::vector<RegisterEntry> after_;
+  // The numbers of the collections whose heads are in `after_`, and of those that were deleted.
+  std::set<std::uint64_t> living_;
   std::set<std::uint64_t> voided_;
   std::vector<ChangedRecord> out_;
 };

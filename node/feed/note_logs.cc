@@ -209,7 +209,7 @@ Wanted NoteLogs::wanted_by(const wire::Notes& asked) const {
                     limits::feed_notes_examined);
 }
 
-/// Returns the note behind which the answer begins, and says in `reply` whether notes are missing.
+/// Returns the note after which the answer begins, and says in `reply` whether notes are missing.
 Mark NoteLogs::start_of(const Log& log, const wire::Notes& asked, wire::NotesReply& reply) const {
   if (asked.skips_all) return log.last;
   const Mark& dropped = log.head.dropped;
@@ -226,7 +226,7 @@ Mark NoteLogs::start_of(const Log& log, const wire::Notes& asked, wire::NotesRep
   const auto known = is_kept ? note_at({log.id, after.number}) : std::nullopt;
   if (known && known->mark.stamp == after.stamp) return known->mark;
   reply.has_skipped = true;
-  // If the note is damaged, go on behind it. From the oldest note, the reader would meet it again.
+  // If the note is damaged, go on after it. From the oldest note, the reader would meet it again.
   return is_kept && !known ? Mark{.number = after.number} : dropped;
 }
 
@@ -294,6 +294,12 @@ std::vector<NoteLogs::Status> NoteLogs::status() const {
   return out;
 }
 
+std::uint64_t NoteLogs::bytes() const {
+  std::uint64_t total = 0;
+  for (const auto& [bucket, log] : logs_) total += log.bytes();
+  return total;
+}
+
 Wanted NoteLogs::wanted_by_trim() const {
   if (!ended_.empty()) return notes_from(ended_.back(), limits::batch_writes);
   const auto next = logs_.lower_bound(next_to_trim_);
@@ -309,17 +315,13 @@ Result<bool> NoteLogs::trim(std::uint64_t room_bytes) {
     return false;
   }
   Log& log = next->second;
-  std::uint64_t total = 0;
-  bool is_largest = true;
-  for (const auto& [bucket, other] : logs_) {
-    total += other.bytes();
-    is_largest = is_largest && other.bytes() <= log.bytes();
-  }
-  const std::uint64_t excess = total > room_bytes ? total - room_bytes : 0;
-  const auto has_more = trim(log, is_largest ? excess : 0);
-  if (!has_more) return has_more;
-  // Each log gets its turn. While one of them is behind, the next round follows at once.
+  const bool is_largest = std::ranges::none_of(
+      logs_, [&](const auto& other) { return other.second.bytes() > log.bytes(); });
+  const std::uint64_t excess = bytes() - std::min(bytes(), room_bytes);
+  // Each log gets its turn. While one of them has more to drop, the next round follows at once.
   next_to_trim_ = BucketId{next->first.value + 1};
+  auto has_more = trim(log, is_largest ? excess : 0);
+  if (!has_more) return has_more;
   is_behind_ = is_behind_ || *has_more || excess > 0;
   if (std::next(next) != logs_.end()) return true;
   next_to_trim_ = {};

@@ -35,8 +35,8 @@ class NoteLogs {
   void set_note_handler(std::function<void()> handler) { on_note_ = std::move(handler); }
   [[nodiscard]] bool is_idle() const { return logs_.empty() && ended_.empty(); }
 
-  /// Makes the notes for the change that writes[0] makes to a record. Puts them behind it, and
-  /// returns the number of all writes. Further elements of `writes` only lend their buffers.
+  /// Makes the notes for the change that writes[0] makes to a record. Stores them in writes[1] and
+  /// following, and reuses the buffers there. Returns the number of all writes.
   [[nodiscard]] std::size_t draft(std::vector<Write>& writes);
   /// Call this when the store has accepted the last draft.
   void confirm();
@@ -51,7 +51,7 @@ class NoteLogs {
   [[nodiscard]] Result<void> read(const wire::Notes& asked, Page& out) const;
   /// Describes the notes that read() will need.
   [[nodiscard]] Wanted wanted_by(const wire::Notes& asked) const;
-  /// Returns true if there is no note behind the asked place, and nothing else to report.
+  /// Returns true if there is no note after the asked place, and nothing else to report.
   [[nodiscard]] bool is_at_end(const wire::Notes& asked) const;
 
   struct Status {
@@ -62,6 +62,8 @@ class NoteLogs {
     std::uint64_t dropped_early = 0;
   };
   [[nodiscard]] std::vector<Status> status() const;
+  /// Returns the size of the notes of all feeds.
+  [[nodiscard]] std::uint64_t bytes() const;
   /// Returns the time of the first note that read() would send, or nullopt if there is none.
   [[nodiscard]] std::optional<WallTime> oldest_unread(const wire::Notes& asked) const;
 

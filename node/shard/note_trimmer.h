@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <optional>
 
 #include "base/limits.h"
 #include "base/wire/feed_limits.h"
@@ -27,18 +29,33 @@ class NoteTrimmer {
         }) {}
 
   /// Call this after each new epoch.
-  void wake(Duration after = limits::feed_trim_pause) {
-    if (!parts_.notes.is_idle()) alarm_.set(parts_.clock.now() + after);
+  void wake() { wake(pause()); }
+  /// A full store still takes the notes of deletes. They must not use up its reserve, so the notes
+  /// may then hardly grow.
+  void set_disk_full(bool is_full) {
+    room_on_full_disk_.reset();
+    if (!is_full) return;
+    room_on_full_disk_ = parts_.notes.bytes() + limits::feed_growth_on_full_disk_bytes;
+    wake();
   }
 
  private:
+  [[nodiscard]] Duration pause() const {
+    return room_on_full_disk_ ? limits::feed_trim_pause_on_full_disk : limits::feed_trim_pause;
+  }
+  void wake(Duration after) {
+    if (!parts_.notes.is_idle()) alarm_.set(parts_.clock.now() + after);
+  }
   void trim() {
-    const bool has_more = parts_.notes.trim(room_bytes_).value_or(false);
-    wake(has_more ? Duration(limits::copy_tend_pause) : Duration(limits::feed_trim_pause));
+    const std::uint64_t room = std::min(room_bytes_, room_on_full_disk_.value_or(UINT64_MAX));
+    // A store that fails says so itself.
+    const bool has_more = parts_.notes.trim(room).value_or(false);
+    wake(has_more ? Duration(limits::copy_tend_pause) : pause());
   }
 
   Parts parts_;
   std::uint64_t room_bytes_;
+  std::optional<std::uint64_t> room_on_full_disk_;
   Alarm alarm_;
 };
 

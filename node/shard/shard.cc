@@ -285,6 +285,7 @@ void Shard::on_store_progress() {
   const auto status = env_.store.status();
   if (store_news_.tell(status, options_.shard, env_.log)) {
     upkeep_.purge().set_disk_full(status.state == StoreState::read_only);
+    feeds_.set_disk_full(status.state == StoreState::read_only);
   }
   gate_.release();
   if (status.state == StoreState::stopped) {

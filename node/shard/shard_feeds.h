@@ -26,6 +26,7 @@ class ShardFeeds {
     notes_.set_epoch(epoch);
     trimmer_.wake();
   }
+  void set_disk_full(bool is_full) { trimmer_.set_disk_full(is_full); }
   [[nodiscard]] const feed::NoteLogs& notes() const { return notes_; }
   [[nodiscard]] NoteRequests& requests() { return requests_; }
 

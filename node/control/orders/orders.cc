@@ -79,6 +79,8 @@ Result<void> check_compression_support(const EpochContents& epoch, const Members
 Result<void> check_feed_support(const EpochContents& epoch, const Membership& members,
                                 std::chrono::seconds keep) {
   if (keep.count() == 0 || has_feeds(epoch.buckets)) return {};
+  EpochContents trial = epoch;
+  if (auto fine = add_cursor_bucket(trial); !fine) return fine;
   return check_support(epoch, members, wire::feeds_feature,
                        "a bucket can get a feed only when all members know feeds");
 }

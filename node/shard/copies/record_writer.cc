@@ -54,6 +54,7 @@ Result<LogPosition> RecordWriter::write_with_notes() {
   auto position = write(std::span(writes_).first(count));
   if (position && count > 1) notes_->confirm();
   if (count > 2) writes_.resize(2);
+  if (count > limits::batch_writes) writes_.shrink_to_fit();
   return position;
 }
 

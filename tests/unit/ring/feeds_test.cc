@@ -10,6 +10,8 @@
 namespace coterie {
 namespace {
 
+using epoch_samples::birth_of;
+
 /// Returns the contents after an epoch in which `change` has happened.
 template <class Change>
 EpochContents carried(const EpochContents& base, Change change) {
@@ -69,6 +71,15 @@ TEST_CASE("a restored bucket takes over the feed of the bucket that it replaces"
     REQUIRE(finish_restore(next, "restoring ", std::vector<std::string>{"events"}));
   });
   CHECK(restored.buckets.back().feed == Feed{.keep = std::chrono::seconds(60), .since = 3});
+}
+
+TEST_CASE("the epoch that ends a change of owners gets no bucket of cursors") {
+  EpochContents changing = founded_with_feed();
+  changing.buckets.pop_back();
+  changing.changes.push_back({.id = 1});
+  const EpochContents ended = carried(changing, [](EpochContents& next) { next.changes.clear(); });
+  CHECK(ended.buckets.size() == 1);
+  CHECK(carried(ended, [](EpochContents&) {}).buckets.size() == 2);
 }
 
 TEST_CASE("golden bytes of an epoch with a feed") {

@@ -13,6 +13,7 @@ FeedCursor sample_cursor() {
           .cluster = {1, 2},
           .bucket_id = BucketId{3},
           .since = 4,
+          .has_redis_keys = true,
           .first_partition = 5,
           .end_partition = 7,
           .phase = FeedCursor::Phase::reading,
@@ -28,7 +29,7 @@ FeedCursor sample_cursor() {
 
 TEST_CASE("golden bytes of a feed's cursor") {
   const auto small = [](char value, std::size_t bytes) { return value + Bytes(bytes - 1, '\0'); };
-  Bytes golden = "\1\1b" + small(1, 8) + small(2, 8) + small(3, 4) + "\4" + small(5, 4) +
+  Bytes golden = "\1\1b" + small(1, 8) + small(2, 8) + small(3, 4) + "\4\1" + small(5, 4) +
                  small(7, 4) + "\1" + small(6, 4) + "\1" + small(8, 8) + small(1, 4) +
                  "\x09\x0a\x0b\x0c\1" + small(13, 8) + small(14, 8) + "\2\1" + small(15, 8) +
                  "\x10" + small(17, 8);

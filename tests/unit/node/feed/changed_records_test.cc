@@ -85,6 +85,17 @@ TEST_CASE_FIXTURE(RegisterCopy, "the head of a Redis key says what became of its
   CHECK(store_root({}) == Changed{{head, Note::voids_key}});
 }
 
+TEST_CASE_FIXTURE(RegisterCopy, "a dead head does not hide the elements of a new collection") {
+  const Bytes hash = redis::collection_head(redis::Type::hash, 0);
+  const Bytes dead = redis::head_key("dead");
+  const Bytes head = redis::head_key("new");
+  const Bytes field = redis::element_prefix(0) + redis::member_key("field");
+  (void)store(page_key(key, 7), page(7, {{dead, 1, 0, hash}}));
+  (void)store_root({.entries = {{head, 2, 0, hash}, {field, 2}}});
+  const Bytes erased = page(7, {});
+  CHECK(store_root({.entries = {{head, 3, 0, hash}}, .held = {{{7, 1}, erased}}}).contains(field));
+}
+
 TEST_CASE_FIXTURE(RegisterCopy, "a lock is noted, so that a reader finishes its transaction") {
   const TransactionMarks locked{.lock = RegisterLock{"home", 1, 1, 1, 100, 1}};
   CHECK(store_root({.marks = locked}) == Changed{{"", wire::Note::is_lock}});
