@@ -16,6 +16,7 @@
 #include "base/env/posix/system.h"
 #include "node/admin/admin.h"
 #include "node/admin/api/changes_admin.h"
+#include "node/admin/shard_reads.h"
 #include "node/config/config.h"
 #include "node/config/settings.h"
 #include "node/process/log_file.h"
@@ -140,6 +141,8 @@ int run_node(Config config, const std::string& config_path) {
       coterie::s3::make_file_service(config, users.accounts(), file_store_order_for(node), **log);
   ports.push_back(files.port);
   functions.push_back(files.function);
+  const std::size_t reading_port = ports.size();
+  ports.push_back(coterie::admin::make_reading_port());
   auto opened_node = coterie::Node::open(std::move(config), std::move(ports), **log);
   if (!opened_node) {
     (*log)->error("node", opened_node.error().message);
@@ -152,7 +155,7 @@ int run_node(Config config, const std::string& config_path) {
     (*log)->error("accounts", opened.error().message);
     return 1;
   }
-  auto admin = coterie::admin::Admin::open(*node, users);
+  auto admin = coterie::admin::Admin::open(*node, users, reading_port);
   if (!admin) {
     (*log)->error("admin", admin.error().message);
     return 1;

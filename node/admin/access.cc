@@ -81,8 +81,8 @@ std::optional<Error> objection(const User& user, const HttpRequest& request) {
     return user.may(need) ? std::nullopt : std::optional(lacks(user, need));
   };
   if (!request.is_post) {
-    // The handler of /v1/explain checks for itself whether the user may read the key.
-    if (request.path == "/v1/explain") return std::nullopt;
+    // These handlers check for themselves whether the user may read the key.
+    if (request.path == "/v1/explain" || request.path == "/v1/records") return std::nullopt;
     if (std::ranges::count(monitor_paths, request.path) > 0) return unless({.role = Role::monitor});
   } else if (request.path == "/v1/changes") {
     const Order order = read_order(request).value_or(Order());
@@ -164,6 +164,8 @@ class Guard {
       return document ? HttpAnswer{.body = *std::move(document)} : refusal(document.error());
     }
     request.user = user.name;
+    request.account = &user;
+    request.is_redis_bucket = [&](std::string_view name) { return visitor.is_redis_bucket(name); };
     request.may_read = [&](std::string_view bucket, BytesView key) {
       return user.may({Role::read, accounts::Scope::bucket, bucket,
                        visitor.is_redis_bucket(bucket) ? "" : key});

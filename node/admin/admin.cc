@@ -8,8 +8,9 @@
 
 namespace coterie::admin {
 
-Result<std::unique_ptr<Admin>> Admin::open(Node& node, accounts::NodeAccounts& users) {
-  std::unique_ptr<Admin> admin(new Admin(node));
+Result<std::unique_ptr<Admin>> Admin::open(Node& node, accounts::NodeAccounts& users,
+                                           std::size_t reading_port) {
+  std::unique_ptr<Admin> admin(new Admin(node, reading_port));
   node.report_activity_with(activity_report);
   auto door = HttpServer::open(
       node.config().doors.admin,

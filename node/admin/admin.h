@@ -13,11 +13,13 @@ namespace coterie::admin {
 class Admin {
  public:
   /// Opens the door. Returns `io` if it cannot listen on doors.admin. The message says what to do.
+  /// `reading_port` is the index of make_reading_port() among the node's ports.
   [[nodiscard]] static Result<std::unique_ptr<Admin>> open(Node& node,
-                                                           accounts::NodeAccounts& users);
+                                                           accounts::NodeAccounts& users,
+                                                           std::size_t reading_port);
 
  private:
-  explicit Admin(Node& node) : asker_(node) {}
+  Admin(Node& node, std::size_t reading_port) : asker_(node, reading_port) {}
 
   struct StopAsking {
     Asker& asker;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "node/admin/shard_reads.h"
 
 namespace coterie::admin {
 
@@ -34,7 +35,8 @@ struct Asker::Slot {
   };
 };
 
-Asker::Asker(Node& node) : node_(node), waiting_(std::make_shared<Waiting>()) {}
+Asker::Asker(Node& node, std::size_t reading_port)
+    : node_(node), reading_port_(reading_port), waiting_(std::make_shared<Waiting>()) {}
 
 Asker::~Asker() {
   stop();
@@ -47,14 +49,19 @@ void Asker::stop() {
 }
 
 Source Asker::source() {
-  return {.status = [this] { return status(); },
-          .inspect = [this](PartitionId partition,
-                            Bytes key) { return inspect(partition, std::move(key)); },
-          .on_all_shards = [this](const ShardTask& task) { return on_all_shards(task); },
-          .order = [this](const topology::Order& what) { return order(what); },
-          .order_keys = [this](const KeyOrder& what) { return order_keys(what); },
-          .stop = [this] { node_.stop(); },
-          .activity = [this] { return reports(); }};
+  return {
+      .status = [this] { return status(); },
+      .inspect = [this](PartitionId partition,
+                        Bytes key) { return inspect(partition, std::move(key)); },
+      .on_all_shards = [this](const ShardTask& task) { return on_all_shards(task); },
+      .order = [this](const topology::Order& what) { return order(what); },
+      .order_keys = [this](const KeyOrder& what) { return order_keys(what); },
+      .stop = [this] { node_.stop(); },
+      .activity = [this] { return reports(); },
+      .read = [this](const std::vector<PageRead>& reads,
+                     Deadline deadline) { return read(reads, deadline); },
+      .unread = [this](ShardIndex shard, std::vector<wire::Notes> asked,
+                       Deadline deadline) { return unread(shard, std::move(asked), deadline); }};
 }
 
 template <class T>
@@ -144,6 +151,41 @@ Result<std::vector<Result<std::uint64_t>>> Asker::on_all_shards(const ShardTask&
     out.push_back(*std::move(outcome));
   }
   return out;
+}
+
+std::vector<Result<RecordPage>> Asker::read(const std::vector<PageRead>& reads, Deadline deadline) {
+  using Answer = Result<RecordPage>;
+  std::vector<std::shared_ptr<Slot<Answer>>> slots;
+  for (const PageRead& each : reads) {
+    slots.push_back(std::make_shared<Slot<Answer>>(Slot<Answer>{.waiting = waiting_}));
+    if (Deadline::clock::now() >= deadline) continue;
+    auto promise = std::make_shared<Slot<Answer>::Promise>(slots.back());
+    (void)node_.post_to(each.partition, [promise, each, port = reading_port_](Shard& shard) {
+      read_on_shard(shard, port, each, [promise](Answer page) { promise->set(std::move(page)); });
+    });
+  }
+  std::vector<Answer> out;
+  for (const auto& slot : slots) {
+    auto page = wait_for(slot, deadline - Deadline::clock::now());
+    out.push_back(std::move(page).value_or(
+        fail(ErrorCode::unavailable, "too few owners of the records answered in time")));
+  }
+  return out;
+}
+
+Result<std::vector<Unread>> Asker::unread(ShardIndex shard, std::vector<wire::Notes> asked,
+                                          Deadline deadline) {
+  using Answers = std::vector<Unread>;
+  auto slot = std::make_shared<Slot<Answers>>(Slot<Answers>{.waiting = waiting_});
+  {
+    auto promise = std::make_shared<Slot<Answers>::Promise>(slot);
+    (void)node_.post_to(PartitionId{shard.value}, [promise, all = std::move(asked)](Shard& there) {
+      Answers answers;
+      for (const wire::Notes& request : all) answers.push_back(unread_on_shard(there, request));
+      promise->set(std::move(answers));
+    });
+  }
+  return wait_for(slot, deadline - Deadline::clock::now());
 }
 
 }  // namespace coterie::admin

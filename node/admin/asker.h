@@ -14,7 +14,8 @@ namespace coterie::admin {
 /// answers. May be used from any thread. The node must outlive this object.
 class Asker {
  public:
-  explicit Asker(Node& node);
+  /// `reading_port` is the index of make_reading_port() among the node's ports.
+  Asker(Node& node, std::size_t reading_port);
   Asker(const Asker&) = delete;
   Asker& operator=(const Asker&) = delete;
   ~Asker();
@@ -43,8 +44,13 @@ class Asker {
   [[nodiscard]] Result<std::vector<Result<std::uint64_t>>> on_all_shards(const ShardTask& task);
   [[nodiscard]] Result<topology::Answer> order(const topology::Order& what);
   [[nodiscard]] Result<KeyReport> order_keys(const KeyOrder& what);
+  [[nodiscard]] std::vector<Result<RecordPage>> read(const std::vector<PageRead>& reads,
+                                                     Deadline deadline);
+  [[nodiscard]] Result<std::vector<Unread>> unread(ShardIndex shard, std::vector<wire::Notes> asked,
+                                                   Deadline deadline);
 
   Node& node_;
+  std::size_t reading_port_;
   std::shared_ptr<Waiting> waiting_;
 };
 

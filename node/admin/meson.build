@@ -2,12 +2,12 @@ httplib = dependency('cpp-httplib', include_type: 'system')
 fmt = dependency('fmt', include_type: 'system')
 subdir('console')
 admin_lib = static_library('coterie_admin',
-  'access.cc', 'admin.cc', 'asker.cc', 'console.cc', 'routes.cc',
+  'access.cc', 'admin.cc', 'asker.cc', 'console.cc', 'routes.cc', 'shard_reads.cc',
   'api/activity_admin.cc', 'api/bucket_orders.cc', 'api/change_documents.cc',
   'api/changes_admin.cc', 'api/compact_admin.cc',
   'api/documents.cc', 'api/explain.cc', 'api/handoff_admin.cc',
   'api/keys_admin.cc', 'api/orders.cc', 'api/repair_admin.cc', 'api/scrub_admin.cc',
-  'api/redis_keys.cc',
+  'api/feed_reports.cc', 'api/record_pages.cc', 'api/records_admin.cc', 'api/redis_keys.cc',
   'api/user_orders.cc', 'api/users_admin.cc', 'api/versions.cc',
   'health/availability.cc', 'health/facts.cc', 'health/lagging.cc', 'health/tls_facts.cc',
   'health/settings_facts.cc',
@@ -16,7 +16,7 @@ admin_lib = static_library('coterie_admin',
   'health/unfinished.cc',
   'http/host_turns.cc', 'http/http_server.cc',
   'metrics/activity_metrics.cc', 'metrics/file_metrics.cc', 'metrics/metrics.cc', 'metrics/metrics_page.cc',
-  'metrics/shard_metrics.cc',
+  'metrics/feed_metrics.cc', 'metrics/shard_metrics.cc',
   link_with: console_lib,
   include_directories: root, implicit_include_directories: false, override_options: unhurried,
   dependencies: [node, accounts, nlohmann_json, httplib, fmt, threads])

@@ -15,6 +15,7 @@
 #include "node/admin/api/explain.h"
 #include "node/admin/api/handoff_admin.h"
 #include "node/admin/api/keys_admin.h"
+#include "node/admin/api/records_admin.h"
 #include "node/admin/api/repair_admin.h"
 #include "node/admin/api/scrub_admin.h"
 #include "node/admin/console.h"
@@ -88,13 +89,15 @@ HttpAnswer health(const NodeStatus& status, const HttpRequest&, const Source&) {
   return {.body = health_document(status)};
 }
 
-HttpAnswer metrics(const NodeStatus& status, const HttpRequest&, const Source&) {
+HttpAnswer metrics(const NodeStatus& status, const HttpRequest&, const Source& source) {
+  const auto feeds = report_feeds(status, source, wall_now());
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
-          .body = metrics_text(status, judge(facts_of(status)))};
+          .body = metrics_text(status, judge(facts_of(status)), feeds)};
 }
 
-HttpAnswer status(const NodeStatus& status, const HttpRequest&, const Source&) {
-  return {.body = status_document(status, judge(facts_of(status)), wall_now())};
+HttpAnswer status(const NodeStatus& status, const HttpRequest&, const Source& source) {
+  const auto feeds = report_feeds(status, source, wall_now());
+  return {.body = status_document(status, judge(facts_of(status)), wall_now(), feeds)};
 }
 
 HttpAnswer members(const NodeStatus& status, const HttpRequest&, const Source&) {
@@ -152,6 +155,17 @@ HttpAnswer handoff(const NodeStatus& status, const HttpRequest&, const Source&) 
 HttpAnswer answer_of(Result<std::string> document) {
   if (!document) return refusal(document.error());
   return {.body = *std::move(document)};
+}
+
+HttpAnswer records(const NodeStatus& status, const HttpRequest& request, const Source& source) {
+  if (status.view == nullptr) return refusal(forming(status));
+  HttpAnswer out = answer_of(records_document(*status.view->epoch, request, source));
+  // A browser sends no Origin when another site's page loads this path as a script or an image.
+  // These headers make the browser keep the records from that page, and out of its cache.
+  out.headers = {{"Cross-Origin-Resource-Policy", "same-origin"},
+                 {"X-Content-Type-Options", "nosniff"},
+                 {"Cache-Control", "no-store"}};
+  return out;
 }
 
 HttpAnswer order_handoff(const NodeStatus&, const HttpRequest& request, const Source& source) {
@@ -233,6 +247,7 @@ constexpr Route all_routes[] = {
     {"/v1/ring", "the owners of each partition; ?partition=NUMBER for one partition", ring},
     {"/v1/explain",
      "the owners and copies of a record; ?key=TEXT or key_base64=, bucket=, sort_key=", explain},
+    {"/v1/records", "the last records of a key; ?bucket=NAME, key=TEXT, from=SORT_KEY", records},
     {"/v1/handoff", "hints for owners that missed writes; POST: pause, resume, cancel", handoff,
      order_handoff},
     {"/v1/repair", "comparison and repair of copies; POST: repair, verify, cancel, pause, resume",
@@ -273,7 +288,8 @@ HttpAnswer get_only(const std::string& path) {
 /// bytes.
 std::optional<Error> bad_parameter(const HttpRequest& request) {
   for (const auto& [name, value] : request.parameters) {
-    if (name == "key" || name == "sort_key" || (is_utf8(name) && is_utf8(value))) continue;
+    const bool is_key = name == "key" || name == "sort_key" || name == "from";
+    if (is_key || (is_utf8(name) && is_utf8(value))) continue;
     return Error{.code = ErrorCode::invalid_argument,
                  .message = "the parameter \"" + name + "\" is not UTF-8"};
   }

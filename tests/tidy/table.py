@@ -52,7 +52,7 @@ ARROWS = {
     "node": (*MACHINE, "node/admin/*", "node/config", "node/process", "node/redis",
              "node/registers", "node/s3"),
     "node/accounts": (*MACHINE, "ring/*"),
-    "node/admin": ADMIN,
+    "node/admin": (*ADMIN, "node/service"),
     "node/admin/api": ADMIN,
     "node/admin/health": ADMIN,
     "node/admin/http": (*MACHINE, "node/accounts", "node/admin/api", "node/config"),

@@ -77,6 +77,39 @@ void add_views(Json& merged, const Json& theirs, const std::string& observer) {
   }
 }
 
+/// Takes the readers that another node sees further behind, or that the asked node does not list.
+void add_feed_readers(Json& readers, const Json& theirs) {
+  const auto badness = [](const Json& reader) {
+    const Json& lag = reader.at("lag_ms");
+    return std::pair(reader.at("state") == "gap_ahead",
+                     lag.is_null() ? -1 : lag.get<std::int64_t>());
+  };
+  for (const auto& reader : theirs) {
+    const auto known = std::ranges::find_if(
+        readers, [&reader](const Json& each) { return each.at("name") == reader.at("name"); });
+    if (known == readers.end()) {
+      readers.push_back(reader);
+    } else if (badness(*known) < badness(reader)) {
+      *known = reader;
+    }
+  }
+}
+
+/// Adds another node's notes to the feeds in `merged`. Older builds report no feeds.
+void add_feeds(Json& merged, const Json& theirs) {
+  if (!merged.contains("feeds") || !theirs.contains("feeds")) return;
+  for (auto& feed : merged.at("feeds")) {
+    for (const auto& other : theirs.at("feeds")) {
+      if (other.at("bucket") != feed.at("bucket")) continue;
+      for (const char* sum : {"notes", "bytes", "dropped_early"}) {
+        feed[sum] = number(feed, sum) + number(other, sum);
+      }
+      if (feed.at("trouble").is_null()) feed["trouble"] = other.at("trouble");
+      add_feed_readers(feed.at("readers"), other.at("readers"));
+    }
+  }
+}
+
 void add_answer(Json& merged, const std::string& id, const Fetched& fetched,
                 std::int64_t asked_offset) {
   const Json theirs = Json::parse(fetched.body);
@@ -110,7 +143,9 @@ void add_answer(Json& merged, const std::string& id, const Fetched& fetched,
     }
   }
   // A node that has left the cluster may still run, but its view of the other nodes does not count.
-  if (is_member) add_views(merged, theirs, id);
+  if (!is_member) return;
+  add_views(merged, theirs, id);
+  add_feeds(merged, theirs);
 }
 
 /// Finds nodes that hold significantly fewer records than others, a sign of missed writes. Record

@@ -188,7 +188,10 @@ Json embedded_documents(const NodeStatus& status, WallTime now) {
     alone.view = std::move(view);
   }
   Json own = parse(status_document(alone, judge(facts_of(status)), now));
-  if (own.is_object()) own["cluster"].erase("epoch_agreed");
+  if (own.is_object()) {
+    own["cluster"].erase("epoch_agreed");
+    own.erase("feeds");  // The control loop cannot wait for the readers' cursors.
+  }
   // Omit from the report the keys that a repair or verify command has listed. hide_keys() does not
   // recognize them, so they would be visible to users who may not read them.
   Json repair = parse(repair_document(status, now));

@@ -221,6 +221,25 @@ Json files_of(const FileStatus& files) {
   return out;
 }
 
+Json feed_of(const FeedReport& feed) {
+  Json readers = Json::array();
+  for (const ReaderReport& reader : feed.readers) {
+    const std::string advice = advice_for(feed, reader);
+    readers.push_back({{"name", reader.name},
+                       {"state", name(reader.state)},
+                       {"lag_ms", reader.lag ? Json(reader.lag->count()) : Json()},
+                       {"advice", advice.empty() ? Json() : Json(advice)},
+                       {"forget_command", forget_command(feed, reader)}});
+  }
+  return {{"bucket", feed.bucket},
+          {"keep_s", feed.keep.count()},
+          {"notes", feed.notes},
+          {"bytes", feed.bytes},
+          {"dropped_early", feed.dropped_early},
+          {"trouble", feed.trouble.empty() ? Json() : Json(feed.trouble)},
+          {"readers", std::move(readers)}};
+}
+
 /// The number of partitions that each node owns.
 using Owned = std::map<NodeId, std::size_t>;
 Owned owned_in(const Epoch& epoch) {
@@ -365,7 +384,8 @@ Json partitions_of(const Availability& now) {
 
 }  // namespace
 
-std::string status_document(const NodeStatus& status, const Verdict& verdict, WallTime now) {
+std::string status_document(const NodeStatus& status, const Verdict& verdict, WallTime now,
+                            std::span<const FeedReport> feeds) {
   Json out = document();
   Json problems = Json::array();
   for (const auto& problem : verdict.problems) {
@@ -386,6 +406,8 @@ std::string status_document(const NodeStatus& status, const Verdict& verdict, Wa
     out["may_fail"] = Json();
   }
   out["files"] = files_of(status.files);
+  out["feeds"] = Json::array();
+  for (const FeedReport& feed : feeds) out["feeds"].push_back(feed_of(feed));
   out["nodes"] = nodes_of(status);
   for (auto& node : out["nodes"]) {
     node["report"] = node["self"].get<bool>() ? report_of(status, now) : Json();

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 
 #include "base/ids.h"
 #include "base/instant.h"
+#include "node/admin/api/feed_reports.h"
 #include "node/admin/health/verdict.h"
 #include "node/process/node.h"
 
@@ -15,7 +17,7 @@ namespace coterie::admin {
 
 /// Returns the status of this node and the cluster as JSON. `now` is this node's wall-clock time.
 [[nodiscard]] std::string status_document(const NodeStatus& status, const Verdict& verdict,
-                                          WallTime now);
+                                          WallTime now, std::span<const FeedReport> feeds = {});
 [[nodiscard]] std::string members_document(const NodeStatus& status);
 /// Returns a JSON description of one partition, or of all partitions if `partition` is nullopt.
 /// `status.view` must be set.

@@ -22,18 +22,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-Result<Bytes> bytes_parameter(const HttpRequest& request, const std::string& name) {
-  const auto plain = request.parameters.find(name);
-  if (plain != request.parameters.end()) return Bytes(plain->second);
-  const auto encoded = request.parameters.find(name + "_base64");
-  if (encoded == request.parameters.end()) return Bytes();
-  auto bytes = from_base64(encoded->second);
-  if (!bytes) {
-    return fail(ErrorCode::invalid_argument, name + "_base64 should be in base64 with padding");
-  }
-  return *std::move(bytes);
-}
-
 std::string time_text(std::uint64_t ms) {
   const std::chrono::sys_time<std::chrono::milliseconds> time{
       std::chrono::milliseconds(static_cast<std::int64_t>(ms))};
@@ -427,6 +415,18 @@ Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& req
     if (first.empty()) first = std::move(document);
   }
   return first;
+}
+
+Result<Bytes> bytes_parameter(const HttpRequest& request, const std::string& name) {
+  const auto plain = request.parameters.find(name);
+  if (plain != request.parameters.end()) return Bytes(plain->second);
+  const auto encoded = request.parameters.find(name + "_base64");
+  if (encoded == request.parameters.end()) return Bytes();
+  auto bytes = from_base64(encoded->second);
+  if (!bytes) {
+    return fail(ErrorCode::invalid_argument, name + "_base64 should be in base64 with padding");
+  }
+  return *std::move(bytes);
 }
 
 }  // namespace coterie::admin

@@ -45,4 +45,8 @@ struct Question {
 [[nodiscard]] Result<std::string> explain_key(const NodeStatus& status, const HttpRequest& request,
                                               const Source& source, WallTime now);
 
+/// Returns the parameter `name`, or the decoded parameter `name`_base64. Returns no bytes if the
+/// request has neither.
+[[nodiscard]] Result<Bytes> bytes_parameter(const HttpRequest& request, const std::string& name);
+
 }  // namespace coterie::admin

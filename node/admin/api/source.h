@@ -2,9 +2,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/wire/messages_feed.h"
+#include "node/admin/api/record_pages.h"
 #include "node/control/orders/topology.h"
 #include "node/process/node.h"
 #include "node/shard/inspections.h"
@@ -13,6 +16,12 @@ namespace coterie::admin {
 
 /// A task that runs on a shard's thread. It returns how many things it has changed or started.
 using ShardTask = std::function<Result<std::uint64_t>(Shard&)>;
+
+/// What a reader of a change feed has yet to read from one shard.
+struct Unread {
+  std::optional<WallTime> oldest;  ///< the time of the first unread note, if there is one
+  bool has_dropped = false;        ///< true if the shard has dropped unread notes
+};
 
 /// The admin door calls these functions to get its answers from the node. Each call waits for the
 /// node's threads for a limited time, and never blocks them. May be called from any thread. Errors:
@@ -33,6 +42,10 @@ struct Source {
   std::function<void()> stop;
   /// Fetches the activity reports of all nodes.
   std::function<Result<activity::NodeReports>()> activity;
+  /// Reads pages of records at the same time, and returns a result for each. It checks no grants.
+  std::function<std::vector<Result<RecordPage>>(const std::vector<PageRead>&, Deadline)> read;
+  /// Says for each request of a reader what this shard would still send.
+  std::function<Result<std::vector<Unread>>(ShardIndex, std::vector<wire::Notes>, Deadline)> unread;
 };
 
 }  // namespace coterie::admin

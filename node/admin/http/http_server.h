@@ -14,6 +14,10 @@ namespace coterie {
 class Tls;
 }
 
+namespace coterie::accounts {
+struct User;
+}
+
 namespace coterie::admin {
 
 /// Returns true if the user may see this partition key. An empty key stands for the whole bucket.
@@ -34,6 +38,9 @@ struct HttpRequest {
   std::string certificate_user;  // the user that the client's verified certificate names, if any
   std::string user;              // the user who has logged in, if any
   MayRead may_read = [](std::string_view, std::string_view) { return true; };
+  const accounts::User* account = nullptr;  // has the user's grants; null if nothing is checked
+  // Returns true if the configuration file of any node names the bucket as a Redis database.
+  std::function<bool(std::string_view bucket)> is_redis_bucket = {};
 };
 
 struct HttpAnswer {

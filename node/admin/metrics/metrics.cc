@@ -5,6 +5,7 @@
 #include "node/admin/health/facts.h"
 #include "node/admin/health/tls_facts.h"
 #include "node/admin/metrics/activity_metrics.h"
+#include "node/admin/metrics/feed_metrics.h"
 #include "node/admin/metrics/file_metrics.h"
 #include "node/admin/metrics/metrics_page.h"
 #include "node/admin/metrics/shard_metrics.h"
@@ -171,7 +172,8 @@ void write_clock(Page& page, const NodeStatus& status) {
 
 }  // namespace
 
-std::string metrics_text(const NodeStatus& status, const Verdict& verdict) {
+std::string metrics_text(const NodeStatus& status, const Verdict& verdict,
+                         std::span<const FeedReport> feeds) {
   Page page;
   write_node(page, status);
   write_cluster(page, status, verdict);
@@ -181,6 +183,7 @@ std::string metrics_text(const NodeStatus& status, const Verdict& verdict) {
   write_clock(page, status);
   write_tls(page, status.tls);
   write_files(page, status.files);
+  write_feeds(page, feeds);
   return page.take();
 }
 

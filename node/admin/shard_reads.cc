@@ -1,0 +1,98 @@
+#include "node/admin/shard_reads.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/wire/batch.h"
+#include "node/shard/shard.h"
+
+namespace coterie::admin {
+namespace {
+
+/// Keeps a client for as long as its shard lives. It gets no connections.
+struct ReadingServer final : PortServer {
+  explicit ReadingServer(const Port::Parts& parts)
+      : requests(parts.shard.make_local_client("", parts.seed)) {}
+
+  void drain() override {}
+  [[nodiscard]] bool is_drained() const override { return true; }
+  void on_open(ConnectionId /*id*/, const StreamEnds& /*ends*/) override {}
+  void on_bytes(ConnectionId /*id*/, BytesView /*bytes*/) override {}
+  void on_input_end(ConnectionId /*id*/) override {}
+  void on_sent(ConnectionId /*id*/) override {}
+  void on_closed(ConnectionId /*id*/) override {}
+
+  std::unique_ptr<service::LocalClient> requests;
+};
+
+Result<RecordPage> page_of_range(const Result<wire::ApplyReply>& reply) {
+  if (!reply) return std::unexpected(reply.error());
+  const auto range = wire::decode_range_reply(reply->result);
+  if (!range) return std::unexpected(range.error());
+  RecordPage out;
+  for (const auto& [sort_key, record] : range->records) {
+    out.records.push_back({.sort_key = Bytes(sort_key), .value = Bytes(record.value)});
+  }
+  if (range->has_more && !out.records.empty()) out.next = out.records.back().sort_key + '\0';
+  return out;
+}
+
+Result<RecordPage> page_of_scan(const Result<wire::ScanReply>& reply) {
+  if (!reply) return std::unexpected(reply.error());
+  RecordPage out{.next = Bytes(reply->cursor)};
+  for (const wire::ScanEntry& entry : reply->entries) {
+    const auto newest = std::ranges::max_element(entry.siblings, {}, &wire::SiblingView::timestamp);
+    out.records.push_back({.partition_key = Bytes(entry.partition_key),
+                           .sort_key = Bytes(entry.sort_key),
+                           .value = newest == entry.siblings.end() ? "" : Bytes(newest->value)});
+  }
+  return out;
+}
+
+}  // namespace
+
+Port make_reading_port() {
+  return {.make_server = [](const Port::Parts& parts) -> std::unique_ptr<PortServer> {
+    return std::make_unique<ReadingServer>(parts);
+  }};
+}
+
+void read_on_shard(Shard& shard, std::size_t port, const PageRead& read,
+                   std::function<void(Result<RecordPage>)> done) {
+  const Bucket* bucket = shard.view().epoch->bucket(read.bucket);
+  if (bucket == nullptr) return done(fail(ErrorCode::unknown_bucket, "the bucket does not exist"));
+  service::LocalClient& requests = *static_cast<ReadingServer&>(shard.server(port)).requests;
+  if (bucket->is_linearizable() && !read.partition_key.empty()) {
+    const wire::RangeRead range{.from = read.cursor.empty() ? read.from : read.cursor,
+                                .to = read.to,
+                                .records = read.records};
+    return requests.apply({.bucket = read.bucket,
+                           .partition_key = read.partition_key,
+                           .function = "range",
+                           .arguments = wire::encode(range),
+                           .only_reads = true},
+                          [then = std::move(done)](const Result<wire::ApplyReply>& reply) {
+                            then(page_of_range(reply));
+                          });
+  }
+  requests.scan({.bucket = read.bucket,
+                 .partition = read.partition,
+                 .partition_key = read.partition_key,
+                 .sort_key_from = read.from,
+                 .sort_key_to = read.to,
+                 .cursor = read.cursor,
+                 .limit_records = read.records},
+                [then = std::move(done)](const Result<wire::ScanReply>& reply) {
+                  then(page_of_scan(reply));
+                });
+}
+
+Unread unread_on_shard(const Shard& shard, const wire::Notes& asked) {
+  if (asked.skips_all || shard.notes().is_at_end(asked)) return {};
+  feed::NoteLogs::Page page;
+  return {.oldest = shard.notes().oldest_unread(asked),
+          .has_dropped = shard.notes().read(asked, page) && page.reply.has_skipped};
+}
+
+}  // namespace coterie::admin
