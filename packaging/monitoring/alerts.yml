@@ -161,6 +161,28 @@ groups:
           summary: The node {{ $labels.instance }} cannot free the space of deleted files.
           description: Its log names the cause. `cluster-admin status` says what to do.
 
+      - alert: CoterieFeedReaderBehind
+        # A reader whose unread notes were all dropped has no lag, so its state counts, too.
+        expr: >-
+          max by (job, bucket, reader) (
+            coterie_feed_reader_lag_seconds > on (job, instance, bucket) group_left coterie_feed_keep_seconds / 2
+            or coterie_feed_reader_state{state="gap_ahead"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The reader {{ $labels.reader }} of {{ $labels.bucket }} is behind by more than half of the keep time.
+          description: >-
+            Start it, or split it into more parts. `cluster-admin status` shows how to remove a reader
+            that is no longer needed.
+
+      - alert: CoterieFeedNotesDropped
+        expr: increase(coterie_feed_notes_dropped_early_total[15m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The node {{ $labels.instance }} drops notes of the feed {{ $labels.bucket }} early for lack of room.
+          description: Raise feed.disk_percent, or keep notes for a shorter time with `cluster-admin bucket set --feed`.
+
       - alert: CoterieClockWrong
         expr: abs(coterie_clock_ahead_seconds) > 0.5
         for: 10m

@@ -18,12 +18,13 @@ import redis
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
-from cluster import ADMIN, BUILD, Cluster, run, wait_until  # noqa: E402
+from cluster import ADMIN, BUILD, COTERIE, Cluster, run, wait_until  # noqa: E402
 from redis_cluster import SETTINGS, RedisCluster  # noqa: E402
 
 KEY_WITH_MARKUP = '<b id="markup">a+b&c=%20 ü</b>'
 # Most requests count as slow, and a change of owners lasts long enough to be watched.
 SLOW = "[log]\nslow_ms = 1\n[streams]\nbytes_per_second = 65536\n"
+NEW_YEAR = 1767225600
 PASSWORD = "pässword: for tests"
 
 
@@ -179,6 +180,68 @@ class Console(unittest.TestCase):
             self.user("logsIn", "root", PASSWORD)
             self.user("orders", "Scrub this node")
             self.user("sees", "#work", r"Scrub on \w+Finished")
+
+    def test_results_are_charted_and_readers_are_shown(self):
+        with Cluster(peers=1, partitions=16, extra='[accounts]\nmode = "required"\n') as cluster:
+            cluster.start()
+            peer, = cluster.peers
+            file = pathlib.Path(cluster.path("password"))
+            file.touch(0o600)
+            file.write_text(PASSWORD, encoding="utf-8")
+            for words in ("root admin", "watcher monitor", "guest read --bucket default"):
+                admin(peer, "user", "create", *words.split(), "--data-directory", peer.data,
+                      "--new-password-file", file)
+            root = ("--user=root", "--password-file", file)
+
+            def coterie(*words):
+                output(COTERIE, *words, *cluster.seeds(), *root)
+
+            def write(key, *rows):
+                path = pathlib.Path(cluster.path("rows.tsv"))
+                path.write_text("".join(
+                    f"{key}\t{second}/{host}\t"
+                    + json.dumps({"time": second, "host": host, "load": load}).replace("\\", "\\\\")
+                    + "\n" for second, host, load in rows), encoding="utf-8")
+                coterie("import", path)
+
+            admin(peer, "bucket", "create", "events", "--feed=1h", *root)
+            coterie("changes", "--bucket=events", "--reader=<i>index")
+            coterie("put", "--bucket=events", "key", "value")
+            coterie("put", "words", "no result")
+            write("many", *((NEW_YEAR, f"host{i}", i) for i in range(20)))
+            write(KEY_WITH_MARKUP, *((NEW_YEAR + i, KEY_WITH_MARKUP, i) for i in range(10)))
+            self.user("opens", url_of(peer))
+            self.user("logsIn", "watcher", PASSWORD)
+            self.user("sees", "#feeds tr", r"events60 min.*<i>index[1-9]\d* sfollowing")
+            self.user("fitsOnAPhone")
+            self.user("follows", "Charts")
+            self.user("sees", "#chart-notes", "role read for no bucket")
+            self.user("opens", url_of(peer) + "#charts?bucket=default&key=many")
+            self.user("sees", "#chart-notes .bad", "watcher lacks the role read")
+            self.user("presses", "Log out")
+            self.user("logsIn", "guest", PASSWORD)
+            self.user("sees", "#chart-notes", "20 lines.*shows the 16")
+            self.watch_results(url_of(peer), write)
+
+    def watch_results(self, url, write):
+        for choice, words in (("bucket=absent&key=k", 'no bucket "absent"'),
+                              ("bucket=default&key=absent", '"absent" has no records'),
+                              ("bucket=default&key=words", "not results.*not a JSON object"),
+                              ("", "Choose a bucket")):
+            self.user("opens", f"{url}#charts?{choice}")
+            self.user("sees", "#chart-notes", words)
+            self.user("misses", "#lines")
+        self.user("choosesBucket", "default")
+        self.user("follows", KEY_WITH_MARKUP)
+        self.user("sees", "#legend .u-series", "load · <b id=.*9$")
+        write(KEY_WITH_MARKUP, (NEW_YEAR + 10, KEY_WITH_MARKUP, 1234), (NEW_YEAR + 10, "new", 5))
+        self.user("sees", "#legend", "1,234load · new5")
+        self.user("sees", "#chart-notes", "^12 records")
+        self.user("misses", "#markup")
+        self.user("fitsOnAPhone")
+        self.user("reloads")
+        self.user("logsIn", "guest", PASSWORD)
+        self.user("sees", "#legend", "1,234")
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import {bytes, capitalized, milliseconds} from "../../node/admin/console/format.js";
 import {History, KINDS, percentile} from "../../node/admin/console/history.js";
+import {firstOpenRow, linesOf, rowOf, secondsOf} from "../../node/admin/console/result_lines.js";
 import {problemsOf} from "../../node/admin/console/verdict.js";
 
 const report = (id, seconds, gets, more) => ({
@@ -63,4 +64,30 @@ test("names keep their small letters", () => {
 test("numbers get a fitting unit", () => {
   assert.deepEqual([0, 999_900, null].map(bytes), ["0 B", "1 MB", "–"]);
   assert.deepEqual([0.254, 1500].map(milliseconds), ["0.25 ms", "1.5 s"]);
+});
+
+test("a time is seconds, milliseconds or ISO 8601 text, which is in UTC without a zone", () => {
+  for (const time of [1767225600, "1767225600", 1767225600000, "2026-01-01", "2026-01-01 00:00",
+    "2026-01-01T00:00:00.000Z", "2026-01-01T02:00:00+02:00"]) {
+    assert.equal(secondsOf(time), 1767225600, time);
+  }
+  for (const time of [42, 1e18, null, true, [1767225600], "", "host 1", "2026-13-01"]) {
+    assert.equal(secondsOf(time), NaN, time);
+  }
+});
+
+test("each numeric column is a line, for each combination of the texts", () => {
+  const {times, lines} = linesOf([
+    '{"host": "a", "time": 1767225601, "n": 1, "mean": null}',
+    '{"at": 1767225600, "host": "b", "n": -2, "404": 3}', "[1]", '{"n": 7}', undefined,
+  ].map(rowOf));
+  assert.deepEqual(times, [1767225600, 1767225601]);
+  assert.deepEqual(lines.map(({label, values}) => [label, ...values]),
+    [["404 · b", 3, null], ["n · a", null, 1], ["n · b", -2, null]]);
+});
+
+test("an update reads the newest times again, or all rows if they are not sorted by time", () => {
+  const rowsAt = (...times) => times.map(timeS => ({timeS}));
+  assert.equal(firstOpenRow(rowsAt(1, 1, 2, 2, 3, 3, 4)), 2);
+  assert.equal(firstOpenRow(rowsAt(1, 2, 3, 4, 1, 2, 3, 4)), 0);
 });

@@ -30,6 +30,12 @@ export async function explainsByKeyboard(page, key) {
   await page.keyboard.type(`${key}\n`);
 }
 
+export const follows = (page, name) => page.getByRole("link", {name, exact: true}).click();
+
+export const choosesBucket = (page, name) => page.locator("#choice select").selectOption(name);
+
+export const reloads = page => page.reload();
+
 export const clicksHotKey = (page, key) => button(page.locator("#hot-keys"), key).click();
 
 export async function keepsFocus(page, name) {

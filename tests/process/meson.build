@@ -52,7 +52,7 @@ foreach name, suites : {
     'lifecycle': ['process', 'tsan'], 'crash': ['process'], 'tools': ['process'], 'files': ['process'],
     'backup': ['process'], 'values': ['process'],
     'redis_server': ['process', 'tsan'],
-    'activity': ['process'], 'monitoring': ['process'],
+    'activity': ['process'], 'monitoring': ['process'], 'watching': ['process'],
     'faults': ['process'], 'addresses': ['process'], 'trouble': ['process'], 'handoff': ['process'], 'changes': ['process'],
     'accounts': ['process', 'tsan'],
     'certificate_faults': ['process'],

@@ -13,7 +13,7 @@ import urllib.parse
 import urllib.request
 
 import namespaces
-from cluster import COTERIE, run, wait_until
+from cluster import ADMIN, COTERIE, run, wait_until
 from namespaces import NamespacedCluster
 from ports import free_ports
 
@@ -41,6 +41,8 @@ CAUSES = {
     "RequestsSlow": (LATENCY + '_bucket{le="0.5"}', "0+100", "0+98"),
     "SiblingsGrow": ("coterie_writes_many_siblings_total{}", "9+0", "0+1"),
     "GarbageStays": ("coterie_s3_collector_failing{}", "0+0", "1+0"),
+    "FeedReaderBehind": ('coterie_feed_reader_lag_seconds{bucket="b",reader="r"}', "49+0", "51+0"),
+    "FeedNotesDropped": ("coterie_feed_notes_dropped_early_total{}", "9+0", "0+1"),
     "ClockWrong": ("coterie_clock_ahead_seconds{}", "0.4+0", "-0.6+0"),
     "MemoryLow": ("coterie_anonymous_memory_bytes{}", "89+0", "91+0"),
     "DescriptorsLow": ("process_open_fds{}", "69+0", "71+0"),
@@ -51,6 +53,7 @@ CAUSES = {
 HEALTHY = {
     **{series: good for series, good, _ in CAUSES.values()},
     **{LATENCY + end: "0+100" for end in ("_count{}", '_bucket{le="1"}', '_bucket{le="+Inf"}')},
+    'coterie_feed_keep_seconds{bucket="b"}': "100+0",
     **{name + "{}": "100+0" for name in ("coterie_shards", "coterie_epoch_number",
                                          "coterie_disk_size_bytes", "coterie_memory_limit_bytes",
                                          "process_max_fds")}}
@@ -130,6 +133,8 @@ class Monitoring(unittest.TestCase):
         self.assertCountEqual(re.findall(r"alert: Coterie(\w+)", ALERTS), CAUSES)
         tests = [rule_test({**HEALTHY, series: bad}, alert, 1)
                  for alert, (series, _, bad) in CAUSES.items()]
+        gap = 'coterie_feed_reader_state{bucket="b",reader="r",state="gap_ahead"}'
+        tests.append(rule_test({**HEALTHY, gap: "1+0"}, "FeedReaderBehind", 1))
         with tempfile.NamedTemporaryFile("w") as file:
             json.dump({"rule_files": [str(FILES / "alerts.yml")], "evaluation_interval": "5m",
                        "tests": [rule_test(HEALTHY, ".*", 0), *tests]}, file)
@@ -143,6 +148,10 @@ class Monitoring(unittest.TestCase):
             run([COTERIE, "put", *cluster.seeds(), "key", "value"])
             return False
 
+        node = cluster.peers[0].address("admin")
+        for command in ([ADMIN, "bucket", "create", "events", "--feed=1h", "--node", node],
+                        [COTERIE, "changes", *cluster.seeds(), "--bucket=events", "--reader=r"]):
+            self.assertEqual(run(command)[0], 0, command)
         for query in dashboard_queries():
             wait_until(lambda: has_numbers(query), query)
         with urllib.request.urlopen(f"http://{cluster.peers[0].address('admin')}/metrics") as page:
@@ -153,7 +162,7 @@ class Monitoring(unittest.TestCase):
             for selector in re.findall(r"(?:coterie|process)_\w+(?:{.*?})?", rule["query"]):
                 if selector.startswith("coterie_tls_"):  # these nodes have no certificates
                     self.assertIn(f"# TYPE {selector} ", metrics)
-                else:
+                elif "gap_ahead" not in selector:  # watching_test.py has a reader in this state
                     wait_until(lambda: prometheus.query(selector), selector)
 
     def test_a_filling_disk_and_killed_nodes_raise_alerts(self):

@@ -29,8 +29,8 @@ std::string feed_advice(const nlohmann::ordered_json& feed) {
   }
   if (const std::uint64_t dropped = number(feed, "dropped_early"); dropped > 0) {
     out += "feed " + bucket + ": since their start, the nodes have dropped " +
-           with_commas(dropped) +
-           " notes early for lack of room; raise feed.disk_percent, or keep notes for a shorter "
+           with_commas(dropped) + (dropped == 1 ? " note" : " notes") +
+           " early for lack of room; raise feed.disk_percent, or keep notes for a shorter "
            "time\n";
   }
   for (const auto& reader : feed.at("readers")) {

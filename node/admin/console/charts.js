@@ -27,13 +27,17 @@ const CHARTS = [
 ];
 
 // uPlot calls the returned function for each drawing, so the charts follow a change of the theme.
-const themed = (name, alpha = "") => () =>
+export const themed = (name, alpha = "") => () =>
   getComputedStyle(document.body).getPropertyValue(name).trim() + alpha;
+
+export const axisStyle = {stroke: themed("--faint"), font: "11px system-ui", ticks: {show: false}};
+
+export const withoutCharts = () =>
+  empty(sentence("This node was built without charts. Build it with `-Dcharts=enabled`."));
 
 function makePlot({id, format, series}) {
   const box = byId(id);
   const size = () => ({width: box.clientWidth, height: box.clientHeight - LEGEND_HEIGHT});
-  const axis = {stroke: themed("--faint"), font: "11px system-ui", ticks: {show: false}};
   const plot = new uPlot({
     ...size(),
     cursor: {y: false, drag: {x: false}, sync: {key: "time"}},
@@ -44,9 +48,9 @@ function makePlot({id, format, series}) {
       y: {range: (_, least, most) => [0, most * 1.15 || 1]},
     },
     axes: [
-      {...axis, size: 30, gap: 9, space: 85, grid: {show: false},
+      {...axisStyle, size: 30, gap: 9, space: 85, grid: {show: false},
         values: (_, ticks) => ticks.map(seconds => timeOfDay(seconds * 1000))},
-      {...axis, size: 54, grid: {stroke: themed("--line"), width: 1},
+      {...axisStyle, size: 54, grid: {stroke: themed("--line"), width: 1},
         values: (_, ticks) => ticks.map(format)},
     ],
     series: [{}, ...series.map(({label, color}) => ({
@@ -65,8 +69,7 @@ export function showCharts(view) {
   fill(byId("throughput-now"), newest.latency && `${count(sum(newest.latency.all))}/s`);
   for (const chart of CHARTS) {
     if (!globalThis.uPlot) {
-      fill(byId(chart.id),
-        empty(sentence("This node was built without charts. Build it with `-Dcharts=enabled`.")));
+      fill(byId(chart.id), withoutCharts());
       continue;
     }
     chart.plot ??= makePlot(chart);

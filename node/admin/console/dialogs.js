@@ -2,6 +2,7 @@
 
 import {Refusal, get, post, setAccount} from "./api.js";
 import {byId, el, fill, sentence} from "./dom.js";
+import {clearChart, isChartPage} from "./results.js";
 
 /** Shows the log-in form in place of the panels. Resolves when the node accepts a password. */
 export function logIn({reason, isOptional}) {
@@ -12,8 +13,13 @@ export function logIn({reason, isOptional}) {
   byId("order").close();
   fill(byId("source"));
   fill(byId("explanation"));
+  clearChart();
   fill(byId("log-in-error"), reason && sentence(reason));
   form.querySelector("a").hidden = !isOptional;
+  form.querySelector("a").onclick = event => {
+    event.preventDefault();
+    location.reload();
+  };
   form.hidden = false;
   user.focus();
   return new Promise(resolve => {
@@ -21,7 +27,8 @@ export function logIn({reason, isOptional}) {
       event.preventDefault();
       setAccount(user.value, password.value);
       try {
-        await get("v1/status");
+        // A chart needs only the role read.
+        await get(isChartPage() ? "v1/records" : "v1/status");
         form.reset();
         form.hidden = true;
         resolve();

@@ -5,21 +5,23 @@ import {showCharts} from "./charts.js";
 import {logIn} from "./dialogs.js";
 import {byId, el, fill, labelOf, sentence} from "./dom.js";
 import {showBuckets} from "./explain.js";
+import {showFeeds} from "./feeds.js";
 import {showFiles} from "./files.js";
 import {timeOfDay} from "./format.js";
 import {History} from "./history.js";
 import {showNodes} from "./nodes.js";
 import {showHotKeys, showHotPartitions, showSlowRequests} from "./requests.js";
+import {clearChart, isChartPage, updateChart} from "./results.js";
 import {showRing} from "./ring.js";
 import {showVerdict} from "./verdict.js";
 import {showChanges, showWork} from "./work.js";
 
 const PANELS = [showHeader, showVerdict, showRing, showChanges, showNodes, showCharts, showFiles,
-  showWork,
-  showHotKeys, showHotPartitions, showSlowRequests, showBuckets];
+  showFeeds, showWork, showHotKeys, showHotPartitions, showSlowRequests, showBuckets];
 const PAUSE_LEAST_MS = 2000;
 // Each update asks all nodes, so the page asks less often in a large cluster.
 const PAUSE_PER_NODE_MS = 100;
+const PAUSE_OF_CHART_MS = 1000;
 const NODE_COLORS = 8;
 const LINKS_SHOWN = 4;
 
@@ -27,6 +29,9 @@ const history = new History();
 const colorByNode = new Map();
 let shownView = null;
 let isFrozen = false;
+let endPause = () => {};
+
+const isLoggingIn = () => !byId("log-in").hidden;
 
 function colorOf(node) {
   if (!colorByNode.has(node.id)) colorByNode.set(node.id, `color${colorByNode.size % NODE_COLORS}`);
@@ -78,13 +83,17 @@ function showHeader({status, nodes, self, account, timeMs}) {
   fill(byId("source"), isFrozen ? "Frozen" : "Live",
     ` · node ${labelOf(nodes, self.id)} · ${timeOfDay(timeMs)}`, account.user && ` · ${account.user}`);
   byId("freeze").hidden = false;
+  showAccount(account);
+}
+
+function showAccount(account) {
   byId("account").hidden = account.mode === "off";
   fill(byId("account"), hasAccount() ? "Log out" : "Log in");
 }
 
 function show(view) {
   shownView = view;
-  document.querySelector("main").hidden = false;
+  byId("cluster").hidden = false;
   for (const panel of PANELS) {
     // A node of another version may send a report that one panel cannot read. The others go on.
     try {
@@ -112,14 +121,39 @@ function showGone(error) {
     links.length > 0 && el("p", {}, "Other nodes have the same console:", links));
 }
 
+async function updateChartPage() {
+  const [account, isLive] = await Promise.all([get("v1/whoami"), updateChart()]);
+  if (isLoggingIn()) return;
+  fill(byId("source"), isLive ? `Live · ${timeOfDay(Date.now())}` : "Not live",
+    account.user && ` · ${account.user}`);
+  showAccount(account);
+}
+
+/** Leaves the page that was shown. The password stays, because the browser loads nothing. */
+function turnPage() {
+  byId("other-page").href = isChartPage() ? "#" : "#charts";
+  fill(byId("other-page"), isChartPage() ? "Cluster" : "Charts");
+  byId(isChartPage() ? "cluster" : "charts").hidden = true;
+  byId("freeze").hidden = true;
+  shownView = null;
+  setFrozen(false);
+  clearChart();
+  endPause();
+}
+
 async function keepUpdating() {
   let view = null;
-  const isLoggingIn = () => !byId("log-in").hidden;
   for (;;) {
+    const address = location.hash;
     try {
-      if (!isLoggingIn()) view = await fetchView(view);
+      if (!isLoggingIn() && isChartPage()) {
+        history.addGap(Date.now() / 1000);
+        await updateChartPage();
+      } else if (!isLoggingIn()) {
+        view = await fetchView(view);
+        if (!isLoggingIn() && !isChartPage()) show(isFrozen ? shownView : view);
+      }
       byId("gone").hidden = true;
-      if (!isLoggingIn()) show(isFrozen ? shownView : view);
     } catch (error) {
       history.addGap(Date.now() / 1000);
       if (error.status === 401 || error.status === 403) {
@@ -129,8 +163,10 @@ async function keepUpdating() {
       }
       showGone(error);
     }
-    const pauseMs = Math.max(PAUSE_LEAST_MS, (view?.nodes.size ?? 0) * PAUSE_PER_NODE_MS);
-    await new Promise(resolve => setTimeout(resolve, pauseMs));
+    if (address !== location.hash) continue;
+    const pauseMs = isChartPage() ? PAUSE_OF_CHART_MS
+      : Math.max(PAUSE_LEAST_MS, (view?.nodes.size ?? 0) * PAUSE_PER_NODE_MS);
+    await new Promise(resolve => setTimeout(endPause = resolve, pauseMs));
   }
 }
 
@@ -146,4 +182,6 @@ byId("freeze").onclick = () => {
 // A reload makes the page forget the password and all data.
 byId("account").onclick = () => (hasAccount() ? location.reload() : logIn({isOptional: true}));
 byId("latency-kind").onchange = () => showCharts(shownView);
+window.onhashchange = turnPage;
+turnPage();
 keepUpdating();

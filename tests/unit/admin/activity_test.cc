@@ -84,8 +84,10 @@ TEST_CASE("docs/reference/metrics.md lists the metrics of the code") {
   const std::string head = "| labels | meaning |\n|---|---|---|---|\n";
   REQUIRE(page.contains(head));
   const NodeStatus status = busy_status();
+  const FeedReport feeds[] = {
+      {.bucket = "events", .readers = {{.name = "index", .lag = std::chrono::seconds(1)}}}};
   const std::string wanted = page.substr(0, page.find(head)) + head +
-                             metrics_table(metrics_text(status, judge(facts_of(status))));
+                             metrics_table(metrics_text(status, judge(facts_of(status)), feeds));
   if (std::getenv("COTERIE_WRITE_DOCS") != nullptr) {
     std::ofstream(COTERIE_METRICS_DOCUMENT) << wanted;
   } else if (page != wanted) {
