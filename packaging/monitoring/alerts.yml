@@ -172,7 +172,7 @@ groups:
         annotations:
           summary: The reader {{ $labels.reader }} of {{ $labels.bucket }} is behind by more than half of the keep time.
           description: >-
-            Start it, or split it into more parts. `cluster-admin status` shows how to remove a reader
+            Start it, or make it faster. `cluster-admin status` shows how to remove a reader
             that is no longer needed.
 
       - alert: CoterieFeedNotesDropped

@@ -6,6 +6,7 @@
 
 #include "base/wire/feed_cursor.h"
 #include "node/admin/api/reading_limits.h"
+#include "node/admin/health/facts.h"
 
 namespace coterie::admin {
 namespace {
@@ -30,6 +31,17 @@ FeedReport notes_of(const NodeStatus& status, const Bucket& bucket) {
     }
   }
   return out;
+}
+
+/// Returns false if a read of this key would only wait for its deadline.
+bool has_live_majority(const NodeStatus& status, const Bucket& bucket, BytesView key) {
+  const Epoch& epoch = *status.view->epoch;
+  const auto owners = epoch.owners(epoch.partition(epoch.token(bucket, key)));
+  const auto is_live_owner = [&](const PeerView& peer) {
+    return std::ranges::count(owners, peer.node) > 0 &&
+           (peer.node == status.node || sight_of(peer) == Sight::alive);
+  };
+  return 2 * std::ranges::count_if(status.view->peers, is_live_owner) > std::ssize(owners);
 }
 
 ReaderState state_of_cursor(const Result<wire::FeedCursor>& cursor, const Epoch& epoch,
@@ -129,11 +141,18 @@ std::vector<FeedReport> report_feeds(const NodeStatus& status, const Source& sou
   if (status.view == nullptr) return feeds;
   const Epoch& epoch = *status.view->epoch;
   const Bucket* cursors = epoch.bucket(cursor_bucket_name);
+  const std::string no_cursors = "the cursors of the readers cannot be read: ";
   std::vector<PageRead> reads;
+  std::vector<std::size_t> feed_of_read;
   for (const Bucket& bucket : epoch.buckets()) {
     if (!bucket.has_feed() || bucket.is_staging()) continue;
     feeds.push_back(notes_of(status, bucket));
     if (cursors == nullptr) continue;
+    if (!has_live_majority(status, *cursors, bucket.name)) {
+      feeds.back().trouble = no_cursors + "too few of their owners are alive";
+      continue;
+    }
+    feed_of_read.push_back(feeds.size() - 1);
     reads.push_back({.bucket = cursors->id,
                      .partition_key = bucket.name,
                      .records = limits::admin_feed_readers});
@@ -142,10 +161,11 @@ std::vector<FeedReport> report_feeds(const NodeStatus& status, const Source& sou
   const auto pages = source.read(reads, Deadline::clock::now() + limits::admin_cursors_time);
   std::vector<PlacedReader> placed;
   for (std::size_t i = 0; i < pages.size(); ++i) {
+    FeedReport& feed = feeds[feed_of_read[i]];
     if (pages[i]) {
-      add_readers(*pages[i], epoch, i, feeds[i], placed);
+      add_readers(*pages[i], epoch, feed_of_read[i], feed, placed);
     } else {
-      feeds[i].trouble = "the cursors of the readers cannot be read: " + pages[i].error().message;
+      feed.trouble = no_cursors + pages[i].error().message;
     }
   }
   if (!placed.empty()) measure_lags(status, source, now, placed, feeds);
@@ -165,8 +185,7 @@ std::string advice_for(const FeedReport& feed, const ReaderReport& reader) {
            or_forget;
   }
   if (!reader.lag || *reader.lag * 2 <= feed.keep) return "";
-  return "is behind by more than half of the keep time; start it, or split it into more parts" +
-         or_forget;
+  return "is behind by more than half of the keep time; start it, or make it faster" + or_forget;
 }
 
 std::string forget_command(const FeedReport& feed, const ReaderReport& reader) {

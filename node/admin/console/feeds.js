@@ -13,7 +13,8 @@ function readerCells({keep_s}, {name, state, lag_ms, advice}) {
   const lagS = lag_ms === null ? null : lag_ms / 1000;
   const isLate = state === "following" && advice;
   return [
-    el("span", {class: "key", title: name}, name),
+    el("span", {class: "key", title: name},
+      name.split(/(?=\/)/).map(part => [el("wbr", {}), part])),
     [duration(lagS),
       lagS !== null && bar(lagS / keep_s, "Lag as a share of the keep time", advice && "warning")],
     isLate ? pill("behind", "warning") : pill(...STATES[state] ?? [state, "faint"]),

@@ -5,7 +5,8 @@ export const LINES_MOST = 16;
 const SECONDS_LEAST = 1e8;
 const MILLISECONDS_LEAST = 1e11;
 const MILLISECONDS_MOST = 1e14;
-const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)?)?$/;
+const ISO_TIME =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)?)?$/;
 // Each update reads the rows of the newest times again, because their numbers still change.
 const OPEN_TIMES = 3;
 

@@ -126,7 +126,8 @@ function showRows({rows, isCut}) {
       + "highest values. Let the query group by fewer columns, or filter its rows."),
     example && el("p", {class: "warning"},
       `The chart leaves out ${counted(faulty.length, "record")}. `, example),
-    el("small", {}, isCut ? `The last ${count(rows.length)} records` : counted(rows.length, "record"),
+    el("small", {},
+      isCut ? `The last ${count(rows.length)} records` : counted(rows.length, "record"),
       " · Click a name to hide its line · You can share the address of this page"),
   ];
 }

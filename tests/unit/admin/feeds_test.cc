@@ -118,7 +118,7 @@ TEST_CASE(
 
 TEST_CASE("status shows the highest lag of all nodes, and says what to do") {
   const std::string calm = lines_of_two_nodes({noon - 29min}, {});
-  CHECK(calm.contains("2.0 kB  it's/1of2  29 min  following"));
+  CHECK(calm.contains("2.00 kB  it's/1of2  29 min  following"));
   CHECK(calm.contains("dropped 1 note early for lack of room; raise feed.disk_percent"));
   CHECK_FALSE(calm.contains("--forget"));
 
@@ -128,6 +128,13 @@ TEST_CASE("status shows the highest lag of all nodes, and says what to do") {
   CHECK(late.contains(R"(coterie changes --bucket events --reader 'it'\''s' --forget)"));
 
   CHECK(lines_of_two_nodes({noon - 1min}, {.has_dropped = true}).contains("-  gap ahead"));
+}
+
+TEST_CASE("a node that sees no majority does not wait for the cursors") {
+  NodeStatus status = status_with_feed(1);
+  see(status, 2, wire::Liveness::dead);
+  see(status, 3, wire::Liveness::suspect);
+  CHECK(report_feeds(status, Source(), noon).at(0).trouble.ends_with("owners are alive"));
 }
 
 }  // namespace coterie::feeds_test
