@@ -197,11 +197,11 @@ class Console(unittest.TestCase):
                 output(COTERIE, *words, *cluster.seeds(), *root)
 
             def write(key, *rows):
-                path = pathlib.Path(cluster.path("rows.tsv"))
-                path.write_text("".join(
-                    f"{key}\t{second}/{host}\t"
-                    + json.dumps({"time": second, "host": host, "load": load}).replace("\\", "\\\\")
-                    + "\n" for second, host, load in rows), encoding="utf-8")
+                path = pathlib.Path(cluster.path("rows.jsonl"))
+                path.write_text("\n".join(
+                    json.dumps({"key": key, "sort_key": f"{second}/{host}",
+                                "value": json.dumps({"time": second, "host": host, "load": load})})
+                    for second, host, load in rows), encoding="utf-8")
                 coterie("import", path)
 
             admin(peer, "bucket", "create", "events", "--feed=1h", *root)
