@@ -104,6 +104,49 @@ class Analyze(FeedCase):
                      "SELECT hex(zeroblob(500)) AS x UNION SELECT 'short'")
         self.assertIn("short", self.results("default", "k"))
 
+    def test_slashes_and_nulls_keep_rows_apart(self):
+        self.bucket("apart")
+        self.coterie("analyze", "-b", "apart", "--into", "default", r"""VALUES (1, 'a/b', 'c'),
+            (1, 'a', 'b/c'), (1, 'a\', 'b'), (1, 'a', NULL), (1, NULL, 'a')""")
+        self.assertEqual(set(self.results("default", "apart")),
+                         {r"1/a\/b/c", r"1/a/b\/c", r"1/a\\/b", "1/a", r"1/\N/a"})
+
+    def test_a_number_is_a_time_only_in_the_column_time(self):
+        self.bucket("totals")
+        words = ("analyze", "-b", "totals", "--into", "default")
+        for total in ("2000000000", "2000000001"):
+            self.coterie(*words, f"SELECT {total} AS bytes")
+            self.assertEqual(list(self.results("default", "totals")), [total])
+        self.coterie("put", "-b", "totals", "1234567890", "v", "--time-to-live", "1h")
+        self.coterie(*words, "--key", "users", "--keep", "1h", "SELECT key AS user FROM totals")
+        self.assertEqual(list(self.results("default", "users")), ["1234567890"])
+        self.refused(0, 'the row "1234567890" is not written', *words, "--key", "old",
+                     "SELECT key AS time FROM totals UNION SELECT unixepoch()")
+        self.assertEqual(len(self.results("default", "old")), 1)
+
+    def test_errors_of_sqlite_are_escaped(self):
+        self.bucket("escapes")
+        self.refused(2, r"\x1b[2J\xc2\x9b", "analyze", "-b", "escapes",
+                     "SELECT json_extract('{}', char(27) || '[2J' || char(155))")
+
+    def test_a_window_keeps_its_count_while_its_records_expire(self):
+        self.bucket("expiring")
+        words = ("analyze", "-b", "expiring", "--into", "default", "--every", "100ms",
+                 f"SELECT {int(time.time())} AS time, count(*) AS n FROM expiring")
+        seen = ("analyze", "-b", "expiring", "--every", "100ms", "--json",
+                "SELECT count(*) AS n FROM expiring")
+
+        def counts():
+            return list(self.numbers("default", "expiring").values())
+
+        with self.running(*words), self.running(*seen) as printed:
+            self.becomes(counts, [0])
+            self.coterie("put", "-b", "expiring", "a", "v", "--time-to-live", "1h")
+            self.coterie("put", "-b", "expiring", "b", "v", "--time-to-live", "2s")
+            wait_until(lambda: '{"n":2}\n{"n":1}' in printed.out(), "the expiry")
+            time.sleep(0.5)
+            self.assertEqual(counts(), [2])
+
     def test_a_finished_window_keeps_its_count_while_its_records_are_dropped(self):
         self.bucket("aging")
         self.bucket("windows")

@@ -181,6 +181,36 @@ class Changes(FeedCase):
             self.coterie(*words)
         self.assertEqual(mirrored(file, "full"), self.contents("full"))
         self.assertEqual(triples(in_folder(folder)), self.contents("full"))
+        self.refused(2, "belongs to coterie changes",
+                     "analyze", "-b", "full", "--state", file, "--keep", "1s", "SELECT 1")
+        self.assertEqual(mirrored(file, "full"), self.contents("full"))
+
+        lines = pathlib.Path(self.path("lines"))
+        command = self.command("changes", "-b", "full", "--json", "--cursor", self.path("cursor"))
+        for limit, code in ((small_files, 1), (None, 0)):
+            with lines.open("ab") as out:
+                done = subprocess.run(command, stdout=out, stderr=subprocess.PIPE, preexec_fn=limit)
+            self.assertEqual(done.returncode, code, done.stderr)
+        self.assertEqual(triples(objects(lines.read_text())), self.contents("full"))
+
+    def test_a_new_cursor_in_a_used_folder_marks_a_gap(self):
+        self.bucket("used")
+        self.load("used", numbered(20))
+        folder = self.path("folder")
+
+        def markers(*parts):
+            for part in parts:
+                self.coterie("changes", "-b", "used", "--to", folder, "--part", part)
+            events = in_folder(folder)
+            for file in pathlib.Path(folder).glob("*.jsonl"):
+                file.unlink()
+            return [(next(iter(event)), *event["partitions"])
+                    for event in events if "key" not in event]
+
+        self.assertEqual(markers("1/2", "2/2", "1/2"), [])
+        self.assertEqual(markers("1/1", "1/1"), [("gap", 0, 15), ("gap_end", 0, 15)])
+        os.remove(folder + "/.cursor-1of1")
+        self.assertEqual(markers("1/1"), [("gap", 0, 15), ("gap_end", 0, 15)])
 
     def test_redis_keys(self):
         self.admin("bucket", "set", "redis", "--feed", "1h")
@@ -281,7 +311,8 @@ class Changes(FeedCase):
             self.becomes(lambda: mirrored(file, "kills"), expected)
             self.stop(files)
             self.coterie("changes", "-b", "kills", "--to", folder)
-            last = {(event["key"], event["sort_key"]): event for event in in_folder(folder)}
+            last = {(event["key"], event["sort_key"]): event
+                    for event in in_folder(folder) if "key" in event}
             self.assertEqual(triples(last.values()), expected)
 
             peers[1].kill()

@@ -1,5 +1,6 @@
 """coterie import --follow, with pipes and growing files."""
 
+import gzip
 import json
 import os
 import signal
@@ -25,7 +26,7 @@ class Collecting(CollectingTest):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(Cluster(peers=1, partitions=16, extra=buckets(
             "pipe", "keyed", "keyed-lin", "tsv", "bad", "rotated", "resumed", "killed", "away",
-            "away-pipe")))
+            "away-pipe", "packed")))
         cls.cluster.start()
 
     def pipe(self, bucket, text, *words, code=DONE):
@@ -71,8 +72,8 @@ class Collecting(CollectingTest):
         self.assertTrue(contents(rejects) == "".join(bad))
         for number in range(2, 7):
             self.assertIn(f"standard input, line {number}: ", errors)
-        _, errors = self.pipe("bad", '\x1b[2J\n{"n": 1}\n', "--format=jsonl", code=USAGE)
-        self.assertIn("line 1: it is not a JSON object. Not stored: \\x1b[2J\n", errors)
+        _, errors = self.pipe("bad", '\x1b[2J\x9bé\n{"n": 1}\n', "--format=jsonl", code=USAGE)
+        self.assertIn("line 1: it is not a JSON object. Not stored: \\x1b[2J\\xc2\\x9bé\n", errors)
         self.assertEqual(self.values("bad"), ['{"id":"a"}', '{"id":"b"}', '{"n":1}'])
         _, errors = self.pipe("bad", "full\n", "--key=id", "--rejects=/dev/full", code=FAILED)
         self.assertIn("Not stored: full", errors)
@@ -87,8 +88,11 @@ class Collecting(CollectingTest):
         append(log + ".1", "o\nlate")
         seen = ["one", "two", "late", "three"]
         self.wait_for_values("rotated", seen)
+        append(log + ".1", "very late\n")
+        seen.append("very late")
+        self.wait_for_values("rotated", seen)
         os.truncate(log, 0)
-        running.wait_for("was truncated")
+        running.wait_for("before the truncation are not imported")
         append(log, "three\n")
         self.wait_for_values("rotated", seen + ["three"])
         with open(log, "r+", encoding="utf-8") as out:  # the file never looks shorter
@@ -116,6 +120,28 @@ class Collecting(CollectingTest):
         self.assertEqual(running.end(), DONE)
         append(cursor, "AAAA")
         self.assertIn("is damaged", self.coterie(*words, code=USAGE)[1])
+
+    def test_compressed_files_that_were_missed_are_named(self):
+        log = self.cluster.path("packed.log")
+        words = ("import", "packed", "--follow", "--cursor", log + ".cursor", log)
+        append(log, "one\n")
+        running = self.start(*words)
+        self.wait_for_values("packed", ["one"])
+        self.assertEqual(running.end(), DONE)
+        os.rename(log, log + ".2")
+        for ending in (".1.gz", ".3.gz"):
+            with gzip.open(log + ending, "wt") as out:
+                out.write("packed\n")
+        os.utime(log + ".3.gz", (1, 1))
+        for line, values in (("two\n", ["one", "two"]), ("three\n", ["one", "two", "three"])):
+            append(log, line)
+            running = self.start(*words)
+            self.wait_for_values("packed", values)
+            self.assertEqual(running.end(), DONE)
+            self.assertEqual(running.errors().count(".1.gz is compressed"), 1)
+            self.assertNotIn(".3.gz", running.errors())
+            os.remove(log)  # in the second round, the file of the cursor is gone
+            os.utime(log + ".1.gz")
 
     def test_a_kill_loses_and_doubles_nothing(self):
         log = self.cluster.path("killed.log")

@@ -131,7 +131,7 @@ class Kafka(CollectingTest):
         self.coterie("put", "expiring", "stays", "1")
         self.coterie("put", "expiring", "goes", "2", "--time-to-live=2s")
         self.coterie(*self.changes("expiring"))
-        self.start(*self.changes("expiring", "--follow"))
+        self.start(*self.changes("expiring", "--follow")).wait_for("reading the topic expiring")
         wait_until(lambda: self.compacted("expiring") == {"stays": "1"}, "the tombstone")
 
     def test_brokers_that_are_away_or_refuse_lose_nothing(self):
@@ -163,7 +163,7 @@ class Kafka(CollectingTest):
         self.kafka.fail_topic("unknown", UNKNOWN_TOPIC)
         config = self.cluster.path("kafka.properties")
         with open(config, "w", encoding="utf-8") as out:
-            out.write("# a comment\nclient.id = test\nsasl.password secret\n")
+            out.write("# a comment\nclient.id = test\nsasl.password: secret==\n")
         os.chmod(config, 0o600)
         for words, message in (([url], "Kafka has no topic unknown"),
                                ([url + "/x"], "kafka://BROKER[,BROKER]/TOPIC"),

@@ -39,11 +39,11 @@ class Analysis final : public Sink {
   Result<void> write(const client::FeedPage& page, OwnPartitions own) override {
     if (auto written = mirror_->write(page, own); !written) return written;
     const std::chrono::milliseconds every(arguments_.feed.every_ms);
-    const auto began = Steady::now();
+    const auto began = SystemClock().now();
     if (every.count() == 0 || !page.is_caught_up || began < due_) return {};
     auto outcome = run_query();
     // After a slow query, the reader gets at least as much time as the query has taken.
-    const auto ended = Steady::now();
+    const auto ended = SystemClock().now();
     due_ = std::max(due_ + every > began ? due_ + every : began + every, ended + (ended - began));
     const bool is_first = !std::exchange(has_run_, true);
     if (outcome) {
@@ -62,7 +62,7 @@ class Analysis final : public Sink {
     auto rows = query_.run();
     if (interruption_.signal() != 0) return {};
     if (!rows) return std::unexpected(rows.error());
-    if (results_) return results_->write(*rows, mirror_->lacks_old_records());
+    if (results_) return results_->write(*rows, mirror_->dropped_until_ms());
     if (*rows == printed_) return print_now({});
     std::string text;
     if (arguments_.json) {
@@ -87,7 +87,7 @@ class Analysis final : public Sink {
   Query query_;
   std::optional<ResultWriter> results_;
   std::optional<SqlRows> printed_;
-  Steady::time_point due_;
+  Instant due_;
   bool has_run_ = false;
   Trouble trouble_;
 };
@@ -103,7 +103,7 @@ Result<void> analyze(const Arguments& arguments, client::Client& client,
   const bool is_reserved = ::strncasecmp(arguments.bucket.c_str(), "sqlite_", 7) == 0 ||
                            ::strcasecmp(arguments.bucket.c_str(), "coterie_cursors") == 0;
   const std::string table = is_reserved ? "records" : arguments.bucket;
-  auto mirror = Mirror::open({choice.state_file, table, arguments.bucket}, choice);
+  auto mirror = Mirror::open({choice.state_file, table, arguments.bucket, "analyze"}, choice);
   if (!mirror) return std::unexpected(mirror.error());
   Target target{.own_cursor = (*mirror)->cursor(), .how_to_reset = (*mirror)->how_to_reset()};
   auto owned = std::make_unique<Analysis>(arguments, *std::move(mirror), table, interruption);

@@ -28,7 +28,8 @@ Result<std::unique_ptr<Sink>> open_sqlite_sink(const Arguments& arguments, Targe
                 "leave out --cursor: the SQLite file keeps the cursor with the table");
   }
   auto mirror = Mirror::open(
-      {file, choice.table.empty() ? arguments.bucket : choice.table, arguments.bucket}, choice);
+      {file, choice.table.empty() ? arguments.bucket : choice.table, arguments.bucket, "changes"},
+      choice);
   if (!mirror) return std::unexpected(mirror.error());
   target.own_cursor = (*mirror)->cursor();
   target.how_to_reset = (*mirror)->how_to_reset();

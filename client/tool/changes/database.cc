@@ -8,9 +8,10 @@
 
 #include <sqlite3.h>
 
+#include "base/env/posix/system.h"
 #include "base/utf8.h"
-#include "client/tool/changes/clocks.h"
 #include "client/tool/changes/limits.h"
+#include "client/tool/files/excerpt.h"
 
 namespace coterie::tool {
 namespace {
@@ -95,16 +96,18 @@ Result<Database> Database::open(const std::string& path, std::chrono::seconds pa
 
 Result<void> Database::use_write_ahead_log() {
   // This statement does not wait for a lock by itself. Readers of parts may start at one moment.
-  for (const auto until = Steady::now() + patience_;;) {
+  for (const auto until = SystemClock().now() + patience_;;) {
     auto done = run_script("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
-    if (sqlite3_errcode(connection_.get()) != SQLITE_BUSY || Steady::now() >= until) return done;
+    if (sqlite3_errcode(connection_.get()) != SQLITE_BUSY || SystemClock().now() >= until)
+      return done;
     std::this_thread::sleep_for(limits::changes_retry_pause);
   }
 }
 
 std::unexpected<Error> Database::last_error() const {
   const int code = sqlite3_errcode(connection_.get());
-  std::string message = sqlite3_errmsg(connection_.get());
+  // The message may quote a record.
+  std::string message = printable(sqlite3_errmsg(connection_.get()));
   if (code == SQLITE_ERROR || code == SQLITE_TOOBIG || code == SQLITE_MISMATCH) {
     return fail(ErrorCode::invalid_argument, message);
   }

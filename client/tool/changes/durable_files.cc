@@ -1,40 +1,20 @@
 #include "client/tool/changes/durable_files.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 
 #include "base/base64.h"
 #include "base/hash.h"
 #include "base/utf8.h"
 #include "client/tool/changes/limits.h"
+#include "client/tool/files/system_calls.h"
 
 namespace coterie::tool {
-
-std::unexpected<Error> cannot(const std::string& what) {
-  return fail(ErrorCode::io, "cannot " + what + ": " + std::strerror(errno));
-}
-
-bool write_fully(int descriptor, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(descriptor, bytes.data(), bytes.size());
-    if (written >= 0) {
-      bytes.remove_prefix(static_cast<std::size_t>(written));
-    } else if (errno == EAGAIN) {
-      pollfd output{.fd = descriptor, .events = POLLOUT, .revents = 0};
-      ::poll(&output, 1, -1);
-    } else if (errno != EINTR) {
-      return false;
-    }
-  }
-  return true;
-}
 
 Result<void> sync_and_rename(int descriptor, const std::string& from, const std::string& to) {
   if (::fsync(descriptor) != 0) return cannot("write " + from);

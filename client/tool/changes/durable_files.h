@@ -8,13 +8,6 @@
 
 namespace coterie::tool {
 
-/// Returns the error `io` for the failed system call that has set errno: "cannot <what>: <cause>".
-[[nodiscard]] std::unexpected<Error> cannot(const std::string& what);
-
-/// Writes all bytes, and waits for as long as a pipe is full. Returns false and sets errno if that
-/// fails.
-[[nodiscard]] bool write_fully(int descriptor, std::string_view bytes);
-
 /// Syncs the open file `from`, renames it to `to`, and syncs the folder.
 [[nodiscard]] Result<void> sync_and_rename(int descriptor, const std::string& from,
                                            const std::string& to);

@@ -2,6 +2,7 @@
 
 #include "base/base64.h"
 #include "base/utf8.h"
+#include "client/tool/files/excerpt.h"
 
 namespace coterie::tool {
 namespace {
@@ -22,12 +23,6 @@ const char* short_escape(char byte) {
     default:
       return nullptr;
   }
-}
-
-void append_byte_code(std::string& out, const char* prefix, unsigned char byte) {
-  out += prefix;
-  out += "0123456789abcdef"[byte >> 4];
-  out += "0123456789abcdef"[byte & 15];
 }
 
 void append_value_members(std::string& out, const FeedEvent& event, const client::Sibling& one) {
@@ -79,7 +74,8 @@ void append_json_string(std::string& out, std::string_view text) {
     if (const char* escape = byte == '"' ? "\\\"" : short_escape(*next)) {
       out += escape;
     } else {
-      append_byte_code(out, "\\u00", byte);
+      out += "\\u00";
+      out += {"01"[byte >> 4], "0123456789abcdef"[byte & 15]};
     }
   }
   out.append(plain, static_cast<std::size_t>(end - plain));
@@ -98,17 +94,15 @@ void append_json_member(std::string& out, std::string_view name, BytesView bytes
 }
 
 void append_readable(std::string& out, BytesView bytes) {
-  const bool is_text = is_utf8(bytes);
+  std::string field;
   for (const char next : bytes) {
-    const auto byte = static_cast<unsigned char>(next);
     if (const char* escape = short_escape(next)) {
-      out += escape;
-    } else if (byte < 0x20 || byte == 0x7f || (byte > 0x7f && !is_text)) {
-      append_byte_code(out, "\\x", byte);
+      field += escape;
     } else {
-      out += next;
+      field += next;
     }
   }
+  out += printable(field);
 }
 
 std::string fields_as_json(const FeedEvent& event) {

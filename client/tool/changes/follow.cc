@@ -13,7 +13,7 @@
 namespace coterie::tool {
 namespace {
 
-bool is_out_of_patience(const FeedChoice& choice, Steady::duration waited) {
+bool is_out_of_patience(const FeedChoice& choice, Duration waited) {
   return !choice.follows && waited >= std::chrono::seconds(choice.retry_for_s);
 }
 
@@ -86,14 +86,14 @@ class Follower {
       // The first cursor of a pass is kept before any record. Otherwise, a crash could hide the
       // delete of a record that the sink already has.
       if (auto saved = save(); !saved) return saved;
-      saved_at_ = Steady::now();
+      saved_at_ = SystemClock().now();
       return keep_trying(choice_, stop_, [this] { return publish(); });
     }
     const auto pause = has_news_ ? limits::changes_save_pause : limits::changes_idle_save_pause;
-    if (Steady::now() < saved_at_ + pause || !target_.sink->wants_flush()) return {};
+    if (SystemClock().now() < saved_at_ + pause || !target_.sink->wants_flush()) return {};
     if (auto saved = save(); !saved) return saved;
     auto published = publish();
-    saved_at_ = Steady::now();
+    saved_at_ = SystemClock().now();
     if (published) {
       publishing_.end("the cursor is stored again");
     } else if (client::may_pass(published.error())) {
@@ -124,7 +124,7 @@ class Follower {
   Bytes cursor_;                                 // behind the last page that the sink has got
   bool has_news_ = false;                        // true if events came since the last save
   std::optional<std::uint64_t> pass_;
-  Steady::time_point saved_at_;
+  Instant saved_at_;
   Trouble reading_;
   Trouble publishing_;
 };
@@ -135,8 +135,8 @@ bool is_passing(const Error& error) {
   return client::may_pass(error) && error.code != ErrorCode::io && error.code != ErrorCode::closed;
 }
 
-Steady::duration Trouble::note(const Error& error) {
-  const auto now = Steady::now();
+Duration Trouble::note(const Error& error) {
+  const auto now = SystemClock().now();
   if (!since_ || now >= shown_ + limits::changes_reminder_pause) {
     std::fprintf(stderr, "coterie: %s; trying again\n", error.message.c_str());
     shown_ = now;
@@ -152,11 +152,11 @@ void Trouble::end(const char* message) {
 
 Result<void> keep_trying(const FeedChoice& choice, const Interruption& interruption,
                          const std::function<Result<void>()>& attempt) {
-  const auto began = Steady::now();
+  const auto began = SystemClock().now();
   for (Trouble trouble;;) {
     auto outcome = attempt();
     if (outcome || !is_passing(outcome.error()) || interruption.signal() != 0) return outcome;
-    if (is_out_of_patience(choice, Steady::now() - began)) return gave_up(outcome.error());
+    if (is_out_of_patience(choice, SystemClock().now() - began)) return gave_up(outcome.error());
     trouble.note(outcome.error());
     std::this_thread::sleep_for(limits::changes_retry_pause);
   }
@@ -190,7 +190,13 @@ Exit end_feed_command(const Arguments& arguments, const Result<void>& outcome,
   if (!outcome && outcome.error().code == ErrorCode::closed && is_reader_gone()) {
     Interruption::end_by(SIGPIPE);
   }
-  if (!outcome) return complain(arguments, outcome.error());
+  if (!outcome) {
+    // On a full disk, the error's JSON line could become an unfinished line among the events.
+    Arguments shown = arguments;
+    shown.json =
+        shown.json && !outcome.error().message.starts_with("cannot write to standard output");
+    return complain(shown, outcome.error());
+  }
   if (interruption.signal() != 0 && !arguments.feed.follows) {
     Interruption::end_by(interruption.signal());
   }

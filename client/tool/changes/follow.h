@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
+#include "base/env/posix/system.h"
 #include "client/client.h"
 #include "client/tool/arguments.h"
-#include "client/tool/changes/clocks.h"
 #include "client/tool/changes/durable_files.h"
 #include "client/tool/changes/sink.h"
 #include "client/tool/exit_codes.h"
@@ -15,7 +15,8 @@
 
 namespace coterie::tool {
 
-/// A sink, and the place of its cursor. With neither kind of cursor, only --reader keeps one.
+/// A sink, and the place of its cursor. If `cursor_file` and `own_cursor` are both unset, the
+/// cursor is saved only with --reader, in the cluster.
 struct Target {
   std::unique_ptr<Sink> sink{};
   std::optional<CursorFile> cursor_file{};
@@ -33,13 +34,13 @@ struct Target {
 class Trouble {
  public:
   /// Notes that the problem is there now. Returns the time since it began.
-  Steady::duration note(const Error& error);
+  Duration note(const Error& error);
   /// Notes that the problem is gone. If there was one, shows `message`.
   void end(const char* message);
 
  private:
-  std::optional<Steady::time_point> since_;
-  Steady::time_point shown_;
+  std::optional<Instant> since_;
+  Instant shown_;
 };
 
 /// Repeats `attempt` while its error may pass: at most for --retry-for, or for ever if the command

@@ -1,11 +1,14 @@
 #include "client/tool/changes/mirror.h"
 
+#include <algorithm>
+#include <cstdlib>
 #include <limits>
 
 #include "base/base64.h"
 #include "client/tool/changes/durable_files.h"
 #include "client/tool/changes/event_text.h"
 #include "client/tool/changes/limits.h"
+#include "client/tool/changes/wall_clock.h"
 
 namespace coterie::tool {
 namespace {
@@ -21,8 +24,9 @@ constexpr const char* mirror_columns = R"(
 
 constexpr const char* cursors_table = R"(CREATE TABLE IF NOT EXISTS coterie_cursors (
   mirror TEXT NOT NULL COLLATE NOCASE, part INTEGER NOT NULL, parts INTEGER NOT NULL,
-  bucket TEXT NOT NULL, keep_ms INTEGER NOT NULL, lacks_old_records INTEGER NOT NULL DEFAULT 0,
-  cursor TEXT NOT NULL DEFAULT '', PRIMARY KEY (mirror, part, parts)))";
+  bucket TEXT NOT NULL, command TEXT NOT NULL, keep_ms INTEGER NOT NULL,
+  dropped_until_ms INTEGER NOT NULL DEFAULT 0, cursor TEXT NOT NULL DEFAULT '',
+  PRIMARY KEY (mirror, part, parts)))";
 
 // A repeated event of a linearizable bucket keeps the time of its first arrival.
 constexpr const char* put_values = R"( VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
@@ -100,14 +104,18 @@ Result<void> Mirror::create_tables() {
 }
 
 Result<void> Mirror::load_cursor() {
-  const auto other =
-      database_.run("SELECT bucket FROM coterie_cursors WHERE mirror = ? AND bucket <> ?",
-                    {place_.table, place_.bucket});
+  const auto other = database_.run(
+      "SELECT bucket, command FROM coterie_cursors "
+      "WHERE mirror = ? AND (bucket <> ? OR command <> ?)",
+      {place_.table, place_.bucket, place_.command});
   if (!other) return std::unexpected(other.error());
   if (!other->empty()) {
-    return fail(ErrorCode::invalid_argument, "the table " + sql_name(place_.table) + " in " +
-                                                 place_.file + " mirrors the bucket " +
-                                                 other->front()[0].text + ", not " + place_.bucket);
+    const SqlRow& owner = other->front();
+    return fail(ErrorCode::invalid_argument,
+                "the table " + sql_name(place_.table) + " in " + place_.file +
+                    (owner[0].text != place_.bucket
+                         ? " mirrors the bucket " + owner[0].text + ", not " + place_.bucket
+                         : " belongs to coterie " + owner[1].text + "; choose another file"));
   }
   // With other parts or another --keep, the reader begins again.
   auto rows =
@@ -115,14 +123,15 @@ Result<void> Mirror::load_cursor() {
                     {place_.table, parts_, keep_ms_});
   if (!rows) return std::unexpected(rows.error());
   rows = database_.run(
-      "INSERT INTO coterie_cursors (mirror, part, parts, bucket, keep_ms) VALUES (?, ?, ?, ?, ?) "
-      "ON CONFLICT DO UPDATE SET part = part RETURNING cursor, lacks_old_records",
-      {place_.table, part_, parts_, place_.bucket, keep_ms_});
+      "INSERT INTO coterie_cursors (mirror, part, parts, bucket, command, keep_ms) "
+      "VALUES (?, ?, ?, ?, ?, ?) "
+      "ON CONFLICT DO UPDATE SET part = part RETURNING cursor, dropped_until_ms",
+      {place_.table, part_, parts_, place_.bucket, place_.command, keep_ms_});
   if (!rows) return std::unexpected(rows.error());
   const auto cursor = from_base64(rows->front()[0].text);
-  // The reader reports a damaged cursor, so it gets one that is no Base64, too.
+  // Text that is not Base64 is passed on as it is. The reader then reports a damaged cursor.
   cursor_ = cursor.value_or(rows->front()[0].text);
-  lacks_old_records_ = rows->front()[1].text != "0";
+  dropped_until_ms_ = std::strtoll(rows->front()[1].text.c_str(), nullptr, 10);
   return {};
 }
 
@@ -131,27 +140,31 @@ std::string Mirror::how_to_reset() const {
 }
 
 Result<void> Mirror::write(const client::FeedPage& page, OwnPartitions own) {
-  if (page.events.empty() && page.cursor == cursor_ && Steady::now() < prune_due_) return {};
-  return commit(page, own);
+  const bool is_idle =
+      page.events.empty() && page.cursor == cursor_ && SystemClock().now() < prune_due_;
+  auto done = is_idle ? Result<void>() : commit(page, own);
+  was_caught_up_ = page.is_caught_up;
+  return done;
 }
 
 Result<void> Mirror::prune() {
-  prune_due_ = {};
   return commit({.cursor = cursor_}, {});
 }
 
 Result<void> Mirror::commit(const client::FeedPage& page, OwnPartitions own) {
   Result<void> done = without_rows(database_.run("BEGIN IMMEDIATE"));
+  // This comes first, because an event may delete an expired row without noting its time.
+  if (done) done = delete_old_rows();
   for (const auto& event : page.events) {
+    if (!was_caught_up_) note_unseen_expiries(event);
     if (done) done = apply(event, static_cast<std::int64_t>(page.pass), own);
   }
-  if (done && Steady::now() >= prune_due_) done = delete_old_rows();
   if (done) {
     done =
-        without_rows(database_.run("UPDATE coterie_cursors SET cursor = ?, lacks_old_records = ? "
+        without_rows(database_.run("UPDATE coterie_cursors SET cursor = ?, dropped_until_ms = ? "
                                    "WHERE mirror = ? AND part = ? AND parts = ? AND cursor = ?",
-                                   {to_base64(page.cursor), lacks_old_records_ ? 1 : 0,
-                                    place_.table, part_, parts_, to_base64(cursor_)}));
+                                   {to_base64(page.cursor), dropped_until_ms_, place_.table, part_,
+                                    parts_, to_base64(cursor_)}));
   }
   if (done && database_.changed_rows() != 1) {
     done = fail(ErrorCode::refused, "another reader is writing to the table " +
@@ -188,7 +201,6 @@ Result<void> Mirror::apply_record(const client::FeedEvent& event, std::int64_t p
   const std::int64_t now_ms = wall_clock_ms();
   std::int64_t siblings = 0;
   for (const client::Sibling& one : event.values) {
-    lacks_old_records_ = lacks_old_records_ || one.expires_ms != 0;
     const auto written_ms = static_cast<std::int64_t>(one.timestamp.wall_ms());
     const auto put = database_.run(
         put_sql_, {key, sort_key, siblings++, fields.empty() ? one.value : fields,
@@ -201,15 +213,32 @@ Result<void> Mirror::apply_record(const client::FeedEvent& event, std::int64_t p
   return without_rows(database_.run(trim_sql_, {key, sort_key, siblings}));
 }
 
-Result<void> Mirror::delete_old_rows() {
-  prune_due_ = Steady::now() + limits::mirror_prune_pause;
+/// While the mirror was away, older records with the same time to live may have expired.
+void Mirror::note_unseen_expiries(const client::FeedEvent& event) {
   const std::int64_t now_ms = wall_clock_ms();
-  auto done = database_.run("DELETE FROM " + table_ + " WHERE expires_ms <= ?", {now_ms});
-  if (done && keep_ms_ != 0) {
-    done = database_.run("DELETE FROM " + table_ + " WHERE time_ms < ?", {now_ms - keep_ms_});
-    lacks_old_records_ = lacks_old_records_ || database_.changed_rows() > 0;
+  for (const client::Sibling& one : event.values) {
+    const auto written_ms = static_cast<std::int64_t>(one.timestamp.wall_ms());
+    if (one.expires_ms == 0 || written_ms == 0) continue;
+    const std::int64_t time_to_live_ms = static_cast<std::int64_t>(one.expires_ms) - written_ms;
+    dropped_until_ms_ = std::max(dropped_until_ms_, std::min(now_ms - time_to_live_ms, written_ms));
   }
-  return without_rows(done);
+}
+
+Result<void> Mirror::delete_old_rows() {
+  prune_due_ = SystemClock().now() + limits::mirror_prune_pause;
+  const std::int64_t now_ms = wall_clock_ms();
+  auto done = drop_rows("expires_ms <= ?", now_ms);
+  return done && keep_ms_ != 0 ? drop_rows("time_ms < ?", now_ms - keep_ms_) : done;
+}
+
+Result<void> Mirror::drop_rows(const char* condition, std::int64_t time_ms) {
+  const std::string rows = " FROM " + table_ + " WHERE " + condition;
+  // With "+ 0", SQLite uses the index of the condition, and does not search all rows by time.
+  const auto newest = database_.run("SELECT max(time_ms + 0)" + rows, {time_ms});
+  if (!newest || newest->front()[0].type == SqlType::null) return without_rows(newest);
+  dropped_until_ms_ = std::max<std::int64_t>(
+      dropped_until_ms_, std::strtoll(newest->front()[0].text.c_str(), nullptr, 10));
+  return without_rows(database_.run("DELETE" + rows, {time_ms}));
 }
 
 }  // namespace coterie::tool

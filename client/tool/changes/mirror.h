@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/env/posix/file_descriptor.h"
-#include "client/tool/changes/clocks.h"
+#include "base/env/posix/system.h"
 #include "client/tool/changes/database.h"
 #include "client/tool/changes/sink.h"
 #include "client/tool/feed_options.h"
@@ -19,10 +19,11 @@ class Mirror final : public Sink {
     std::string file;  // empty for a temporary database
     std::string table;
     std::string bucket;
+    std::string command;  // the command that owns the table: "changes" or "analyze"
   };
 
-  /// Opens or creates the table. Refuses a table that is not a mirror of this bucket. `choice`
-  /// gives the part, --keep and --retry-for.
+  /// Opens or creates the table. Refuses a table that is not this command's mirror of this bucket.
+  /// `choice` gives the part, --keep and --retry-for.
   [[nodiscard]] static Result<std::unique_ptr<Mirror>> open(const Place& place,
                                                             const FeedChoice& choice);
   Mirror(Database database, const Place& place, const FeedChoice& choice);
@@ -36,8 +37,9 @@ class Mirror final : public Sink {
   [[nodiscard]] Result<void> prune();
 
   [[nodiscard]] const Bytes& cursor() const { return cursor_; }
-  /// Returns true if records may be missing because of their age or their expiry.
-  [[nodiscard]] bool lacks_old_records() const { return lacks_old_records_; }
+  /// Records up to this `time_ms` may be missing because of their age or their expiry. Returns 0 if
+  /// none are missing.
+  [[nodiscard]] std::int64_t dropped_until_ms() const { return dropped_until_ms_; }
   /// Says how a user can make the mirror begin again.
   [[nodiscard]] std::string how_to_reset() const;
   [[nodiscard]] Database& database() { return database_; }
@@ -47,8 +49,10 @@ class Mirror final : public Sink {
   Result<void> load_cursor();
   Result<void> apply(const client::FeedEvent& event, std::int64_t pass, OwnPartitions own);
   Result<void> apply_record(const client::FeedEvent& event, std::int64_t pass);
+  void note_unseen_expiries(const client::FeedEvent& event);
   Result<void> delete_old_rows();
-  /// Runs one transaction that applies `page`, prunes if that is due, and stores the cursor.
+  Result<void> drop_rows(const char* condition, std::int64_t time_ms);
+  /// Runs one transaction that prunes, applies `page`, and stores the cursor.
   Result<void> commit(const client::FeedPage& page, OwnPartitions own);
 
   FileDescriptor lock_;
@@ -61,8 +65,9 @@ class Mirror final : public Sink {
   std::string put_sql_;
   std::string trim_sql_;
   Bytes cursor_;
-  bool lacks_old_records_ = false;
-  Steady::time_point prune_due_;
+  std::int64_t dropped_until_ms_ = 0;
+  bool was_caught_up_ = false;  // at the page before
+  Instant prune_due_;
 };
 
 }  // namespace coterie::tool

@@ -6,19 +6,33 @@
 #include <limits>
 
 #include "client/core/lock_rules.h"
-#include "client/tool/changes/clocks.h"
 #include "client/tool/changes/limits.h"
+#include "client/tool/changes/wall_clock.h"
 #include "client/tool/files/excerpt.h"
 
 namespace coterie::tool {
 namespace {
 
-Bytes sort_key_of_row(const SqlRow& row) {
-  Bytes out = row[0].type == SqlType::null ? "null" : row[0].text;
-  for (std::size_t i = 1; i < row.size(); ++i) {
-    if (row[i].type == SqlType::text) out.append("/").append(row[i].text);
+void append_key_part(Bytes& out, const SqlCell& cell) {
+  if (cell.type == SqlType::null) out += "\\N";
+  for (const char letter : cell.text) {
+    if (letter == '/' || letter == '\\') out += '\\';
+    out += letter;
   }
-  return out;
+}
+
+/// A NULL behind the last text is left out, because it is usually a missing number.
+Bytes sort_key_of_row(const SqlRow& row) {
+  Bytes out;
+  append_key_part(out, row[0]);
+  std::size_t end = out.size();
+  for (std::size_t i = 1; i < row.size(); ++i) {
+    if (row[i].type == SqlType::integer || row[i].type == SqlType::real) continue;
+    out += '/';
+    append_key_part(out, row[i]);
+    if (row[i].type != SqlType::null) end = out.size();
+  }
+  return out.substr(0, end);
 }
 
 }  // namespace
@@ -30,6 +44,7 @@ std::optional<std::int64_t> ResultWriter::time_of(const SqlRow& row) {
   char* end = nullptr;
   const double number = std::strtod(text.c_str(), &end);
   if (*end == '\0') {
+    if (named == columns_.end()) return std::nullopt;  // it may be an id or a total
     // Only numbers that stand for the years 2001 to 2286 count as times.
     if (number >= 1e9 && number < 1e10) return static_cast<std::int64_t>(number * 1000);
     if (number >= 1e12 && number < 1e13) return static_cast<std::int64_t>(number);
@@ -96,27 +111,25 @@ std::vector<Bytes> ResultWriter::plan(const Entries& wanted, std::int64_t final_
   const std::int64_t now_ms = wall_clock_ms();
   std::vector<Bytes> out;
   std::int64_t oldest_ms = std::numeric_limits<std::int64_t>::max();
-  std::size_t final_rows = 0;
   for (const auto& [sort_key, entry] : wanted) {
     if (entry.time_ms) oldest_ms = std::min(oldest_ms, *entry.time_ms);
+    const auto old = stored_.find(sort_key);
     if (entry.time_ms && *entry.time_ms < final_before_ms) {
-      ++final_rows;
+      if (old == stored_.end() && !std::exchange(has_warned_of_age_, true)) {
+        std::fprintf(stderr,
+                     "coterie: the row %s is not written, nor are other rows that are as old: "
+                     "records of its time may have expired or are older than --keep. Records "
+                     "must stay for at least two windows of the query\n",
+                     excerpt(sort_key).c_str());
+      }
       continue;
     }
-    const auto old = stored_.find(sort_key);
     // A row without a time stays valid, so it is renewed long before it expires.
     const std::int64_t renew_before_ms = now_ms + (entry.time_ms ? 0 : place_.keep.count() / 2);
     if (old == stored_.end() || old->second.value != entry.value ||
         (old->second.expires_ms != 0 && old->second.expires_ms <= renew_before_ms)) {
       out.push_back(sort_key);
     }
-  }
-  if (final_rows > 0 && final_rows == wanted.size() && stored_.empty() &&
-      !std::exchange(has_warned_of_age_, true)) {
-    std::fputs(
-        "coterie: no row is written, because the times of all rows are older than --keep; "
-        "--keep must be longer than two windows of the query\n",
-        stderr);
   }
   for (auto old = stored_.begin(); old != stored_.end();) {
     const auto& time_ms = old->second.time_ms;
@@ -183,14 +196,15 @@ Result<void> ResultWriter::store(const std::vector<Bytes>& sort_keys, const Entr
   return outcome;
 }
 
-Result<void> ResultWriter::write(const SqlRows& rows, bool lacks_old_records) {
+Result<void> ResultWriter::write(const SqlRows& rows, std::int64_t dropped_until_ms) {
   const auto wanted = entries_of(rows);
   if (!wanted) return std::unexpected(wanted.error());
   // A window that began before this time may have lost records, so its row stays as it is.
   std::int64_t final_before_ms = std::numeric_limits<std::int64_t>::min();
-  if (lacks_old_records && place_.keep.count() != 0) {
+  if (dropped_until_ms != 0) final_before_ms = dropped_until_ms + 1;
+  if (dropped_until_ms != 0 && place_.keep.count() != 0) {
     const auto margin = std::min(limits::result_clock_margin, place_.keep / 10);
-    final_before_ms = wall_clock_ms() - (place_.keep - margin).count();
+    final_before_ms = std::max(final_before_ms, wall_clock_ms() - (place_.keep - margin).count());
   }
   const std::vector<Bytes> sort_keys = plan(*wanted, final_before_ms);
   Result<void> outcome;

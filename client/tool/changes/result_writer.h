@@ -31,9 +31,9 @@ class ResultWriter {
 
   /// Reads the results of earlier runs. Call it before write().
   [[nodiscard]] Result<void> load();
-  /// Writes the rows that differ from the stored ones. `lacks_old_records` says that the query may
-  /// not have seen records that are older than --keep. After an error, the next call does the rest.
-  [[nodiscard]] Result<void> write(const SqlRows& rows, bool lacks_old_records);
+  /// Writes the rows that differ from the stored ones. `dropped_until_ms` comes from the mirror
+  /// that the query has read. After an error, the next call does the rest.
+  [[nodiscard]] Result<void> write(const SqlRows& rows, std::int64_t dropped_until_ms);
 
  private:
   struct Entry {

@@ -8,7 +8,7 @@
 
 namespace coterie::tool {
 
-/// The partitions of a reader: the first, and the first behind its last. Readers that share a
+/// The partitions of a reader, from `first` up to but not including `second`. Readers that share a
 /// target drop only records of their own partitions.
 using OwnPartitions = std::pair<PartitionId, PartitionId>;
 

@@ -9,10 +9,11 @@
 #include <cerrno>
 #include <charconv>
 
-#include "client/tool/changes/clocks.h"
 #include "client/tool/changes/durable_files.h"
 #include "client/tool/changes/event_text.h"
 #include "client/tool/changes/limits.h"
+#include "client/tool/changes/wall_clock.h"
+#include "client/tool/files/system_calls.h"
 #include "client/tool/output.h"
 
 namespace coterie::tool {
@@ -50,80 +51,142 @@ class OutputSink final : public Sink {
   std::string text_;
 };
 
+/// What earlier readers have left in a folder.
+struct FolderPast {
+  std::int64_t last_number = 0;
+  /// True if a reader of this part, or of another number of parts, has written to the folder.
+  bool has_predecessor = false;
+};
+
+/// If a new cursor follows an earlier reader, deletes may have been missed in between. The sink
+/// then writes the first read between the markers of a gap. A file in the folder keeps the last
+/// pass, so the sink can tell a new cursor from one that goes on.
 class FolderSink final : public Sink {
  public:
-  FolderSink(const FeedChoice& choice, FileDescriptor lock, std::int64_t last_number)
+  FolderSink(const FeedChoice& choice, FileDescriptor lock, FolderPast past, CursorFile pass_file)
       : folder_(choice.target),
         part_(choice.part_name()),
         unfinished_(folder_ + "/.writing-" + part_),
         file_time_(choice.file_every_ms != 0 ? std::chrono::milliseconds(choice.file_every_ms)
                                              : limits::changes_file_time_default),
         lock_(std::move(lock)),
-        last_number_(last_number) {
+        last_number_(past.last_number),
+        marks_new_cursor_(past.has_predecessor && !choice.from_now),
+        pass_file_(std::move(pass_file)),
+        pass_(pass_file_.cursor()) {
     ::unlink(unfinished_.c_str());  // no cursor has passed its events, so they come again
   }
   ~FolderSink() override { ::unlink(unfinished_.c_str()); }
 
   Result<void> write(const client::FeedPage& page, OwnPartitions own) override {
     text_.clear();
-    for (const auto& event : page.events) append_json_line(text_, event, own);
+    note_pass(page, own);
+    for (const auto& event : page.events) {
+      if (event.kind == Kind::complete && pass_.ends_with(marked)) {
+        append_json_line(text_, {.kind = Kind::complete, .ends_gap = true}, own);
+      } else {
+        append_json_line(text_, event, own);
+      }
+    }
     if (text_.empty()) return {};
     if (bytes_ == 0) {
       file_ = FileDescriptor(
           ::open(unfinished_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666));
-      due_ = Steady::now() + file_time_;
+      due_ = SystemClock().now() + file_time_;
     }
     if (file_.get() < 0 || !write_fully(file_.get(), text_)) return cannot("write " + unfinished_);
     bytes_ += text_.size();
     return {};
   }
   bool wants_flush() const override {
-    return bytes_ == 0 || bytes_ >= limits::changes_file_bytes || Steady::now() >= due_;
+    return bytes_ == 0 || bytes_ >= limits::changes_file_bytes || SystemClock().now() >= due_;
   }
   Result<void> flush() override {
-    if (bytes_ == 0) return {};
+    if (bytes_ == 0) return pass_file_.save(pass_);
     last_number_ = std::max(last_number_ + 1, wall_clock_ms());  // the clock may go back
     std::string name = std::to_string(last_number_);
     name.insert(0, file_number_digits - std::min(file_number_digits, name.size()), '0');
     auto finished =
         sync_and_rename(file_.get(), unfinished_, folder_ + '/' + name + '-' + part_ + ".jsonl");
-    if (finished) bytes_ = 0;
-    return finished;
+    if (!finished) return finished;
+    bytes_ = 0;
+    return pass_file_.save(pass_);
   }
 
  private:
+  using Kind = client::FeedEvent::Kind;
+  static constexpr const char* marked = "gap";
+
+  void note_pass(const client::FeedPage& page, OwnPartitions own) {
+    const std::string pass = std::to_string(page.pass) + ' ';
+    // Only the first page of a reader can belong to a new cursor, and then it has no events.
+    const bool may_be_new = std::exchange(marks_new_cursor_, false) && page.events.empty();
+    if (pass_.starts_with(pass)) return;
+    pass_ = pass;
+    if (!may_be_new) return;
+    pass_ += marked;
+    append_json_line(text_, {.kind = Kind::gap, .cause = "the reader has a new cursor"}, own);
+  }
+
   std::string folder_;
   std::string part_;
   std::string unfinished_;
   std::chrono::milliseconds file_time_;
   FileDescriptor lock_;
   std::int64_t last_number_;
+  bool marks_new_cursor_;
+  CursorFile pass_file_;
+  Bytes pass_;  // the number and a blank, and then `marked` if this sink has begun a gap
   FileDescriptor file_;
   std::size_t bytes_ = 0;  // in the unfinished file
-  Steady::time_point due_;
+  Instant due_;
   std::string text_;
 };
 
-Result<std::int64_t> highest_file_number(const std::string& folder) {
-  DIR* listing = ::opendir(folder.c_str());
-  if (listing == nullptr) return cannot("read the folder " + folder);
-  std::int64_t highest = 0;
+Result<FolderPast> past_of_folder(const FeedChoice& choice) {
+  DIR* listing = ::opendir(choice.target.c_str());
+  if (listing == nullptr) return cannot("read the folder " + choice.target);
+  FolderPast out;
   while (const dirent* entry = ::readdir(listing)) {
     const std::string_view name = entry->d_name;
-    if (name.find('-') != file_number_digits || !name.ends_with(".jsonl")) continue;
-    std::int64_t number = 0;
-    std::from_chars(name.data(), name.data() + file_number_digits, number);
-    highest = std::max(highest, number);
+    if (name.find('-') == file_number_digits && name.ends_with(".jsonl")) {
+      std::int64_t number = 0;
+      std::from_chars(name.data(), name.data() + file_number_digits, number);
+      out.last_number = std::max(out.last_number, number);
+    } else if (!name.starts_with(".pass-") || name.rfind('.') != 0) {
+      continue;
+    }
+    std::string_view part = name.substr(name.find('-') + 1);
+    part = part.substr(0, part.find('.'));
+    out.has_predecessor = out.has_predecessor || part == choice.part_name() ||
+                          !part.ends_with("of" + std::to_string(choice.parts));
   }
   ::closedir(listing);
-  return highest;
+  return out;
+}
+
+/// Removes the unfinished line at the end of `written`, if standard output is a regular file that
+/// ends with these bytes. Otherwise the next run would append its first event to that line.
+void cut_unfinished_line(std::string_view written) {
+  const auto unfinished = static_cast<off_t>(written.size() - (written.rfind('\n') + 1));
+  const off_t end = ::lseek(STDOUT_FILENO, 0, SEEK_CUR);
+  struct stat status {};
+  if (::fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode) && status.st_size == end &&
+      ::ftruncate(STDOUT_FILENO, end - unfinished) == 0) {
+    ::lseek(STDOUT_FILENO, end - unfinished, SEEK_SET);
+  }
 }
 
 }  // namespace
 
 Result<void> print_now(std::string_view text) {
-  if (text.empty() ? !is_reader_gone() : write_fully(STDOUT_FILENO, text)) return {};
-  if (!text.empty() && errno != EPIPE) return cannot("write to standard output");
+  const std::size_t written = write_until_error(STDOUT_FILENO, text);
+  if (text.empty() ? !is_reader_gone() : written == text.size()) return {};
+  if (!text.empty() && errno != EPIPE) {
+    auto error = cannot("write to standard output");
+    cut_unfinished_line(text.substr(0, written));
+    return error;
+  }
   return fail(ErrorCode::closed, "standard output is closed");
 }
 
@@ -141,9 +204,15 @@ Result<std::unique_ptr<Sink>> open_folder_sink(const FeedChoice& choice) {
   }
   auto lock = lock_for_reader(folder + "/.lock", "the folder " + folder, choice.part_name());
   if (!lock) return std::unexpected(lock.error());
-  const auto highest = highest_file_number(folder);
-  if (!highest) return std::unexpected(highest.error());
-  return std::make_unique<FolderSink>(choice, *std::move(lock), *highest);
+  const auto past = past_of_folder(choice);
+  if (!past) return std::unexpected(past.error());
+  const std::string pass_path = folder + "/.pass-" + choice.part_name();
+  auto pass_file = CursorFile::open(pass_path);
+  if (!pass_file && pass_file.error().code == ErrorCode::corrupt) {
+    return fail(ErrorCode::io, pass_path + " is damaged; remove it and the cursor to begin again");
+  }
+  if (!pass_file) return std::unexpected(pass_file.error());
+  return std::make_unique<FolderSink>(choice, *std::move(lock), *past, *std::move(pass_file));
 }
 
 }  // namespace coterie::tool

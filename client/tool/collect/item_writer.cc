@@ -5,15 +5,18 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "client/core/lock_rules.h"
 
 namespace coterie::tool {
 namespace {
 
 constexpr std::chrono::milliseconds round_pause{200};
 
-bool may_pass(const Error& error) {
-  return retryable(error.code) || client::in_doubt(error) || error.code == ErrorCode::expired ||
-         error.code == ErrorCode::read_only || error.code == ErrorCode::condition_failed;
+/// Each round reads the record again, so it can also repeat a write that is in doubt or has lost a
+/// race. A node may not have heard of a new bucket yet.
+bool is_worth_another_round(const Error& error) {
+  return client::may_pass(error) || client::in_doubt(error) ||
+         error.code == ErrorCode::condition_failed || error.code == ErrorCode::unknown_bucket;
 }
 
 std::chrono::milliseconds time_left(const client::Sibling& value) {
@@ -43,7 +46,7 @@ Result<void> ItemWriter::store(std::vector<Item>& items) {
       outage_.end();
       continue;
     }
-    if (!may_pass(*failure_)) return std::unexpected(*failure_);
+    if (!is_worth_another_round(*failure_)) return std::unexpected(*failure_);
     if (!std::exchange(has_failed, true)) continue;
     if (auto waits = outage_.failed(failure_->message); !waits) return waits;
     const Instant until = SystemClock().now() + round_pause;
@@ -112,7 +115,7 @@ void ItemWriter::on_error(Job& job, const Error& error) {
   if (error.code == ErrorCode::too_large || error.code == ErrorCode::too_many_siblings) {
     job.items.back()->problem = error.message;
     job.items.pop_back();
-  } else if (!failure_ || may_pass(*failure_)) {
+  } else if (!failure_ || is_worth_another_round(*failure_)) {
     failure_ = error;
   }
 }

@@ -5,9 +5,9 @@
 #include <cerrno>
 
 #include "base/env/posix/file_descriptor.h"
-#include "client/tool/changes/durable_files.h"
 #include "client/tool/collect/line_items.h"
 #include "client/tool/collect/sources.h"
+#include "client/tool/files/system_calls.h"
 
 namespace coterie::tool {
 namespace {

@@ -3,32 +3,12 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 
-#include "client/tool/changes/durable_files.h"
+#include "client/tool/files/excerpt.h"
+#include "client/tool/files/system_calls.h"
 
 namespace coterie::tool {
-namespace {
-
-/// Writes control characters as \xNN, so that a line cannot give orders to a terminal.
-std::string printable(std::string_view text) {
-  if (text.ends_with('\n')) text.remove_suffix(1);
-  std::string out;
-  for (const char byte : text) {
-    const auto value = static_cast<unsigned char>(byte);
-    if ((value >= 0x20 && value != 0x7f) || byte == '\t') {
-      out.push_back(byte);
-    } else {
-      std::array<char, 5> code{};
-      std::snprintf(code.data(), code.size(), "\\x%02x", value);
-      out += code.data();
-    }
-  }
-  return out;
-}
-
-}  // namespace
 
 Result<Rejects> Rejects::open(const std::string& path) {
   Rejects out;
@@ -53,8 +33,10 @@ Result<void> Rejects::keep(const std::vector<Item>& items) {
   for (const Item& item : items) {
     if (item.problem.empty()) continue;
     const bool is_kept = file_.is_open() && written;
+    std::string_view line = item.text;
+    if (line.ends_with('\n')) line.remove_suffix(1);
     tell(item.place + ": " + printable(item.problem) +
-         (is_kept ? ". Kept in " + path_ : ". Not stored: " + printable(item.text)));
+         (is_kept ? ". Kept in " + path_ : ". Not stored: " + printable(line, "\t")));
   }
   return written;
 }

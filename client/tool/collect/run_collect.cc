@@ -28,8 +28,8 @@ Input input_of(const std::string& path) {
   return path == "-" || std::filesystem::is_other(path, ignored) ? Input::pipe : Input::log;
 }
 
-/// Returns nullopt for plain lines. The lines themselves do not count, because the first one may
-/// not be there yet, and a later run must decide alike.
+/// Returns nullopt for plain lines. Only the options and the file's name decide the format, because
+/// the file may still be empty, and a later run must choose the same format.
 std::optional<Format> format_of_lines(const FileChoice& file) {
   if (file.format) return file.format;
   const auto ending = std::filesystem::path(file.path).extension();

@@ -8,10 +8,11 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "client/tool/files/system_calls.h"
 
 namespace coterie::tool {
 namespace {
@@ -19,20 +20,6 @@ namespace {
 using namespace std::string_view_literals;
 
 constexpr std::size_t copy_bytes = 1U << 18;
-
-Error system_error(ErrorCode code, const std::string& what) {
-  return {.code = code, .message = what + ": " + std::strerror(errno)};
-}
-
-Result<void> write_all(int file, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(file, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return std::unexpected(system_error(ErrorCode::io, "write"));
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return {};
-}
 
 /// Copies the input to an unnamed temporary file, which the system deletes when it is closed.
 Result<FileDescriptor> copy_of(int from, const std::string& name) {
@@ -51,7 +38,7 @@ Result<FileDescriptor> copy_of(int from, const std::string& name) {
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return std::unexpected(system_error(ErrorCode::io, "cannot read " + name));
     if (got == 0) break;
-    if (!write_all(copy.get(), {buffer.data(), static_cast<std::size_t>(got)})) {
+    if (!write_fully(copy.get(), {buffer.data(), static_cast<std::size_t>(got)})) {
       return std::unexpected(system_error(ErrorCode::io, where));
     }
   }
@@ -97,15 +84,15 @@ Result<ByteSource> ByteSource::open(const std::string& path) {
   ByteSource out;
   const bool is_standard_input = path == "-";
   out.name_ = is_standard_input ? "standard input" : path;
-  const std::string cannot = "cannot read " + out.name_;
+  const std::string unreadable = "cannot read " + out.name_;
   FileDescriptor file(is_standard_input ? ::dup(STDIN_FILENO)
                                         : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat status {};
   if (file.get() < 0 || ::fstat(file.get(), &status) != 0) {
-    return std::unexpected(system_error(ErrorCode::invalid_argument, cannot));
+    return std::unexpected(system_error(ErrorCode::invalid_argument, unreadable));
   }
   if (S_ISDIR(status.st_mode)) {
-    return fail(ErrorCode::invalid_argument, cannot + ": it is a directory; name a file");
+    return fail(ErrorCode::invalid_argument, unreadable + ": it is a directory; name a file");
   }
   if (!S_ISREG(status.st_mode)) {
     auto copy = copy_of(file.get(), out.name_);

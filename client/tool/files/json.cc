@@ -32,7 +32,7 @@ Error wrong(const std::string& what) {
 Result<void> take_field(FileRecord& record, const std::string& full_name, const Json& value) {
   if (full_name == "expires_ms") {
     if (!value.is_number_unsigned() || value.get<std::uint64_t>() > expires_most) {
-      return std::unexpected(wrong("expires_ms is no number of milliseconds since 1970"));
+      return std::unexpected(wrong("expires_ms is not a number of milliseconds since 1970"));
     }
     record.expires_ms = value.get<std::uint64_t>();
     return {};

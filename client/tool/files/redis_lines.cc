@@ -107,7 +107,8 @@ Result<std::vector<FileRecord>> stored_records_of(const FileRecord& line) {
     add(prefix + redis::member_key(line.sort_key), redis::encode_score(score));
     add(prefix + redis::rank_key(score, line.sort_key), {});
   } else {
-    return fail(ErrorCode::invalid_argument, "its score " + excerpt(line.value) + " is no number");
+    return fail(ErrorCode::invalid_argument,
+                "its score " + excerpt(line.value) + " is not a number");
   }
   return out;
 }

@@ -49,12 +49,13 @@ Result<void> set_properties_of_file(rd_kafka_conf_t* conf, const std::string& pa
     line = without_blanks(line);
     if (line.empty() || line.starts_with('#')) continue;
     const std::size_t equals = line.find('=');
-    // The message does not quote the line, which may hold a password.
-    if (equals == std::string::npos) {
+    const std::string name = without_blanks(line.substr(0, equals));
+    // Kafka's error quotes an unknown name. In a line of another form, that may be a password.
+    if (equals == std::string::npos ||
+        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._") != std::string::npos) {
       return fail(ErrorCode::invalid_argument, place + "it is not NAME=VALUE");
     }
-    const auto set = set_properties(
-        conf, {{without_blanks(line.substr(0, equals)), without_blanks(line.substr(equals + 1))}});
+    const auto set = set_properties(conf, {{name, without_blanks(line.substr(equals + 1))}});
     if (!set) return fail(ErrorCode::invalid_argument, place + set.error().message);
   }
   return {};

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdio>
 
 #include "client/tool/changes/event_text.h"
+#include "client/tool/changes/wall_clock.h"
 #include "client/tool/files/excerpt.h"
 #include "client/tool/kafka/topic_index.h"
 #include "client/tool/kafka/topic_reader.h"
@@ -36,7 +38,7 @@ class KafkaSink final : public Sink {
     }
     // A reader that is behind may not know yet that a value was renewed.
     if (!page.is_caught_up || page.trouble) return {};
-    // Values that an earlier run has sent may expire. Only the topic knows them.
+    // Values that an earlier run has sent may expire, so the sink reads them from the topic.
     if (!index_ && (options_.follows || has_sent_expiry_)) {
       // No event depends on this read, so Ctrl-C may end it without an error.
       if (auto loaded = load_index(); !loaded) {
@@ -45,8 +47,7 @@ class KafkaSink final : public Sink {
       }
     }
     if (!index_) return {};
-    const auto now_ms = SystemClock().wall_now().time_since_epoch().count();
-    return bury(index_->expired(static_cast<std::uint64_t>(now_ms)));
+    return bury(index_->expired(static_cast<std::uint64_t>(wall_clock_ms())));
   }
 
   [[nodiscard]] bool wants_flush() const override { return true; }
@@ -99,6 +100,8 @@ class KafkaSink final : public Sink {
   /// Reads the topic back, with all that this sink has sent.
   Result<void> load_index() {
     if (auto flushed = flush(); !flushed) return flushed;
+    std::fprintf(stderr, "coterie: reading the topic %s back, to find keys that need a tombstone\n",
+                 producer_->topic().c_str());
     auto reader = TopicReader::open(options_.kafka, {});
     if (!reader) return std::unexpected(reader.error());
     index_.emplace();

@@ -16,7 +16,7 @@ constexpr const char* sibling_header = "coterie-sibling";
 /// It belongs to the sibling before it, or to the message's value if no sibling is before it.
 constexpr const char* expiry_header = "coterie-expires-ms";
 
-/// Returns 0 if the text is no number.
+/// Returns 0 if the text is not a number.
 std::uint64_t header_number(const Bytes& text) {
   std::int64_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
