@@ -44,7 +44,7 @@ foreach name, suites : {
     'redis_layout': ['process'],
     'collect': ['process'], 'kafka': ['process'],
     'moving': ['process'],
-    'changes_command': ['process'], 'analyze': ['process'],
+    'changes_command': ['process'], 'analyze': ['process'], 'live_analysis': ['process'],
     'redis_tools': ['process', 'tsan'],
     'redis_transactions': ['process'],
     'growth': ['process'], 'replanning': ['process'],
