@@ -79,8 +79,9 @@ def main() -> None:
     writer = (windows_of(spark.readStream.schema(EVENT).json(options.feed))
               .writeStream.outputMode("update").option("checkpointLocation", options.checkpoint)
               .foreachBatch(lambda rows, _: store(rows, options.into, options.key)))
-    trigger = {"availableNow": True} if options.once else {"processingTime": "1 second"}
-    writer.trigger(**trigger).start().awaitTermination()
+    if options.once:
+        writer = writer.trigger(availableNow=True)
+    writer.start().awaitTermination()
 
 
 if __name__ == "__main__":
