@@ -139,6 +139,8 @@ class Spark(FeedCase):
         self.add_samples(times_ms[:300:2])
         self.write_feed("first")
         self.write_feed("second")  # A new cursor repeats all events.
+        files = pathlib.Path(self.path("feed")).glob("*.jsonl")
+        self.assertEqual(sum(len(objects(file.read_text())) for file in files), 600)
         self.run_job()
         self.compare(300)
 
